@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/secret_mask.hpp"
 #include "spawned_process.hpp"
 #include "steady.hpp"
 
@@ -41,6 +42,28 @@ std::vector<std::string> with_variables(std::vector<std::string> environment,
 
 }  // namespace
 
+/// Passes output on to the sink of a request, without its secrets.
+class MaskedSink {
+ public:
+  explicit MaskedSink(const CommandRequest& request) : sink_(request.sink.get()) {
+    for (const std::string& name : request.secrets)
+      for (const std::string_view variable : request.variables)
+        if (variable.starts_with(name + '=')) mask_.add(variable.substr(name.size() + 1));
+  }
+
+  /// No bytes: the stream has ended.
+  void write(bool is_stderr, std::string_view bytes) {
+    std::string shown;
+    if (!mask_.empty()) bytes = shown = mask_.apply(bytes, is_stderr ? err_ : out_, bytes.empty());
+    if (!bytes.empty()) sink_->write(is_stderr, bytes);
+  }
+
+ private:
+  CommandSink* sink_;
+  p2p::SecretMask mask_;
+  p2p::SecretMask::Stream out_, err_;
+};
+
 Command::Command(CommandRequest request, const std::vector<std::string>& environment, CommandGuard& guard,
                  CommandLimits limits)
     : request_(std::move(request)),
@@ -63,6 +86,8 @@ void Command::kill() {
 
 void Command::run() {
   const std::int64_t started = steady_ns();
+  MaskedSink sink(request_);
+  sink_ = &sink;
   if (start()) {
     const std::int64_t deadline = started + request_.timeout_ms * ns_per_ms;
     phase_ends_ns_ = deadline;
@@ -70,6 +95,8 @@ void Command::run() {
     if (outcome_.end == CommandOutcome::End::ended && end_jobs(Filters::spare)) wait_for_filters(deadline);
     end_group();
   }
+  for (const bool is_stderr : {false, true}) sink.write(is_stderr, {});
+  sink_ = nullptr;
   report(started);
 }
 
@@ -179,7 +206,7 @@ bool Command::read_from(Descriptor& pipe, CapturedOutput& into) {
   const ssize_t got = ::read(pipe.get(), piece, sizeof piece);
   if (got > 0) last_output_ns_ = steady_ns();
   if (got > 0 && request_.sink != nullptr)
-    request_.sink->write(&into == &err_, {piece, static_cast<std::size_t>(got)});
+    sink_->write(&into == &err_, {piece, static_cast<std::size_t>(got)});
   else if (got > 0)
     into.append({piece, static_cast<std::size_t>(got)});
   else if (got == 0 || (errno != EINTR && errno != EAGAIN))

@@ -55,6 +55,7 @@ struct CommandRequest {
       variables{};  ///< NAME=VALUE; they replace those of the same name in the environment
   std::shared_ptr<CommandInput> input{};  ///< null: /dev/null
   std::function<bool()> prepare{};        ///< as in p2p::SpawnSpec
+  std::vector<std::string> secrets{};     ///< names of `variables` whose values the sink must not get
 };
 
 /// `timeout_ms` of a command without a time limit: ten years.
@@ -89,6 +90,8 @@ struct CommandOutcome {
   std::vector<EndedJob> ended_jobs;  ///< background jobs that were killed after the program's end
   std::string failure;               ///< why it could not be started
 };
+
+class MaskedSink;
 
 class Command {
  public:
@@ -132,6 +135,7 @@ class Command {
   std::atomic<StopRequest> stop_request_ = StopRequest::none;
 
   // Only used by the thread that runs `run`:
+  MaskedSink* sink_ = nullptr;  // during `run`
   pid_t pid_ = -1;
   CommandProcesses processes_;
   Descriptor process_, out_pipe_, err_pipe_;

@@ -29,6 +29,7 @@ struct DetachedOrder {
   p2p::Value credential{};  ///< of the job's user; the command is stopped when that is revoked. Null: none
   p2p::Value patch{};       ///< instead of a command: the member `patch` of POST /jobs
   p2p::Value restart{};     ///< how to treat what is in the way of a reboot
+  std::vector<std::string> secrets{};  ///< as in CommandRequest
 };
 
 class DetachedCommands {

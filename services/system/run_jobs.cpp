@@ -203,7 +203,7 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
                                std::string working_dir, std::string script_base64, std::optional<Value> env,
                                std::string user, bool input, std::optional<Value> reboot,
                                std::optional<Value> credential, std::optional<Value> patch,
-                               std::optional<Value> restart) {
+                               std::optional<Value> restart, std::vector<std::string> secrets) {
   const bool is_command = !reboot && !patch;
   Value started{{"job", job}, {"started", true}};
   const Value known{{"job", job}, {"started", false}};
@@ -220,6 +220,8 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
       script_base64.empty()) {  // it is a job of this node, whose audit log has the text already
     const Value body = jobs().request_of(job);
     throw_unless_empty(missing_value_error(body["env"], values));
+    for (const std::string& name : body["vars"].get<std::vector<std::string>>())
+      throw_unless_empty(missing_value_error(Value{{name, nullptr}}, values));
     command = body["command"].get<std::string>();
     script = body["script"].get<std::string>();
     script_base64 = body["script_base64"].get<std::string>();
@@ -257,11 +259,13 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
                         .reboot = std::move(reboot).value_or(Value()),
                         .credential = owner,
                         .patch = std::move(patch).value_or(Value()),
-                        .restart = std::move(restart).value_or(Value())};
+                        .restart = std::move(restart).value_or(Value()),
+                        .secrets = std::move(secrets)};
     co_await start_detached(std::move(order));
     co_return started;
   }
   request.working_dir = std::move(working_dir);
+  request.secrets = std::move(secrets);
   std::string file;
   if (script.empty()) {
     request.arguments = shell_command(std::move(command));

@@ -38,17 +38,24 @@ void check_action(const std::string& action, ParameterValidator& parameters) {
                          action.substr(0, 64));
 }
 
-/// Names the line that allows it, with the units that are allowed already.
+/// Names the command and the line that allow it, with the units that are allowed already.
 Error not_allowed(const std::string& unit, const std::vector<std::string>& allowed) {
-  std::string names;
-  for (const std::string& glob : allowed) names += '"' + glob + "\", ";
-  const std::string line = "services_allow = [" + names + '"' + unit + "\"]";
-  return Error(Errc::forbidden,
-               unit +
-                   " is not in system.services_allow, so only its status can be queried; to allow it, write "
-                   "under [system] in the node's config.toml: " +
-                   line,
-               Value{{"hint", "in config.toml under [system]: " + line + "; then reload the node (SIGHUP)"}});
+  std::string names, list;
+  for (const std::string& glob : allowed) {
+    names += '"' + glob + "\", ";
+    list += glob + ',';
+  }
+  list += unit;
+  std::erase(list, '\'');  // no unit has it in its name
+  if (list.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789@.,_-") != list.npos)
+    list = '\'' + list + '\'';
+  return Error(
+      Errc::forbidden,
+      unit +
+          " is not in system.services_allow, the machine's own allow-list; use `p2p_admin config set`, "
+          "or write under [system] in its config.toml: services_allow = [" +
+          names + '"' + unit + "\"]",
+      Value{{"hint", "p2p_admin config set system.services_allow=" + list + " --node NODE"}});
 }
 
 /// The part of a call's time that an action may take.

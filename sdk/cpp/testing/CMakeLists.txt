@@ -3,8 +3,9 @@
 # It reads service.toml and the defaults of parameters with the node's own parsers. A project that fetches the SDK gets this
 # folder with its first p2p_add_service_test, so that it needs their libraries only then.
 set(base ${p2p_admin_SOURCE_DIR}/src/core/base)
-add_library(p2ptesting SHARED replaced_calls.cpp service_harness.cpp simulated_loop.cpp simulated_node.cpp
-  ${base}/json_write.cpp ${base}/text_encoding.cpp ${base}/toml.cpp ${base}/utf8.cpp)
+add_library(p2ptesting SHARED cluster_harness.cpp replaced_calls.cpp service_harness.cpp simulated_loop.cpp simulated_node.cpp
+  ${base}/json_write.cpp ${base}/text_encoding.cpp ${base}/toml.cpp ${base}/utf8.cpp
+  ${base}/../model/error_table.cpp ${base}/../model/method_path.cpp)
 add_library(p2p::testing ALIAS p2ptesting)
 get_directory_property(version DIRECTORY ${p2p_admin_SOURCE_DIR} DEFINITION PROJECT_VERSION)
 target_compile_definitions(p2ptesting PRIVATE "P2P_TESTING_VERSION=\"${version}\"")
@@ -30,7 +31,7 @@ if(TARGET p2p_package)   # beside libp2psdk.so, because p2p-admin-dev is the sam
 endif()
 
 if(BUILD_TESTING)
-  add_executable(p2p_service_harness_test service_harness_test.cpp)
+  add_executable(p2p_service_harness_test cluster_harness_test.cpp service_harness_test.cpp)
   target_link_libraries(p2p_service_harness_test PRIVATE p2ptesting GTest::gmock_main)
   p2p_unoptimized_test(p2p_service_harness_test)
   add_test(NAME service_harness COMMAND p2p_service_harness_test)

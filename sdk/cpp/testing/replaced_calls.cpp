@@ -138,8 +138,9 @@ SimulatedNode::Answers SimulatedNode::answers_for(const PendingCall& call, const
     return named == found->second.end() ? found->second : Answers{*named};
   }
   if (call.service == service->service_name) return {{options.node_id, nullptr}};
-  const std::string message = "the service called " + method +
-                              ", which the test has not replaced; add replace(\"" + method + "\", ...)";
+  const std::string advice = call.service == "_node" ? "use ClusterHarness from <p2p/testing_cluster.hpp>"
+                                                     : "add replace(\"" + method + "\", ...)";
+  const std::string message = "the service called " + method + ", which the test has not replaced; " + advice;
   add_failure(message);
   throw Error(Errc::method_not_found, message);
 }

@@ -5,6 +5,8 @@
 #include <fstream>
 #include <iterator>
 
+#include <p2p/testing_vars.hpp>
+
 #include "base/toml.hpp"
 #include "simulated_node.hpp"
 
@@ -23,7 +25,7 @@ void refuse_unsupported(const TomlNode& node, const std::string& path) {
   for (const TomlNode& member : node.members) refuse_unsupported(member, path + '.' + member.key);
 }
 
-Value config_in(const fs::path& folder) {
+Value table_in(const fs::path& folder, const std::string& name) {
   const std::string file = folder / "service.toml";
   if (!fs::exists(file)) {
     if (fs::exists(folder / "main.cpp")) return Value::object();
@@ -35,11 +37,11 @@ Value config_in(const fs::path& folder) {
   if (!in) throw ServiceFailure(file + " cannot be read");
   const Result<TomlNode> table = read_toml(std::string(std::istreambuf_iterator<char>(in), {}));
   if (!table) throw ServiceFailure(file + ':' + table.error().message());
-  const TomlNode* config = table->find("config");
-  if (config == nullptr) return Value::object();
-  if (!config->is_table) throw ServiceFailure(file + ": config must be a table");
-  refuse_unsupported(*config, file + ": config");
-  return config->to_value();
+  const TomlNode* found = table->find(name);
+  if (found == nullptr) return Value::object();
+  if (!found->is_table) throw ServiceFailure(file + ": " + name + " must be a table");
+  refuse_unsupported(*found, file + ": " + name);
+  return found->to_value();
 }
 
 void parse_defaults(MethodInfo& method) {
@@ -77,13 +79,27 @@ void harness_step(SimulatedNode& node, const std::function<void()>& work) {
 
 }  // namespace
 
+Value config_with_vars(const std::map<std::string, std::string>& vars, const std::string& folder) {
+  Value config = table_in(folder, "config");
+  const Value names = table_in(folder, "vars");
+  for (const auto& [key, name] : names.as_object()) {
+    if (!name.is_string() || !vars.contains(name.as_string()))
+      throw ServiceFailure(folder + "/service.toml: vars." + key +
+                           " needs a variable; include <p2p/testing_vars.hpp>, "
+                           "and pass .config = config_with_vars({{" +
+                           name.to_json() + ", \"...\"}})");
+    config.set(key, vars.at(name.as_string()));
+  }
+  return config;
+}
+
 ServiceHarness::ServiceHarness(HarnessOptions options, const PluginEntry& entry)
     : node_(std::make_unique<SimulatedNode>(std::move(options))) {
   const fs::path folder = fs::canonical(node_->options.folder);
   const std::optional<Value>& config = node_->options.config;
   node_->service.reset(entry.create());
   service().service_name = entry.service_name != nullptr ? entry.service_name : folder.filename().string();
-  service().config = config ? *config : config_in(folder);
+  service().config = config ? *config : config_with_vars({}, folder);
   service().config.make_object();
   service().attach(node_.get());
   for (MethodInfo& method : service().declared_methods()) parse_defaults(method);

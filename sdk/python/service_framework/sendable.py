@@ -123,6 +123,8 @@ def _other(value: Any, levels: int) -> Any:
     if isinstance(value, enum.Enum):  # before str and int, because it may also be one of those
         return sendable(written_enum(value), levels)
     if isinstance(value, ARRAYS):
+        if hasattr(value, "_sent_members"):  # the named tuples of cluster.py
+            return _members(value._sent_members().items(), levels)
         return _items(value, levels)
     if dataclasses.is_dataclass(kind):  # before Mapping: MetricsState is both
         names = [field.name for field in dataclasses.fields(value)]

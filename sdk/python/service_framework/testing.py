@@ -12,7 +12,7 @@ Threads: the service has an event loop in a thread of its own. The harness's met
 are not awaited, in an async test either.
 
 Limits: the simulated clock is asyncio's; the modules `time` and `datetime` keep the real time. Roles, the result cache and
-the limits of a node do not apply.
+the limits of a node do not apply, except those of the store and of events.
 """
 
 from __future__ import annotations
@@ -29,11 +29,13 @@ from typing import Any, Callable, Coroutine, Generator, Iterator, Mapping, TypeV
 from .base_service import BaseService
 from .call_context import Caller
 from .codec import to_send
+from .facts import name_of
 from .rpc_error import Errc, RpcError
 from .testing_calls import RecordedCall
+from .testing_cluster import EmittedEvent, SimulatedCluster, Store
 from .testing_loop import ServiceFailure, SimulatedLoop
 from .testing_node import LogLine, SimulatedNode, next_of
-from .testing_source import config_in, load_service, use_legacy_rules
+from .testing_source import config_from_vars, load_service, table_in, use_legacy_rules
 
 __all__ = ["LogLine", "RecordedCall", "RunningCall", "ServiceFailure", "ServiceHarness"]
 __tracebackhide__ = True  # pytest leaves this file out of its reports
@@ -46,8 +48,11 @@ class ServiceHarness:
         service: str | os.PathLike[str] | type[BaseService],
         *,
         config: Mapping[str, Any] | None = None,
+        vars: Mapping[str, str] | None = None,
         replace: Mapping[str, Any] | None = None,
         state: Any = None,
+        store: Mapping[str, Any] | None = None,
+        epoch: int = 0,
         data_dir: str | os.PathLike[str] | None = None,
         node_id: str = "test-node",
         job_wait: float = 5.0,
@@ -55,7 +60,9 @@ class ServiceHarness:
     ) -> None:
         """`service` is a service's folder or class. `config` defaults to `[config]` of its service.toml, and `data_dir` to
         a temporary folder. `state` goes to take_over(). The harness waits for a background job in a thread or a child
-        process until it has run for `job_wait` real seconds, and `io_wait` seconds for open sockets."""
+        process until it has run for `job_wait` real seconds, and `io_wait` seconds for open sockets. `store` has the first
+        values of the store; the `store` of another harness is shared instead. `vars` has the values of the variables
+        that service.toml names."""
         if isinstance(service, type):
             folder = pathlib.Path(inspect.getfile(service)).resolve().parent
             service.SERVICE_NAME = service.SERVICE_NAME or folder.name
@@ -63,7 +70,9 @@ class ServiceHarness:
         else:
             folder = pathlib.Path(service).resolve()
             self._kind, self._is_legacy = load_service(folder)
-        settings = to_send(config_in(folder) if config is None else dict(config), "config")
+        settings = to_send(table_in(folder, "config") if config is None else dict(config), "config")
+        if config is None or vars is not None:
+            settings.update(config_from_vars(folder, vars or {}))
         self._welcome = {"node": node_id, "generation": 1, "config": settings, "state": to_send(state, "state")}
         self._data_dir, self._waits = data_dir, (job_wait, io_wait)
         self._node = SimulatedNode(node_id)
@@ -73,13 +82,48 @@ class ServiceHarness:
         self.logs: list[LogLine] = self._node.logs
         self.progress: list[tuple[float, str]] = self._node.progress
         self.invalidations: list[dict[str, Any]] = self._node.invalidations  # of cached results
+        self.store = store if isinstance(store, Store) else Store()
+        if store is not self.store:
+            self.store.update(store or {})
+        self._folder = folder
+        self._cluster = SimulatedCluster(self.store, node_id, self._service_name)
+        self.events: list[EmittedEvent] = self._cluster.events  # those that the service has emitted
+        self.replace("_node.epoch", epoch)
+        for name, function in self._cluster.methods().items():
+            self.replace(f"_node.{name}", function)
         for method, answer in (replace or {}).items():
             self.replace(method, answer)
+
+    def _service_name(self) -> str:
+        return name_of(self._node.service) if hasattr(self._node, "service") else self._kind.SERVICE_NAME or self._folder.name
 
     def replace(self, method: str, answer: Any, *, node: str = "") -> None:
         """Answers the service's calls to `method` ("prices.get"). `answer` is a result, an RpcError, or a function that gets
         the arguments; for a stream, a list or a generator function. A broadcast gets one answer for each `node`."""
         self._node.replacements.add(method, answer, node)
+
+    def fail_store(self, reason: str, times: int = 1, applied: bool = True) -> None:
+        """Fails the next `times` requests with "no_writer" or "not_placed", or the next writes with "outcome_unknown".
+        `applied` says whether such a write takes effect."""
+        self._cluster.fail_store(reason, times, applied)
+
+    def subscribe(self, subscriber: str, event: str, answer: Any = None) -> None:
+        """Makes `subscriber` receive the service's `event` ("sold"). It succeeds unless `answer` is an RpcError, or a
+        function of `name` and `data` that raises one."""
+        self._cluster.subscribe(subscriber, event, answer)
+
+    def deliver(self, name: str, data: Any = None) -> None:
+        """Calls the method that `events` in service.toml gives for `name`. "reset" calls all handlers of the node's events."""
+        handlers = table_in(self._folder, "events")
+        if name == "reset":
+            events, data = [event for event in handlers if ":" in event], {}
+        else:
+            events = [name if name in handlers or ":" not in name else name.partition(":")[0] + ":*"]
+        methods = sorted({handlers[event] for event in events if event in handlers})
+        if not methods:
+            raise ValueError(f"deliver: events in {self._folder / 'service.toml'} has no handler for {name}")
+        for method in methods:
+            self.call(method, name=name, data=data)
 
     def start(self) -> ServiceHarness:
         """Creates the service, and runs initialize() and the first run of its timers. Raises what initialize() raises. If

@@ -11,7 +11,7 @@ import pathlib
 import re
 import sys
 import types
-from typing import Any
+from typing import Any, Mapping
 
 from . import legacy, source
 from .base_service import BaseService
@@ -24,7 +24,8 @@ def load_service(folder: pathlib.Path) -> tuple[type[BaseService], bool]:
     if not (folder / "main.py").is_file():
         raise FileNotFoundError(f"{folder} has no main.py; pass the folder of a service")
     _free_names_for(folder)
-    sys.modules.update(_set_aside.pop(folder, {}))
+    sys.modules.update(_set_aside.get(folder, {}))
+    _set_aside[folder] = {}  # marks it as a service, even after its folder is deleted
     sys.path[:] = [str(folder), *(entry for entry in sys.path if entry != str(folder))]
     return _load_once(folder)
 
@@ -49,25 +50,35 @@ def _free_names_for(folder: pathlib.Path) -> None:
         module = vars(sys.modules[name])
         place = next(iter(module.get("__path__", ())), None) or module.get("__file__")
         other = pathlib.Path(place).resolve().parent if place else folder
-        if other != folder and (other / "main.py").is_file():
+        if other != folder and (other in _set_aside or (other / "main.py").is_file()):
             for each in [each for each in sys.modules if each.partition(".")[0] == name]:
                 _set_aside.setdefault(other, {})[each] = sys.modules.pop(each)
 
 
-def config_in(folder: pathlib.Path) -> dict[str, Any]:
-    """`[config]` of the folder's service.toml."""
+def config_from_vars(folder: pathlib.Path, values: Mapping[str, str]) -> dict[str, str]:
+    """What `vars` of the folder's service.toml adds to the configuration."""
+    names = table_in(folder, "vars")
+    for key, name in names.items():
+        if not isinstance(values.get(str(name)), str):
+            raise ValueError(f'{folder / "service.toml"}: vars.{key} needs a text; pass vars={{"{name}": "..."}}')
+    return {key: values[name] for key, name in names.items()}
+
+
+def table_in(folder: pathlib.Path, name: str) -> dict[str, Any]:
+    """A table of the folder's service.toml, such as `[config]`."""
     file = folder / "service.toml"
     text = file.read_text(encoding="utf-8-sig") if file.exists() else ""
     try:
         toml = importlib.import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
     except ImportError:
-        if re.search(r"""^[ \t\["']*config\b""", text, re.M):
-            raise RuntimeError(f"{file}: Python before 3.11 cannot read TOML; install tomli, or pass config=") from None
+        if re.search(rf"""^[ \t\["']*{name}\b""", text, re.M):
+            advice = "install tomli, or pass config=" if name in ("config", "vars") else "install tomli"
+            raise RuntimeError(f"{file}: Python before 3.11 cannot read TOML; {advice}") from None
         return {}
     try:
-        config = toml.loads(text).get("config", {})
+        table = toml.loads(text).get(name, {})
     except ValueError as error:
         raise ValueError(f"{file}: {error}") from None
-    if not isinstance(config, dict):
-        raise ValueError(f"{file}: config must be a table")
-    return config
+    if not isinstance(table, dict):
+        raise ValueError(f"{file}: {name} must be a table")
+    return table

@@ -46,7 +46,8 @@ def shape_of(hint: Any) -> Shape:
     if isinstance(origin, type) and issubclass(origin, enum.Enum):
         return enum_shape(origin)
     if isinstance(origin, type) and issubclass(origin, tuple) and hasattr(origin, "_fields"):
-        return _named_tuple(origin, field_hints(hint))
+        if not hasattr(origin, "_sent_members"):  # sendable.py makes an object of such a tuple
+            return _named_tuple(origin, field_hints(hint))
     return structure(hint if hasattr(origin, "__parameters__") else origin, shape_of)
 
 

@@ -6,6 +6,7 @@ import datetime
 import importlib.util
 import itertools
 import pathlib
+import shutil
 import socket
 import sys
 import tempfile
@@ -305,6 +306,12 @@ class Folders(unittest.TestCase):
             for arguments in [{}, {"box": {"day": 3}}, {"bx": box}, *({"box": box, "days": n} for n in (2, 0, 9, "1"))]:
                 self.assertEqual(outcome(service.call, arguments), outcome(node.invoke, arguments))
 
+    def test_a_service_whose_folder_was_deleted_does_not_hide_the_next(self):
+        for name in ("one", "two"):
+            with ServiceHarness(folder := self.folder(name, NAMED)) as service:
+                self.assertEqual(service.call("who")[:2], [name, name])
+            shutil.rmtree(folder)
+
     def test_two_services_keep_their_own_modules_and_can_call_each_other(self):
         first = self.folder("one", NAMED)
         with ServiceHarness(first) as one, ServiceHarness(self.folder("two", NAMED)) as two:
@@ -312,6 +319,14 @@ class Folders(unittest.TestCase):
             self.assertEqual([one.call("who"), one.call("ask")], [["one", "one", {}], ["two", "two", {}]])
         with ServiceHarness(first) as one, mock.patch("kit_helper.NAME", "patched"):
             self.assertEqual(one.call("who")[1], "patched")
+
+    @unittest.skipUnless(importlib.util.find_spec("tomllib"), "this Python cannot read TOML")
+    def test_variables_are_added_to_the_config_and_a_missing_one_is_named(self):
+        folder = self.folder("one", NAMED, "vars.host = 'DB_HOST'\n[config]\ntax = 20\n")
+        with ServiceHarness(folder, vars={"DB_HOST": "db"}) as service:
+            self.assertEqual(service.call("who")[2], {"tax": 20, "host": "db"})
+        for wrong in (None, {"host": "db"}, {"DB_HOST": 1}):
+            self.assertRaisesRegex(ValueError, "DB_HOST", ServiceHarness, folder, vars=wrong)
 
     def test_the_config_comes_from_service_toml(self):
         folder = self.folder("one", NAMED, "[config]\ntax = 20\n")

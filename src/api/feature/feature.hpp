@@ -32,9 +32,18 @@ class BaseService;
 class ChannelHost;
 class HealthChecker;
 class JobSubmitter;
+class LiveConfig;
+class NodeMethods;
+class Placements;
 class ServiceActions;
 class ServiceRegistry;
 class ServicesFolder;
+struct RuleMachine;
+
+struct ResolvedVar {
+  std::string name, value;
+  bool is_secret = false;
+};
 
 /// What the node gives its features.
 struct NodeContext {
@@ -78,8 +87,19 @@ struct NodeContext {
   std::function<void(Job done)> refresh_facts{};
   /// Starts jobs (job_spec.hpp). It is set for the features that are installed after `jobs`.
   JobSubmitter* jobs = nullptr;
-  /// LiveConfig::check.
-  std::function<void(std::function<void(const std::string& mistake)> done)> check_config{};
+  LiveConfig* live_config = nullptr;
+  /// What the services of this node can call as `_node`.
+  NodeMethods* node_methods = nullptr;
+  /// Set by `deploy`.
+  Placements* placements = nullptr;
+
+  // The feature `vars` sets these.
+  /// The value for a job on this machine. Errors name the variable. A worker has no values.
+  std::function<Result<ResolvedVar>(const std::string& machine, const std::string& name)> resolve_var{};
+  /// The secrets that select a machine, with their selectors. Without an id: one that joins under a name of its choice.
+  std::function<std::vector<std::string>(const RuleMachine&)> secrets_of{};
+  /// A coordinator has told this machine that it was removed from the cluster.
+  std::function<void()> on_removal = [] {};
 
   void add_routes(const std::vector<Route>& routes) const {
     api.routes.insert(api.routes.end(), routes.begin(), routes.end());

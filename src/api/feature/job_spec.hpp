@@ -26,6 +26,7 @@ struct CommandJob {
   std::optional<std::string> working_dir{};
   std::optional<std::string> account{};  ///< none: the node's own
   bool has_input = false;
+  std::vector<std::string> vars{};  ///< names of stored variables for its environment
 };
 
 struct RebootJob {
@@ -55,9 +56,13 @@ struct PatchJob {
   std::chrono::milliseconds reboot_timeout = std::chrono::minutes(10);  ///< for the reboot and the check
 };
 
+struct ConfigJob {
+  Value changes{};  ///< an object with a text for each setting, or null to unset it
+};
+
 /// What is left unset gets the default of the job's kind.
 struct JobSpec {
-  std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob, PatchJob> work{};
+  std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob, PatchJob, ConfigJob> work{};
   Value select{};  ///< as in POST /jobs; null: all machines
   std::optional<Amount> batch{}, max_failures{};
   std::chrono::milliseconds batch_wait{};

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "base/json.hpp"
 #include "bridge/routed_remote_call.hpp"
 #include "model/rights.hpp"
+#include "registry/node_call.hpp"
 
 namespace p2p {
 namespace {
@@ -46,6 +48,55 @@ class RoutedExplain final : public RoutedCall {
   const std::string service_, method_, target_;
   const bool runs_here_;  // whether the caller's own node runs the method
   bool is_idempotent_ = false;
+};
+
+/// A call of a service to `_node`.
+class RoutedNodeCall final : public RoutedCall {
+ public:
+  RoutedNodeCall(Executor& home, const NodeMethods& methods, CallRunner& caller, CallRecord& record,
+                 RemoteCallRequest request)
+      : RoutedCall(home, caller, record),
+        methods_(methods),
+        method_(request.call.path.method),
+        request_(std::move(request)) {}
+
+  [[nodiscard]] bool is_readable() const noexcept override { return false; }
+  [[nodiscard]] bool take_item(Value&, std::optional<Error>&) override { return false; }
+  void request_items() override {}
+  [[nodiscard]] std::string path() const override { return "_node/" + method_; }
+
+ private:
+  void begin() override {
+    call_method();
+    has_begun_ = true;
+  }
+  void call_method() {
+    const auto reply = [this, self = self_](Result<Value> outcome) {
+      if (has_begun_) return self_ != nullptr ? finish(std::move(outcome)) : void();
+      home_.post([this, self, result = std::move(outcome)]() mutable {
+        if (self_ != nullptr) finish(std::move(result));
+      });
+    };
+    const NodeMethods::Method* const method = methods_.find(method_);
+    if (method == nullptr) return reply(fail(Errc::method_not_found, "no method " + path().substr(0, 70)));
+    CallRequest& call = request_.call;
+    Result<Value> params =
+        call.params.is_null() ? Value::object() : json::with_top_built(std::move(call.params));
+    if (!params) return reply(std::move(params));
+    if (!params->is_object()) return reply(fail(Errc::invalid_params, path() + ": pass parameters by name"));
+    call.options.timeout_ns = request_.deadline_ns - home_.clock().coarse_now().time_since_epoch().count();
+    if (call.options.timeout_ns <= 0)
+      return reply(fail(Errc::timeout, "the deadline of the call has passed"));
+    const std::string_view subject = call.caller->subject;  // "service:NAME@NODE"
+    const std::string_view service = subject.substr(0, subject.find('@')).substr(subject.find(':') + 1);
+    (*method)({std::string(service), call.caller, *std::move(params), std::move(call.options)}, reply);
+  }
+  void stop(Stop) override { finish(Value()); }
+
+  const NodeMethods& methods_;
+  const std::string method_;
+  RemoteCallRequest request_;
+  bool has_begun_ = false;
 };
 
 bool leaves_a_choice(std::string_view text) {
@@ -127,6 +178,8 @@ CallStats::MethodId CallRouter::stats_of(const std::string& path, const MethodPa
 
 std::shared_ptr<OutstandingCall> CallRouter::make_call(CallRunner& caller, CallRecord& record,
                                                        RemoteCallRequest request) {
+  if (record.pending != nullptr && is_node_call(*record.pending))
+    return std::make_shared<RoutedNodeCall>(parts_.home, node_methods_, caller, record, std::move(request));
   if (request.broadcast_options["explain"] == Value(true))
     return std::make_shared<RoutedExplain>(parts_.home, *this, caller, record, request, *parts_.catalogue());
   if (!request.broadcast_options.is_null()) return parts_.make_broadcast(caller, record, std::move(request));

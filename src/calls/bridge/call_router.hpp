@@ -16,6 +16,7 @@
 
 #include "base/executor.hpp"
 #include "bridge/catalogue_view.hpp"
+#include "bridge/node_methods.hpp"
 #include "bridge/placement.hpp"
 #include "bridge/remote_caller.hpp"
 #include "bridge/retry_budget.hpp"
@@ -59,6 +60,7 @@ class CallRouter final : public RemoteRouter {
                                                            RemoteCallRequest request) override;
 
   [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, bool is_local);
+  [[nodiscard]] NodeMethods& node_methods() noexcept { return node_methods_; }
 
  private:
   friend class RoutedRemoteCall;
@@ -67,6 +69,7 @@ class CallRouter final : public RemoteRouter {
   [[nodiscard]] CallStats::MethodId stats_of(const std::string& path, const MethodPath& names);
 
   Parts parts_;
+  NodeMethods node_methods_;
   std::map<std::string, CallStats::MethodId, std::less<>> stats_ids_;  // by path
   RetryBudget budget_;
   TraceIds span_ids_;

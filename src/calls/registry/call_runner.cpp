@@ -23,9 +23,11 @@
 #include <new>
 
 #include "base/json.hpp"
+#include "base/known_secrets.hpp"
 #include "base/memory_budget.hpp"
 #include "model/may_have_run.hpp"
 #include "model/service_health.hpp"
+#include "registry/node_call.hpp"
 
 namespace p2p {
 namespace {
@@ -307,7 +309,11 @@ void CallRunner::end(CallRecord& record) {
 
 /// What a method's error says about having run may be about a call that the method has made.
 Error CallRunner::error_of(CallRecord& record, Error error) {
-  if (std::exchange(record.is_node_error, false)) return error;
+  // Nodes act on the details of their own errors.
+  if (std::exchange(record.is_node_error, false))
+    return {error.code(), masked_text(error.message()), error.detail()};
+  if (const std::string_view path = record.method->path; has_known_secrets())
+    error = masked_error(std::move(error), path.substr(0, path.find('/')));
   return as_error_of_method(std::move(error));
 }
 
@@ -402,7 +408,14 @@ std::coroutine_handle<> CallRunner::start(detail::PendingCall& call, Context* pa
   CallRecord& record = record_for_service(call, parent, waiter, self);
   if (const std::coroutine_handle<> refused = refuse_early(record, parent)) [[unlikely]]
     return refused;
-  return dispatch(record, {});
+  if (const MethodEntry* known = resolved_method(call.resolved)) return invoke(record, *known);
+  if (is_node_call(call) && remote_router() != nullptr) [[unlikely]] {
+    record.context.caller = {self->subject, self->role, node_id_};
+    record.context.service = self->subject;
+    record.caller = self;
+    return send_to_node(record);
+  }
+  return look_up(record, {});
 }
 
 std::coroutine_handle<> CallRunner::start_remote(detail::PendingCall& call, Context* parent,
@@ -445,11 +458,6 @@ bool CallRunner::has_method(const MethodPath& path) {
 bool CallRunner::is_resolved(const detail::Resolved* known) { return resolved_method(known) != nullptr; }
 
 /// `wait_until`: zero, or the end of the wait when the call has been waiting for its service.
-P2P_HOT std::coroutine_handle<> CallRunner::dispatch(CallRecord& record, Instant wait_until) {
-  if (const MethodEntry* known = resolved_method(record.pending->resolved)) return invoke(record, *known);
-  return look_up(record, wait_until);
-}
-
 std::coroutine_handle<> CallRunner::look_up(CallRecord& record, Instant wait_until) {
   detail::PendingCall& call = *record.pending;
   const RegistrySnapshot& snapshot = view_.get();

@@ -173,7 +173,6 @@ class CallRunner {
   void count_refusal(const CallRecord& record, const MethodEntry& method, Errc code);
   [[nodiscard]] const MethodEntry* resolved_method(const detail::Resolved* known);
   void store_resolved(detail::Resolved* known, const MethodEntry& method);
-  std::coroutine_handle<> dispatch(CallRecord& record, Instant wait_until);
   std::coroutine_handle<> look_up(CallRecord& record, Instant wait_until);
   std::coroutine_handle<> invoke(CallRecord& record, const MethodEntry& method);
   std::coroutine_handle<> deny(CallRecord& record, const MethodEntry& method);

@@ -105,7 +105,8 @@ Error not_running(const ServiceEntry& entry) {
   switch (entry.status) {
     case ServiceStatus::stopping:
       return Error(Errc::draining, message("is stopping"), Value{{"retry_after", 1}, {"sent", false}});
-    case ServiceStatus::stopped: return Error(Errc::service_not_found, message("is stopped"));
+    case ServiceStatus::stopped:
+      return Error(Errc::service_not_found, message("is stopped"), Value{{"sent", false}});
     case ServiceStatus::starting:
       return Error(Errc::unavailable, message("is starting"),
                    Value{{"retry_after", entry.retry_after}, {"sent", false}});

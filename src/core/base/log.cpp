@@ -5,6 +5,7 @@
 
 #include <p2p/detail/runtime.hpp>
 
+#include "base/known_secrets.hpp"
 #include "base/log_deduplicator.hpp"
 #include "base/log_sink.hpp"
 
@@ -68,7 +69,7 @@ LogLine Log::make_line(LogLevel level, std::string_view logger, std::string_view
   line.level = level;
   line.trace = LogScope::current();
   line.logger = logger;
-  line.message = cut_message(message);
+  line.message = has_known_secrets() ? cut_message(masked(std::string(message))) : cut_message(message);
   return line;
 }
 
@@ -79,7 +80,7 @@ void Log::write_unfiltered(LogLevel level, std::string_view logger, std::string_
 void Log::write_line(LogLevel level, std::string_view logger, std::string_view message,
                      const LogField* fields, std::size_t count) {
   LogLine line = make_line(level, logger, message);
-  for (std::size_t i = 0; i < count; ++i) line.fields.set(fields[i].name, fields[i].value);
+  for (std::size_t i = 0; i < count; ++i) line.fields.set(fields[i].name, masked_value(fields[i].value));
   if (line.time.time_since_epoch().count() >= output_->next_summary.load(std::memory_order_relaxed))
     write_summaries(line.time);
   if (level == LogLevel::warn) {
@@ -115,6 +116,9 @@ void Log::write_summaries(WallTime now) {
     emit(std::move(line));
   }
 }
+
+void Log::hide_secret(std::string_view secret) { add_known_secret(secret); }
+std::string Log::masked(std::string text) const { return masked_text(std::move(text)); }
 
 void Log::tick() {
   const WallTime now = clock_.wall();

@@ -97,6 +97,11 @@ class Log {
     if (enabled(LogLevel::error)) format(LogLevel::error, logger, text, fmt::make_format_args(values...));
   }
 
+  /// From now on, lines have `***` in place of this secret.
+  void hide_secret(std::string_view secret);
+  /// The same for another text that users may see.
+  [[nodiscard]] std::string masked(std::string text) const;
+
   /// Call regularly: reports combined and dropped lines even when nothing else is logged.
   void tick();
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t key_bytes = 32, id_bytes = 16, max_gossip_keys = 3;
 // packaging/Debian.cmake reads the last number of the next line.
-constexpr std::int64_t format = 1, standby_format = 2, newest_format = 3;
+constexpr std::int64_t format = 1, standby_format = 2, etcd_format = 3, newest_format = 4;
 constexpr std::string_view id_file = "cluster.json", cluster_key_file = "cluster.key",
                            gossip_file = "gossip.keys", seed_file = "jwt/ed25519.seed";
 
@@ -110,12 +110,17 @@ Result<std::string> cluster_id_of(const StateDir& state, const Result<Secret>& t
   const Value &id = (*document)["cluster_id"], &version = (*document)["format"];
   if (!id.is_string() || !is_cluster_id(id.as_string()))
     return damaged_file(state, id_file, "no cluster_id of 32 hexadecimal digits");
-  if (version != Value(format) && version != Value(standby_format) && version != Value(newest_format)) {
+  if (version != Value(format) && version != Value(standby_format) && version != Value(etcd_format) &&
+      version != Value(newest_format)) {
     return fail(Errc::unavailable,
                 (state.path() / id_file).native() +
-                    ": has a format other than 1, 2 or 3; run the newer p2p_admin that wrote it");
+                    ": has a format other than 1, 2, 3 or 4; run the newer p2p_admin that wrote it");
   }
   return id.as_string();
+}
+
+bool has_newest_format(const Secret& text) {
+  return json::parse(text.reveal()).value_or(Value())["format"] == Value(newest_format);
 }
 
 }  // namespace
@@ -129,13 +134,23 @@ Result<std::string> read_cluster_id(const StateDir& state) {
 }
 
 FileChange format_with_several_coordinators(const std::string& cluster_id, bool uses_etcd) {
-  return {std::string(id_file), id_file_of(cluster_id, uses_etcd ? newest_format : standby_format)};
+  return {std::string(id_file), id_file_of(cluster_id, uses_etcd ? etcd_format : standby_format)};
 }
 
 Result<FileChange> format_with_several_coordinators(const StateDir& state, bool uses_etcd) {
-  const Result<std::string> id = cluster_id_of(state, state.read(id_file));
+  const Result<Secret> text = state.read(id_file);
+  const Result<std::string> id = cluster_id_of(state, text);
   if (!id) return fail(id.error());
+  if (has_newest_format(*text)) return FileChange{std::string(id_file), text->clone()};
   return format_with_several_coordinators(*id, uses_etcd);
+}
+
+Result<void> raise_format_for_copies(const StateDir& state) {
+  const Result<Secret> text = state.read(id_file);
+  const Result<std::string> id = cluster_id_of(state, text);
+  if (!id) return fail(id.error());
+  if (has_newest_format(*text)) return {};
+  return state.write(id_file, id_file_of(*id, newest_format).reveal());
 }
 
 Result<std::vector<FileChange>> files_of_keys(const ClusterKeys& keys) {

@@ -36,6 +36,8 @@ struct ClusterKeys {
 /// cluster.json with format 2 or 3. Earlier releases refuse it, because they would change the cluster's tables alone.
 [[nodiscard]] FileChange format_with_several_coordinators(const std::string& cluster_id, bool uses_etcd);
 [[nodiscard]] Result<FileChange> format_with_several_coordinators(const StateDir& state, bool uses_etcd);
+/// Raises the format to 4 for good. Earlier releases refuse it, because they would forget numbers of copies and stores.
+[[nodiscard]] Result<void> raise_format_for_copies(const StateDir& state);
 
 /// The files that hold `keys`, for StateDir::write_together. invalid_params when `load_cluster_keys` would not
 /// accept them.

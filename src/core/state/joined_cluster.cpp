@@ -36,6 +36,16 @@ Result<Files> files_of_joined(const JoinedCluster& joined, Random& random) {
   return files;
 }
 
+/// The table of variables, and each node's own values.
+std::vector<std::string> files_with_variables(const StateDir& state) {
+  std::vector<std::string> names{"vars.json"};
+  std::error_code ignored;
+  for (const std::string& node : state.names_in("nodes").value_or(std::vector<std::string>()))
+    if (std::filesystem::exists(state.path() / node / "own-vars.json", ignored))
+      names.push_back(node + "/own-vars.json");
+  return names;
+}
+
 /// Whatever belongs to a cluster and not to the machine: keys, certificates, join tokens, addresses of members.
 Result<Files> files_of_own_cluster(const StateDir& state) {
   std::vector<std::string> names{"cluster.json", "cluster.key", "gossip.keys", std::string(enrolment_file),
@@ -48,6 +58,7 @@ Result<Files> files_of_own_cluster(const StateDir& state) {
     for (std::string& name : *found)
       names.push_back(folder == "nodes" ? name + "/peers.json" : std::move(name));
   }
+  std::ranges::move(files_with_variables(state), std::back_inserter(names));
   Files files;
   for (std::string& name : names) {
     auto bytes = state.read(name);
@@ -125,6 +136,7 @@ Result<void> give_up_ca(const StateDir& state, Random& random) {
   Files changes;
   for (const std::string_view name : {ca_key_file, next_ca_key_file, joined_coordinator_file, enrolment_file})
     changes.push_back({std::string(name), std::nullopt});
+  for (std::string& name : files_with_variables(state)) changes.push_back({std::move(name), std::nullopt});
   changes.push_back(new_jwt_seed_file(random));
   std::error_code error;
   std::filesystem::remove_all(state.path() / etcd_folder, error);

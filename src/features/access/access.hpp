@@ -136,7 +136,7 @@ class AccessFeature final : public Feature {
 [[nodiscard]] std::vector<Route> token_routes(AccessControl* access);
 [[nodiscard]] std::vector<Route> session_routes(AccessControl* access);
 [[nodiscard]] std::vector<Route> access_routes(AccessControl* control);
-[[nodiscard]] std::vector<Route> removal_routes(AccessControl* control);
+[[nodiscard]] std::vector<Route> removal_routes(const NodeContext& node, AccessControl* control);
 void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory);
 /// The error of a request about users in local mode.
 [[nodiscard]] Error no_users();

@@ -6,6 +6,7 @@
 #include "access/network_mode.hpp"
 #include "access/rule_routes.hpp"
 #include "base/pool_job.hpp"
+#include "config/managed_settings.hpp"
 #include "net/host_port.hpp"
 #include "state/network_files.hpp"
 #include "state/saved_start.hpp"
@@ -42,6 +43,19 @@ std::vector<Endpoint> resolve_coordinators(const std::vector<std::string>& names
   return found;
 }
 
+/// A value that is not given may be derived from one of `config set`.
+void keep_unless_given(SavedStart& start, const SavedStart& last, const Config& config) {
+  const auto is_given = [&](const char* key) {
+    return config.origins.contains(key) && !is_managed(config, key);
+  };
+  if (!is_given("node.address")) start.address = last.address;
+  if (!is_given("node.advertise")) start.advertise = last.advertise;
+  if (!is_given("join.coordinators")) start.coordinators = last.coordinators;
+  if (!is_given("join.hubs")) start.hubs = is_given("join.coordinators") ? SavedStart().hubs : last.hubs;
+  if (!is_given("join.roaming")) start.is_roaming = last.is_roaming;
+  if (!is_given("join.site")) start.site = last.site;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node, Loop& loop,
@@ -62,7 +76,7 @@ Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node,
 void AccessFeature::add_routes() {
   AccessControl* const control = control_ ? &*control_ : nullptr;
   for (const auto& routes : {token_routes(control), session_routes(control), access_routes(control),
-                             rule_routes(control), removal_routes(control)})
+                             rule_routes(node_, control), removal_routes(node_, control)})
     node_.add_routes(routes);
   add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
   add_coordinator_routes(node_, coordinators_ ? &*coordinators_ : nullptr);
@@ -99,14 +113,21 @@ Result<void> AccessFeature::open_network() {
   if (!enrolment_ && !config.dials_out())
     search_.emplace(
         ClusterSearch::Parts{node_, inventory_->inventory(), *identity_, sync_->table(), hooks_.join});
-  const SavedStart start{config.address,
-                         facts.listen.port,
-                         facts.node_id,
-                         facts.role == "worker" ? config.coordinators : std::vector<std::string>(),
-                         config.advertise,
-                         config.dial_out.hubs,
-                         config.dial_out.is_roaming,
-                         config.dial_out.site};
+  SavedStart start{config.address,
+                   facts.listen.port,
+                   facts.node_id,
+                   facts.role == "worker" ? config.coordinators : std::vector<std::string>(),
+                   config.advertise,
+                   config.dial_out.hubs,
+                   config.dial_out.is_roaming,
+                   config.dial_out.site};
+  // A remembered value would outlive `config unset`, and the restoring of the old value.
+  const bool has_managed =
+      std::ranges::any_of(std::array{"node.address", "node.advertise", "join.coordinators", "join.hubs",
+                                     "join.roaming", "join.site"},
+                          [&config](const char* key) { return is_managed(config, key); });
+  if (const auto last = read_saved_start(node_.state, facts.role).value_or(std::nullopt); last && has_managed)
+    keep_unless_given(start, *last, config);
   if (auto saved = write_saved_start(node_.state, facts.role, start); !saved)
     node_.log.warn("Main",
                    "cannot save this node's start options to network.json in its state directory: {}; "
@@ -252,6 +273,7 @@ void AccessFeature::make_control() {
            (removed == nullptr || !removed->is_forgotten);
   };
   hooks.hold_requests = hooks_.hold_requests;
+  hooks.was_removed = [this] { node_.on_removal(); };
   sync_.emplace(node_.peers, node_.leadership, node_.log, *store_, std::move(hooks));
   control_.emplace(AccessControl::Parts{
       .table = sync_->table(),

@@ -26,6 +26,12 @@ std::string merge_report(const std::vector<std::string>& notes) {
       notes.empty() ? "" : ": ", fmt::join(notes, "; "));
 }
 
+/// A coordinator with an older table, as after a restore, also refuses a machine that has joined again since then.
+bool proves_removal(std::string_view refusal, std::uint64_t own_version) {
+  const Value version = json::parse(refusal).value_or(Value())["access_version"];
+  return version.kind() == Value::Kind::integer && std::cmp_greater_equal(version.as_int(), own_version);
+}
+
 void survey(Peers& peers, std::vector<ServerAddress> machines,
             std::function<void(std::string_view document)> take, Job done) {
   std::vector<std::string> unnamed(machines.size());
@@ -245,6 +251,8 @@ void AccessSync::ask_coordinators(std::vector<ServerAddress> coordinators) {
           is_polling_ = false;
           return take_coordinators_table(first, response->body);
         }
+        if (response && response->status == 403 && proves_removal(response->body, store_.version()))
+          hooks_.was_removed();
         if (response && response->status == 403 && !std::exchange(is_removal_logged_, true))
           log_.error(
               "Access",

@@ -44,6 +44,7 @@ class AccessSync {
     std::function<bool(const std::string& id)> was_running = [](const std::string&) { return true; };
     /// Makes the requests of users wait, or lets them continue.
     std::function<void(bool is_held)> hold_requests = [](bool) {};
+    std::function<void()> was_removed = [] {};
   };
 
   AccessSync(Peers& peers, const Leadership& leadership, Log& log, AccessStore& store, Hooks hooks);

@@ -39,6 +39,11 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Valu
   if (!trial.uses_etcd()) return {};
   if (const std::string old = earlier_nodes(parts_.node, etcd_level, "coordinator"); !old.empty())
     return fail(Errc::conflict, "an earlier release supports only two coordinators; first upgrade " + old);
+  // etcd starts with this node's stores of services, which then replace those of the standby.
+  const Value report = parts_.node.view.own_problems();
+  for (const Value& problem : report["problems"].as_array())
+    if (!is_shared() && problem["kind"] == Value("store"))
+      return fail(Errc::conflict, "a third coordinator cannot join yet: " + problem["reason"].as_string());
   if (parts_.etcd->program().empty()) return lacks_etcd(parts_.node.facts.node_id);
   const std::string own = parts_.etcd->version();
   if (const std::string problem = etcd_version_problem(own); !problem.empty())

@@ -73,10 +73,21 @@ void renew(NodeContext& node, Enrolment& enrolment, const PeerCall& call, NodeDo
                   });
 }
 
-void issue_join_token(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
+Value with_granted_secrets(const NodeContext& node, Value token) {
+  // A new coordinator gets all that this one has.
+  const std::vector<std::string> secrets = node.secrets_of(
+      {token["coordinator"] == Value(true) ? node.facts.node_id : token["replace"].get<std::string>(),
+       read_labels(token["labels"]).value_or(Labels())});
+  if (!secrets.empty()) token.set("secrets_granted", Array(secrets.begin(), secrets.end()));
+  return token;
+}
+
+void issue_join_token(const NodeContext& node, Enrolment* enrolment, ApiContext& api, const Request& request,
+                      HttpExchange& exchange) {
   run_enrolment(enrolment, api, request, exchange, "join_token.issue", {},
-                [](Enrolment& at, const Request& issuing, const Value& body, NodeDone done) {
-                  done(at.issue_join_token(body, *issuing.caller));
+                [&node](Enrolment& at, const Request& issuing, const Value& body, NodeDone done) {
+                  const Result<Value> token = at.issue_join_token(body, *issuing.caller);
+                  done(token ? with_granted_secrets(node, *token) : token);
                 });
 }
 
@@ -130,7 +141,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                  "dial_out": {"type": "boolean"}, "no_calls": {"type": "boolean"},
                  "coordinator": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}}}}})",
                .errors = {Errc::unavailable}}},
-      {.verb = "POST", .pattern = "/admin/join-tokens", .handler = bound(&issue_join_token, enrolment),
+      {.verb = "POST", .pattern = "/admin/join-tokens", .handler = std::bind_front(&issue_join_token, std::cref(node), enrolment),
        .policy = policies::manage_nodes, .needs_writer = true, .accepts_idempotency_key = true,
        .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
                .body = R"({"type": "object", "properties": {"uses": {"type": "integer", "minimum": 1,
@@ -150,6 +161,7 @@ void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync
                .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
                  "properties": {"token": {"type": "string"}, "id": {"type": "string"},
                  "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
+                 "secrets_granted": {"type": "array", "items": {"type": "string"}},
                  "uses": {"type": "integer"}, "expires_in": {"type": "integer"}, "coordinator": {"type": "boolean"},
                  "dial_out": {"type": "boolean"}, "no_calls": {"type": "boolean"},
                  "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}})",

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "access/change_outcome.hpp"
+#include "access/rule_texts.hpp"
 #include "fleet/fan_out.hpp"
 #include "model/protocol_level.hpp"
 #include "service_layer/audit_start.hpp"
@@ -105,6 +106,17 @@ void confirm_labels(NodeContext& node, const InventorySync& inventory, Array row
           });
 }
 
+void add_secret_changes(const NodeContext& node, const ClusterView& earlier, Value& row) {
+  const std::string id = row["node_id"].as_string();
+  const std::vector<std::string> before = node.secrets_of(rule_machines(&earlier, {id}).front()),
+                                 after = node.secrets_of({id, read_labels(row["labels"]).value_or(Labels())});
+  Array granted, lost;
+  std::ranges::set_difference(after, before, std::back_inserter(granted));
+  std::ranges::set_difference(before, after, std::back_inserter(lost));
+  if (!granted.empty()) row.set("secrets_granted", std::move(granted));
+  if (!lost.empty()) row.set("secrets_to_replace", std::move(lost));
+}
+
 void change_labels(NodeContext& node, InventorySync* inventory, ApiContext& api, const Request& request,
                    HttpExchange& exchange) {
   if (inventory == nullptr) return respond_error(api, request, exchange, no_labels());
@@ -122,8 +134,10 @@ void change_labels(NodeContext& node, InventorySync* inventory, ApiContext& api,
                    respond = responder(api, request, exchange)](Result<Value> result) {
     node.audit.record_outcome(event, with_change_outcome(std::move(result)), respond);
   };
+  const ClusterViewPtr earlier = node.peers.machines();
   Result<Array> rows = inventory->change_labels(*change);
   if (!rows) return done(fail(std::move(rows.error())));
+  for (Value& row : *rows) add_secret_changes(node, *earlier, row);
   confirm_labels(node, *inventory, *std::move(rows), std::move(done));
 }
 
@@ -151,6 +165,8 @@ void add_label_routes(NodeContext& node, InventorySync* inventory) {
                  "items": {"type": "object", "required": ["node_id", "labels", "changed", "confirmed"], "properties": {
                  "node_id": {"type": "string"}, "labels": {"type": "object", "additionalProperties": {"type": "string"}},
                  "changed": {"type": "boolean"},
+                 "secrets_granted": {"type": "array", "items": {"type": "string"}},
+                 "secrets_to_replace": {"type": "array", "items": {"type": "string"}},
                  "warning": {"type": "string", "description": "Why another machine could use these labels"},
                  "confirmed": {"type": "boolean", "description": "Whether the machine itself has stored its labels"},
                  "reason": {"type": "string", "description": "Why it has not confirmed"}}}}}})",

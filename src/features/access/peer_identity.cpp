@@ -22,7 +22,8 @@ Result<CallerPtr> PeerIdentity::identify(const TlsPeer& peer, const RoutePolicy&
   const bool is_revoked = is_removed(identity->node_id, peer);
   if (is_revoked && (!policy.accepts_removed_coordinator || identity->role != "coordinator"))
     return fail(Errc::forbidden, identity->node_id + " was removed from the cluster",
-                Value{{"hint", "it can rejoin with a new join token: p2p_admin token join"}});
+                Value{{"hint", "it can rejoin with a new join token: p2p_admin token join"},
+                      {"access_version", store_->table()->version}});
   if (peer.is_early && !accepts_returning)
     return fail(Errc::unauthenticated,
                 "the certificate of " + identity->node_id + " is not valid yet by the clock of " +

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "access/access.hpp"
+#include "access/rule_texts.hpp"
 #include "fleet/hub_loss.hpp"
 #include "service_layer/api_context.hpp"
 
@@ -22,7 +23,8 @@ std::string leaving_records_text(const std::string& id, bool has_copy) {
                : "");
 }
 
-void plan_removal(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+void plan_removal(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+                  HttpExchange& exchange) {
   const Result<Value> body = read_body(api, request);
   if (!body) return respond_error(api, request, exchange, body.error());
   const Value& names = (*body)["nodes"];
@@ -38,6 +40,10 @@ void plan_removal(AccessControl* control, ApiContext& api, const Request& reques
     std::set<std::string> nodes;
     for (const Value& name : names.as_array()) nodes.insert(name.as_string());
     HubLoss::of(nodes, *table, *machines).add_to(plan);
+    if (node.facts.role == "worker")
+      plan.set("secrets_unknown", true);
+    else if (Array secrets = secrets_on(node, {nodes.begin(), nodes.end()}); !secrets.empty())
+      plan.set("secrets_to_replace", std::move(secrets));
     for (const std::string& id : nodes)
       if (const ClusterMember* const machine = machines->find(id); machine != nullptr && machine->is_node())
         records.push_back(Value{{"node_id", id},
@@ -49,10 +55,10 @@ void plan_removal(AccessControl* control, ApiContext& api, const Request& reques
 
 }  // namespace
 
-std::vector<Route> removal_routes(AccessControl* control) {
+std::vector<Route> removal_routes(const NodeContext& node, AccessControl* control) {
   // clang-format off
   return {
-      {.verb = "POST", .pattern = "/admin/removal-plan", .handler = bound(&plan_removal, control),
+      {.verb = "POST", .pattern = "/admin/removal-plan", .handler = std::bind_front(&plan_removal, std::cref(node), control),
        .policy = policies::manage_nodes,
        .doc = {.id = "planRemoval", .tag = "Access", .summary = "Show which hubs and records would leave with some machines",
                .description = "Changes nothing.",
@@ -61,6 +67,8 @@ std::vector<Route> removal_routes(AccessControl* control) {
                .example = R"({"nodes": ["dmz1"]})",
                .response = R"({"type": "object", "required": ["records"], "properties": {
                  "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
+                 "secrets_unknown": {"type": "boolean"},
+                 "secrets_to_replace": {"type": "array", "items": {"type": "string"}},
                  "records": {"type": "array", "items": {"type": "object",
                  "properties": {"node_id": {"type": "string"}, "message": {"type": "string"}}}}}})",
                .errors = {Errc::invalid_params}}},

@@ -101,7 +101,8 @@ NodeDone recorded_rule_change(ApiContext& api, const Request& request, HttpExcha
   };
 }
 
-void add_rule(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+void add_rule(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+              HttpExchange& exchange) {
   const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
   if (control == nullptr) return refuse(no_users());
   const Result<Value> body =
@@ -120,13 +121,17 @@ void add_rule(AccessControl* control, ApiContext& api, const Request& request, H
   const bool exists = same != user->rules.end();
   if (dry_run == Value(true)) {
     Value row = describe_rule(*user, exists ? *same : *rule, *api.node.peers().machines());
-    return respond_json(api, request, exchange, Value{{"rule", std::move(row)}, {"added", false}});
+    return respond_json(api, request, exchange,
+                        Value{{"rule", with_secret_warning(node, std::move(row))}, {"added", false}});
   }
   const std::string object = user->name + ' ' + rule->action;
   if (!is_start_recorded(api, request, exchange, "rule.add", object)) return;
-  control->add_rule(
-      *user, exists ? *same : *rule,
-      recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.add", object)));
+  NodeDone done = recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.add", object));
+  control->add_rule(*user, exists ? *same : *rule,
+                    [&node, done = std::move(done)](Result<Value> added) mutable {
+                      if (added) added->set("rule", with_secret_warning(node, (*added)["rule"]));
+                      done(std::move(added));
+                    });
 }
 
 void remove_rule(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -237,7 +242,7 @@ constexpr std::string_view rule_change_schema = R"({"type": "object", "required"
 
 }  // namespace
 
-std::vector<Route> rule_routes(AccessControl* control) {
+std::vector<Route> rule_routes(const NodeContext& node, AccessControl* control) {
   constexpr RoutePolicy read_own{.min_role = Role::viewer, .scope = "read:cluster"};
   // clang-format off
   return {
@@ -246,7 +251,7 @@ std::vector<Route> rule_routes(AccessControl* control) {
        .doc = {.id = "listRules", .tag = "Access", .summary = "List the rules of all users",
                .parameters = {{"user", "user_name"}}, .response = rule_list_schema,
                .errors = {Errc::not_found, Errc::unavailable}}},
-      {.verb = "POST", .pattern = "/admin/rules", .handler = bound(&add_rule, control),
+      {.verb = "POST", .pattern = "/admin/rules", .handler = std::bind_front(&add_rule, std::cref(node), control),
        .policy = policies::manage_access, .needs_writer = true, .accepts_idempotency_key = true,
        .doc = {.id = "addRule", .tag = "Access", .summary = "Allow a user one action on some machines",
                .description = "`added` is false after a dry run, and when the user has this rule already.",

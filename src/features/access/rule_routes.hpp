@@ -8,8 +8,9 @@
 namespace p2p {
 
 class AccessControl;
+struct NodeContext;
 
 /// `control` is null in local mode.
-[[nodiscard]] std::vector<Route> rule_routes(AccessControl* control);
+[[nodiscard]] std::vector<Route> rule_routes(const NodeContext& node, AccessControl* control);
 
 }  // namespace p2p

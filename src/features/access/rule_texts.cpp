@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include "feature/feature.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -63,6 +67,28 @@ Value describe_rule(const User& user, const Rule& rule, const ClusterView& machi
       .set("created_by", rule.created_by)
       .set("machines", std::move(selected))
       .set("warnings", Value(Array(warnings.begin(), warnings.end())));
+}
+
+Array secrets_on(const NodeContext& node, const Rights::Nodes& ids) {
+  std::set<std::string> secrets;
+  for (const RuleMachine& machine : rule_machines(node.peers.machines().get(), ids))
+    for (std::string& secret : node.secrets_of(machine)) secrets.insert(std::move(secret));
+  return Array(secrets.begin(), secrets.end());
+}
+
+Value with_secret_warning(const NodeContext& node, Value row) {
+  const Rule rule = Rule::read(row).value_or(Rule());
+  if (!rule.amounts_to_root() && rule.account.empty()) return row;
+  const Value secrets = secrets_on(node, row["machines"].get<Rights::Nodes>());
+  if (secrets.size() == 0) return row;
+  const std::string warning = fmt::format(
+      "this rule lets its user read {}; its machines may receive {}",
+      rule.kind() == Action::deploy
+          ? "the secrets of all services, whatever --for says, because services share the node's account"
+      : rule.amounts_to_root() ? "the secrets of all services and jobs"
+                               : "the secrets in the environment of any job that runs as " + rule.account,
+      names_text(secrets.get<std::vector<std::string>>()));
+  return row.set("warnings", Value(row["warnings"]).push_back(warning));
 }
 
 Value describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act, Role needed,

@@ -1,20 +1,38 @@
 #include "control/control.hpp"
 
 #include "control/own_copies.hpp"
+#include "feature/placements.hpp"
 
 namespace p2p {
 namespace {
+
+Value row_with_moves(const NodeContext& node) {
+  Value row = node.view.self(), copies = Value::array();
+  for (const Placements::Move& move : node.placements->moves())
+    copies.push_back(Value{{"service", move.service},
+                           {"state", move.is_moving          ? "moving"
+                                     : move.obstacle.empty() ? "moved"
+                                                             : "stuck"},
+                           {"nodes", Array(move.nodes.begin(), move.nodes.end())},
+                           {"reason", move.obstacle}});
+  if (copies.size() > 0) row.set("copies", std::move(copies));
+  return row;
+}
 
 class ControlFeature final : public Feature {
  public:
   explicit ControlFeature(NodeContext& node)
       : commands_(node.peers,
-                  {.row = [&node] { return node.view.self(); },
+                  {.row = [&node] { return row_with_moves(node); },
                    .row_of = [&node](const ClusterMember& member) { return node.view.row_of(member); },
                    .running = [&node] { return node.view.running_calls(); },
-                   .set_drained = node.set_drained,
+                   .set_drained =
+                       [&node](bool is_so) {
+                         is_so ? node.placements->drain_after_moves() : node.set_drained(false);
+                       },
                    .forget = node.forget_machine,
-                   .unlisted = node.unlisted_machine}),
+                   .unlisted = node.unlisted_machine,
+                   .is_moving = [&node] { return node.placements->is_moving(); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
         copies_(node) {
     add_node_command_routes(node, commands_);

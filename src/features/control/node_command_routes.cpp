@@ -88,7 +88,8 @@ void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
        .accepts_idempotency_key = true,
        .doc = {.id = "drainNode", .tag = "Administration",
                .summary = "Drain a node, so that it accepts no new calls",
-               .description = "Calls that are already running continue; `running_calls` in the response counts them.",
+               .description = "Calls that are already running continue; `running_calls` in the response counts them. "
+                              "A node with `copies` accepts calls until their replacements run.",
                .response = "Node",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::audit_unavailable}}},

@@ -63,7 +63,8 @@ void NodeCommands::run_here(const NodeCommandRequest& request, Done done) {
   const bool drain = request.command == NodeCommand::drain;
   node_.set_drained(drain);
   if (!drain) finish_idle([](const IdleWaiter&) { return true; });
-  if (!drain || request.wait.count() <= 0 || node_.running() == 0) return done(own_row());
+  if (!drain || request.wait.count() <= 0 || (node_.running() == 0 && !node_.is_moving()))
+    return done(own_row());
   idle_waiters_.push_back({loop_.clock().now() + request.wait, std::move(done)});
   if (idle_timer_ == 0)
     idle_timer_ = loop_.post_at(loop_.clock().now() + idle_poll_interval, [this] { check_idle(); });
@@ -71,7 +72,7 @@ void NodeCommands::run_here(const NodeCommandRequest& request, Done done) {
 
 void NodeCommands::check_idle() {
   idle_timer_ = 0;
-  const bool idle = node_.running() == 0;
+  const bool idle = node_.running() == 0 && !node_.is_moving();
   finish_idle(
       [idle, now = loop_.clock().now()](const IdleWaiter& wait) { return idle || wait.until <= now; });
   if (!idle_waiters_.empty() && idle_timer_ == 0)

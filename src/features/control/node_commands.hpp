@@ -55,6 +55,7 @@ class NodeCommands {
     std::function<void(std::string, Forgotten)> forget;  ///< through gossip
     /// A machine that has this name without being listed, because it has not come online. May be empty.
     std::function<std::optional<ClusterMember>(const std::string&)> unlisted = {};
+    std::function<bool()> is_moving = [] { return false; };  ///< whether copies are still leaving this node
   };
 
   NodeCommands(Peers& peers, Node node) : loop_(peers.loop()), peers_(peers), node_(std::move(node)) {}

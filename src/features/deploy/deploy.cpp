@@ -30,6 +30,10 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot != nullptr && slot->activity == ServiceSlot::Activity::waiting)
     return {.state = State::busy, .waits = slot->remote_dependency};
+  if (slot != nullptr && slot->lease != ServiceSlot::Lease::none)
+    return {.state = State::busy,
+            .waits = slot->step.empty() ? slot->disabled_reason : slot->step,
+            .is_leaving = slot->activity == ServiceSlot::Activity::stopping};
   if (node.services_folder.is_busy(name) || (slot != nullptr && !slot->is_idle()))
     return {.state = State::busy};
   if (slot == nullptr) return {};
@@ -48,8 +52,10 @@ void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::
     return done({});
   }
   node.actions.run(ServiceAction::reload, slot->service, longest_reload,
-                   [done = std::move(done)](const Result<Value>& reloaded) mutable {
-                     done(reloaded ? Result<void>() : fail(reloaded.error()));
+                   [&node, name, done = std::move(done)](const Result<Value>& reloaded) mutable {
+                     const ServiceSlot* const now = node.services.find_folder(name);
+                     const bool lacks_lease = now != nullptr && now->lease != ServiceSlot::Lease::none;
+                     done(reloaded || lacks_lease ? Result<void>() : fail(reloaded.error()));
                    });
 }
 

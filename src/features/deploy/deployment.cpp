@@ -14,6 +14,7 @@ using Outcome = RolloutNode::Outcome;
 
 constexpr std::array<std::string_view, 4> status_names{"running", "done", "failed", "rolled_back"};
 constexpr std::array<std::string_view, 4> outcome_names{"open", "good", "failed", "skipped"};
+constexpr std::array<std::string_view, 4> move_names{"moving", "replaced", "stuck", "stopping"};
 
 Value list_of(const std::vector<std::string>& words) {
   Value list = Value::array();
@@ -101,7 +102,22 @@ std::vector<std::string> other_packages(const std::vector<Deployment::Release>& 
   return others;
 }
 
-Value with_labels(Value value, const NodeSelector& by_labels) {
+std::optional<Copies> copies_of(const Value& value) {
+  if (value.is_null()) return std::nullopt;
+  return Copies{size_of(value["count"]), selector_of(value["among"]),
+                std::chrono::milliseconds(size_of(value["replace_after_ms"])), value["exclusive"].get<bool>(),
+                value["credential"].is_null()
+                    ? std::nullopt
+                    : std::optional(TokenOrigin::read(value["credential"]).value_or(TokenOrigin()))};
+}
+
+Value with_origin(Value value, const NodeSelector& by_labels, const std::optional<Copies>& copies) {
+  if (copies)
+    value.set("copies", Value{{"count", copies->count},
+                              {"among", selector_value(copies->among)},
+                              {"replace_after_ms", copies->replace_after.count()},
+                              {"exclusive", copies->is_exclusive},
+                              {"credential", copies->credential ? copies->credential->to_value() : Value()}});
   if (!by_labels.empty()) value.set("by_labels", selector_value(by_labels));
   return value;
 }
@@ -110,8 +126,9 @@ Value with_labels(Value value, const NodeSelector& by_labels) {
 Value placement_value(const Deployment::Before& placement) {
   Value history = Value::array(), canaries = Value::object();
   for (const Deployment::Release& release : placement.history)
-    history.push_back(with_labels(
-        Value{{"package", release.package}, {"select", selector_value(release.select)}}, release.by_labels));
+    history.push_back(
+        with_origin(Value{{"package", release.package}, {"select", selector_value(release.select)}},
+                    release.by_labels, release.copies));
   for (const auto& [node, package] : placement.canaries) canaries.set(node, package);
   Value value{{"package", placement.package},
               {"select", selector_value(placement.select)},
@@ -119,7 +136,7 @@ Value placement_value(const Deployment::Before& placement) {
               {"history", std::move(history)},
               {"canaries", std::move(canaries)},
               {"replace", placement.replace}};
-  return with_labels(std::move(value), placement.by_labels);
+  return with_origin(std::move(value), placement.by_labels, placement.copies);
 }
 
 /// A table of protocol level 1 does not say where earlier versions ran, so they get today's selection.
@@ -127,13 +144,14 @@ Deployment::Before placement_of(const Value& value) {
   Deployment::Before placement{value["package"].as_string(), selector_of(value["select"]), {}};
   placement.replace = value["replace"].get<bool>();
   placement.by_labels = selector_of(value["by_labels"]);
+  placement.copies = copies_of(value["copies"]);
   if (value["history"].is_null())
     for (std::string& package : words_of(value["previous"]))
       placement.history.push_back({std::move(package), placement.select});
   else
     for (const Value& release : value["history"].as_array())
       placement.history.push_back({release["package"].as_string(), selector_of(release["select"]),
-                                   selector_of(release["by_labels"])});
+                                   selector_of(release["by_labels"]), copies_of(release["copies"])});
   if (!value["canaries"].is_null())
     for (const auto& [node, package] : value["canaries"].as_object())
       placement.canaries[node] = package.as_string();
@@ -141,8 +159,14 @@ Deployment::Before placement_of(const Value& value) {
 }
 
 Value deployment_value(const Deployment& deployment) {
-  Value value = placement_value({deployment.package, deployment.select, deployment.history,
-                                 deployment.canaries, deployment.replace, deployment.by_labels});
+  Value value =
+      placement_value({deployment.package, deployment.select, deployment.history, deployment.canaries,
+                       deployment.replace, deployment.by_labels, deployment.copies});
+  Value epochs = Value::object(), moves = Value::object();
+  for (const auto& [node, epoch] : deployment.epochs) epochs.set(node, epoch);
+  for (const auto& [node, move] : deployment.moves)
+    moves.set(node, move_names[static_cast<std::size_t>(move)]);
+  if (deployment.copies) value.set("epochs", std::move(epochs)).set("moves", std::move(moves));
   value.set("service", deployment.service).set("replace_on", list_of(deployment.replace_on));
   value.set("by", deployment.by).set("at", deployment.at).set("rollout", rollout_value(deployment.rollout));
   if (deployment.credential && deployment.is_rolling())
@@ -165,7 +189,13 @@ Deployment deployment_of(const Value& value) {
                         .before = {},
                         .rollout = rollout_of(value["rollout"]),
                         .credential = TokenOrigin::read(value["credential"]),
-                        .by_labels = std::move(placement.by_labels)};
+                        .by_labels = std::move(placement.by_labels),
+                        .copies = std::move(placement.copies)};
+  if (deployment.copies) {
+    for (const auto& [node, epoch] : value["epochs"].as_object()) deployment.epochs[node] = size_of(epoch);
+    for (const auto& [node, move] : value["moves"].as_object())
+      deployment.moves[node] = named<CopyMove>(move_names, move);
+  }
   if (const Value& before = value["before"]; !before.is_null()) deployment.before = placement_of(before);
   return deployment;
 }
@@ -195,6 +225,29 @@ bool Deployment::may_replace(std::string_view node) const {
 }
 
 std::vector<std::string> Deployment::previous() const { return other_packages(history, package); }
+
+bool Deployment::is_placed_on(const Value& node) const {
+  const auto is_in = [&](const auto& placement) {
+    return placement.canaries.contains(node["node_id"].get<std::string>()) ||
+           (!placement.package.empty() && placement.select.matches(node));
+  };
+  return is_in(*this) || (before && !is_exclusive() && is_in(*before));
+}
+
+void DeploymentTable::assign_epochs(std::uint64_t highest, WallTime now) {
+  const auto time = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
+  const std::uint64_t next = std::max({last_epoch + 1, highest + 1, static_cast<std::uint64_t>(time)});
+  const bool is_behind = last_epoch < highest;
+  for (Deployment& each : deployments) {
+    std::erase_if(each.epochs, [&](const auto& held) {
+      return is_behind || !each.has_number() || !each.is_placed_on(Value{{"node_id", held.first}});
+    });
+    if (is_behind || (each.copies && last_epoch == 0)) last_epoch = next;
+    if (!each.has_number()) continue;
+    for (const std::string& id : each.select.exact_ids())
+      if (each.epochs.try_emplace(id, next).second) last_epoch = next;
+  }
+}
 
 const Deployment* DeploymentTable::find(std::string_view service) const noexcept {
   const auto found = std::ranges::find(deployments, service, &Deployment::service);
@@ -227,7 +280,7 @@ Result<void> DeploymentTable::add(Deployment deployment) {
 std::string DeploymentTable::serialise() const {
   Value all = Value::array();
   for (const Deployment& deployment : deployments) all.push_back(deployment_value(deployment));
-  return json::dump(Value{{"version", version}, {"deployments", std::move(all)}});
+  return json::dump(Value{{"version", version}, {"deployments", std::move(all)}, {"last_epoch", last_epoch}});
 }
 
 Result<DeploymentTable> DeploymentTable::parse(std::string_view text) {
@@ -235,6 +288,7 @@ Result<DeploymentTable> DeploymentTable::parse(std::string_view text) {
   if (!document) return fail(Errc::invalid_params, "deployments: " + document.error().message());
   try {
     DeploymentTable table{.version = static_cast<std::uint64_t>((*document)["version"].as_int())};
+    table.last_epoch = size_of((*document)["last_epoch"]);
     for (const Value& deployment : (*document)["deployments"].as_array())
       table.deployments.push_back(deployment_of(deployment));
     return table;
@@ -248,6 +302,14 @@ Wanted wanted_on(const Deployment& deployment, const Value& node, const std::vec
   const bool is_partial =
       (deployment.is_rolling() && !rollout.is_rolling_back) || rollout.status == RolloutStatus::failed;
   const auto id_of = [](const Value& row) { return row["node_id"].get<std::string>(); };
+  if (deployment.copies) {
+    const auto is_placed = [&](const Value& row) { return deployment.is_placed_on(row); };
+    if (!is_placed(node) && std::ranges::none_of(neighbours, is_placed)) return {Wanted::Kind::nothing, {}};
+    // A replacement does not get the version of a canary, or of a rollout that has failed.
+    if (is_partial && rollout.find(id_of(node)) == nullptr && deployment.select.matches(node) &&
+        !deployment.canaries.contains(id_of(node)))
+      return {Wanted::Kind::package, deployment.before ? deployment.before->package : deployment.package};
+  }
   if (is_partial)
     return rollout.has_reached(id_of(node)) ? Wanted{Wanted::Kind::package, rollout.package} : Wanted{};
   if (const auto canary = deployment.canaries.find(id_of(node)); canary != deployment.canaries.end())
@@ -282,6 +344,11 @@ bool is_deployed_to(const Deployment& deployment, const Value& node, std::string
          (deployment.package == package || std::ranges::any_of(deployment.history, [&](const auto& release) {
             return release.package == package;
           }));
+}
+
+NodeSelector selector_of_ids(std::vector<std::string> ids) {
+  if (ids.empty()) ids = {"!*"};  // an empty selector would mean all
+  return {.nodes = std::move(ids)};
 }
 
 Value selector_value(const NodeSelector& select) {

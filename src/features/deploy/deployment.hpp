@@ -58,6 +58,20 @@ struct Rollout {
   [[nodiscard]] std::size_t count(RolloutNode::Outcome outcome) const noexcept;
 };
 
+/// `deploy --copies`: the leader chooses the nodes, and puts their ids in Deployment::select.
+struct Copies {
+  static constexpr std::int64_t max_count = 1'000;  ///< the leader asks each holder once a second
+  std::size_t count = 0;                            ///< 0: one on every node of `among`
+  NodeSelector among{};
+  std::chrono::milliseconds replace_after{30'000};
+  bool is_exclusive = false;
+  std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where new copies go
+};
+
+/// How far a copy is that has to leave its node. A `replaced` one only finishes its calls. A `stopping` one is being
+/// stopped by its node, and keeps its epoch until then.
+enum class CopyMove { moving, replaced, stuck, stopping };
+
 struct Deployment {
   static constexpr std::size_t max_previous = 3;  ///< versions; as many as nodes keep
   static constexpr std::size_t max_history = 8;   ///< releases, which may differ only in their selection
@@ -67,7 +81,9 @@ struct Deployment {
     std::string package;
     NodeSelector select{};
     NodeSelector by_labels{};
+    std::optional<Copies> copies{};
   };
+  using Moves = std::map<std::string, CopyMove, std::less<>>;        ///< by node id
   using Canaries = std::map<std::string, std::string, std::less<>>;  ///< packages by node id
 
   /// What was wanted before the running rollout.
@@ -78,6 +94,7 @@ struct Deployment {
     Canaries canaries{};
     bool replace = false;
     NodeSelector by_labels{};
+    std::optional<Copies> copies{};
   };
 
   std::string service;
@@ -94,7 +111,16 @@ struct Deployment {
   /// The selector with labels from which the ids in `select` were made, or an empty one. It places nothing, so nodes that
   /// do not know it act the same.
   NodeSelector by_labels{};
+  std::optional<Copies> copies{};
+  std::map<std::string, std::uint64_t, std::less<>> epochs{};  ///< by node id; only with a number of copies
+  Moves moves{};
 
+  [[nodiscard]] bool has_number() const noexcept { return copies && copies->count > 0; }
+  [[nodiscard]] bool is_exclusive() const noexcept { return copies && copies->is_exclusive; }
+  /// The nodes that have the service or may get it.
+  [[nodiscard]] const NodeSelector& candidates() const noexcept { return copies ? copies->among : select; }
+  /// Whether the node with this row is to run some version, if only until the rollout is done.
+  [[nodiscard]] bool is_placed_on(const Value& node) const;
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
   /// Whether a folder that was put on this node by hand may be replaced.
   [[nodiscard]] bool may_replace(std::string_view node) const;
@@ -109,7 +135,11 @@ struct DeploymentTable {
 
   std::uint64_t version = 0;
   std::vector<Deployment> deployments{};
+  std::uint64_t last_epoch = 0;  ///< 0: copies have never been used
 
+  /// Gives new placements an epoch, and all of them if this table has not seen the epoch `highest`. Epochs are at least
+  /// the time in milliseconds, because versions repeat after a backup is restored.
+  void assign_epochs(std::uint64_t highest, WallTime now);
   [[nodiscard]] const Deployment* find(std::string_view service) const noexcept;
   [[nodiscard]] Deployment* find(std::string_view service) noexcept;
   /// Of a service that the table does not have. When it is full, the one that was removed longest ago makes room;
@@ -142,6 +172,9 @@ struct Wanted {
 /// Whether the node with this row may download the package: it is to run there, a rollout is bringing it there, or the
 /// node returns to it if that rollout fails.
 [[nodiscard]] bool is_deployed_to(const Deployment& deployment, const Value& node, std::string_view package);
+
+/// Selects exactly these nodes, also if there are none.
+[[nodiscard]] NodeSelector selector_of_ids(std::vector<std::string> ids);
 
 /// The selector as in the body of a broadcast; members that select nothing are left out.
 [[nodiscard]] Value selector_value(const NodeSelector& select);

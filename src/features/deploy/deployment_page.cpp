@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "deploy/placement.hpp"
 #include "deploy/rollout.hpp"
 
 namespace p2p {
@@ -45,6 +49,9 @@ std::set<std::string> nodes_of(const Deployment& deployment, const FleetNodes& f
     const bool is_selected = !deployment.package.empty() && deployment.select.matches(node.row);
     const bool is_unconfirmed = node.report(deployment.service) == nullptr &&
                                 std::ranges::count(deployment.rollout.removes, node.id) > 0;
+    if (deployment.copies && node.is_off && !is_selected && !is_unconfirmed) continue;  // it was replaced
+    if (deployment.is_exclusive() && !is_selected && node.wanted(deployment).kind != Wanted::Kind::nothing)
+      continue;  // it only shares the holder's folder
     if (node.is_expected() && (is_selected || is_unconfirmed || deployment.canaries.contains(node.id) ||
                                !node.installed(deployment.service).empty()))
       ids.insert(node.id);
@@ -85,7 +92,7 @@ NodeCondition condition_of(const Deployment& deployment, const FleetNode& node, 
   const bool has_failed = planned != nullptr && planned->outcome == RolloutNode::Outcome::failed;
   const bool is_running = report != nullptr && report->state == ServiceState::running;
   const bool is_absent = report == nullptr || report->state == ServiceState::absent;
-  if (node.is_off) return {"waiting", std::string(not_reachable)};
+  if (node.is_off || (deployment.copies && node.is_silent)) return {"waiting", std::string(not_reachable)};
   if (rollout.status == RolloutStatus::rolled_back && rollout.has_reached(node.id) &&
       (is_running || is_absent) && (running != rollout.package || running == wanted.package))
     return {"rolled_back", has_failed ? planned->error : ""};
@@ -113,6 +120,8 @@ Value node_page(const Deployment& deployment, const FleetNode& node) {
             {"error", text_or_null(condition.error)},
             {"pending", node.is_off},
             {"edits", running.empty() ? Value() : text_or_null(node.report(deployment.service)->edits)}};
+  if (const auto held = deployment.epochs.find(node.id); held != deployment.epochs.end())
+    row.set("epoch", held->second);
   const RolloutNode* const planned = deployment.rollout.find(node.id);
   if (planned == nullptr) return row;
   row.set("step", planned->step).set("before", text_or_null(planned->before));
@@ -120,7 +129,52 @@ Value node_page(const Deployment& deployment, const FleetNode& node) {
   return row;
 }
 
+std::size_t running_copies(const Deployment& deployment, const FleetNodes& fleet) {
+  return static_cast<std::size_t>(std::ranges::count_if(deployment.select.nodes, [&](const std::string& id) {
+    const FleetNode* const node = find_node(fleet, id);
+    const ServiceReport* const report = node == nullptr ? nullptr : node->report(deployment.service);
+    return report != nullptr && report->is_up && !node->is_off && !node->is_silent &&
+           node->row["state"] != Value("draining");
+  }));
+}
+
+Value copies_page(const Deployment& deployment, const FleetNodes& fleet) {
+  if (!deployment.copies) return {};
+  const Copies& copies = *deployment.copies;
+  return Value{{"wanted", copies.count > 0 ? Value(copies.count) : Value("all")},
+               {"running", running_copies(deployment, fleet)},
+               {"select", selector_value(copies.among)},
+               {"replace_after_ms", copies.replace_after.count()},
+               {"exclusive", copies.is_exclusive},
+               {"shortfall", text_or_null(shortfall_of(deployment, fleet))}};
+}
+
 }  // namespace
+
+std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) {
+  if (!deployment.copies) return {};
+  const Copies& copies = *deployment.copies;
+  const std::size_t placed = deployment.select.exact_ids().size();
+  const std::size_t present = deployment.is_rolling() ? placed : running_copies(deployment, fleet);
+  std::vector<std::string> older, silent, parts;
+  std::size_t able = 0;
+  for (const FleetNode& node : fleet) {
+    if (node.is_off || !copies.among.matches(node.row)) continue;
+    if (!knows_copies(node)) older.push_back(node.id);
+    if (node.is_silent) silent.push_back(node.id);
+    if (can_take_copy(node)) ++able;
+  }
+  const std::size_t wanted = copies.count > 0 ? copies.count : able + older.size();
+  if (present >= wanted || (copies.count == 0 && older.empty() && placed >= wanted)) return {};
+  parts.push_back(fmt::format("{} of {} {} {}", present, wanted, wanted == 1 ? "copy" : "copies",
+                              deployment.is_rolling() ? "placed" : "running"));
+  if (std::min(able, placed) < copies.count) parts.emplace_back("too few matching machines are available");
+  if (!silent.empty()) parts.push_back(fmt::format("no response from {}", fmt::join(silent, ", ")));
+  if (!older.empty()) parts.push_back(fmt::format("p2p_admin is too old on {}", fmt::join(older, ", ")));
+  if (copies.credential)
+    parts.push_back("copies go only where the rules of " + copies.credential->subject + " allow");
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
 
 Value deployment_page(const Deployment& deployment, const FleetNodes& fleet, const std::string& stalled) {
   Value nodes = Value::array(), canaries = Value::object();
@@ -136,6 +190,7 @@ Value deployment_page(const Deployment& deployment, const FleetNodes& fleet, con
                {"previous", previous.empty() ? Value() : Value(previous.front())},
                {"versions", texts_page(previous)},
                {"select", selector_value(deployment.select)},
+               {"copies", copies_page(deployment, fleet)},
                {"labels", texts_page(deployment.by_labels.labels)},
                {"uncovered", texts_page(uncovered_nodes(deployment, fleet))},
                {"canaries", std::move(canaries)},

@@ -11,4 +11,7 @@ namespace p2p {
 [[nodiscard]] Value deployment_page(const Deployment& deployment, const FleetNodes& fleet,
                                     const std::string& stalled = {});
 
+/// Why the deployment has fewer copies than it should; empty if it has not.
+[[nodiscard]] std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet);
+
 }  // namespace p2p

@@ -10,6 +10,7 @@
 
 #include "deploy/new_settings.hpp"
 #include "deploy/package.hpp"
+#include "deploy/placement.hpp"
 #include "deploy/rollout.hpp"
 #include "fleet/broadcast.hpp"
 #include "model/method_path.hpp"
@@ -55,7 +56,7 @@ Result<Chosen> choose_same(const Deployment* current, const std::string& service
                     .with("hint", "select its nodes instead of using --same-nodes"));
   Chosen chosen;
   for (const FleetNode& node : fleet)
-    if (node.is_expected() && current->select.matches(node.row)) chosen.push_back(&node);
+    if (node.is_expected() && current->candidates().matches(node.row)) chosen.push_back(&node);
   if (chosen.empty())
     return fail(
         Error(Errc::node_not_found, service + ": no node matches its selection any more; select other nodes")
@@ -194,6 +195,72 @@ Result<void> check_can_be_tried(const Deployment& next, bool is_canary, const Ch
                     next.service));
 }
 
+/// A request keeps what it does not mention of the current copies. `matching`: the nodes that it selects.
+Result<std::optional<Copies>> copies_for(const Deployment* current, const DeploymentRequest& request,
+                                         bool keeps_selection, const Chosen& matching,
+                                         const FleetNodes& fleet) {
+  std::optional<Copies> copies = current != nullptr ? current->copies : std::nullopt;
+  if (request.copies && !copies) copies.emplace();
+  if (request.copies) copies->count = *request.copies;
+  const bool is_exclusive = std::ranges::count(request.settings, exclusive_setting) > 0;
+  if (request.is_canary && (is_exclusive || (copies && copies->is_exclusive)))
+    return fail(Errc::invalid_params,
+                "canary: an exclusive service has only one copy; deploy it without --canary");
+  if (is_exclusive && (!copies || copies->count != 1))
+    return fail(Errc::invalid_params, "service.toml: an exclusive service requires --copies 1");
+  if (request.replace_after && (!copies || copies->count == 0))
+    return fail(Errc::invalid_params,
+                "replace_after_ms (--replace-after): requires a number of copies; add --copies N");
+  if (!copies) return copies;
+  if (request.is_canary) {
+    if (std::ranges::any_of(matching, [&](const FleetNode* node) {
+          return node->wanted(*current).kind == Wanted::Kind::nothing;
+        }))
+      return fail(Errc::conflict, fmt::format("canary: select only nodes that hold a copy: {}",
+                                              fmt::join(current->select.exact_ids(), ", ")));
+    return copies;
+  }
+  copies->is_exclusive = is_exclusive;
+  copies->replace_after = request.replace_after.value_or(copies->replace_after);
+  const NodeSelector select =
+      keeps_selection ? current->candidates() : request.options.select.resolved(fleet_rows(fleet));
+  copies->among = {
+      .nodes = select.nodes, .roles = select.roles, .tags = select.tags, .labels = select.labels};
+  if (select.services.empty() && select.status.empty() && !select.among) return copies;
+  if (copies->count == 0)
+    return fail(
+        Errc::invalid_params,
+        "copies: 'all' cannot follow --where, --service or --status; select by label, tag, role or name");
+  copies->among.nodes = ids_of(matching, [](const FleetNode&) { return true; });
+  return copies;
+}
+
+/// Sets `next.select` to the holders of its copies, and returns them. Those of `current` are preferred.
+Result<Chosen> choose_holders(const Deployment* current, Deployment& next, const FleetNodes& fleet) {
+  using State = CopySite::State;
+  std::vector<CopySite> sites;
+  std::vector<std::string> ids;
+  for (const FleetNode& node : fleet) {
+    if (!node.is_expected() || !knows_copies(node) || !next.copies->among.matches(node.row)) continue;
+    ids.push_back(node.id);
+    const bool holds = current != nullptr && current->is_placed_on(node.row);
+    if (holds || can_take_copy(node))
+      sites.push_back(CopySite::of(node, next.service,
+                                   !holds                ? State::free
+                                   : can_take_copy(node) ? State::running
+                                                         : State::lost));
+  }
+  if (next.has_number()) ids = place_copies(*next.copies, std::move(sites)).holders;
+  if (ids.empty())
+    return fail(
+        Errc::conflict,
+        "copies: every selected node is off, drained or runs an older p2p_admin; nothing was changed");
+  Chosen chosen;
+  for (const std::string& id : ids) chosen.push_back(find_node(fleet, id));
+  next.select = selector_of_ids(std::move(ids));
+  return chosen;
+}
+
 /// Undoes the rollout that is running or has stopped.
 Deployment plan_stop(const Deployment& current, const FleetNodes& fleet, const Author& author) {
   Deployment next = current;
@@ -229,6 +296,17 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
     } else if (key == "healthy_for_ms" && value.kind() == Value::Kind::integer && value.as_int() >= 0 &&
                value.as_int() <= most_healthy.count()) {
       request.healthy_for = std::chrono::milliseconds(value.as_int());
+    } else if (key == "copies") {
+      const std::int64_t count = value.kind() == Value::Kind::integer ? value.as_int() : 0;
+      if (value != Value("all") && (count < 1 || count > Copies::max_count))
+        return fail(Errc::invalid_params,
+                    fmt::format("copies: expected a number from 1 to {}, or 'all'", Copies::max_count));
+      request.copies = static_cast<std::size_t>(count);
+    } else if (key == "replace_after_ms") {
+      request.replace_after.emplace(value.kind() == Value::Kind::integer ? value.as_int() : 0);
+      if (*request.replace_after < std::chrono::seconds(1) || *request.replace_after > std::chrono::hours(24))
+        return fail(Errc::invalid_params,
+                    "replace_after_ms (--replace-after): expected 1 second to 24 hours");
     } else if (key == "settings" && value.is_array() &&
                std::ranges::all_of(value.as_array(), &Value::is_string)) {
       for (const Value& name : value.as_array()) request.settings.push_back(name.as_string());
@@ -238,7 +316,7 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
       return fail(Errc::invalid_params,
                   key.substr(0, 64) +
                       ": unknown field or invalid value; the fields are service and package (strings), "
-                      "settings (a list of strings), "
+                      "settings (a list of strings), copies, replace_after_ms, "
                       "select, batch, max_failures, healthy_for_ms (up to 3600000), and rollback, replace, "
                       "canary, same_nodes and dry_run (true or false)");
     }
@@ -262,6 +340,9 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
     return fail(
         Errc::invalid_params,
         "same_nodes (--same-nodes): cannot be combined with selectors or a canary; use only one of them");
+  if (request.is_canary && (request.copies || request.replace_after))
+    return fail(Errc::invalid_params,
+                "canary: it updates existing copies; omit --copies and --replace-after");
   if (request.is_canary && request.options.select.empty())
     return fail(Error(Errc::invalid_params, "canary: no nodes are selected").with("hint", "add --node NAME"));
   return request;
@@ -269,8 +350,10 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
 
 Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
                                    const FleetNodes& fleet, const Author& author) {
+  const bool keeps_selection =
+      request.keeps_selection || (current != nullptr && current->copies && request.options.select.empty());
   Result<Chosen> chosen =
-      request.keeps_selection ? choose_same(current, request.service, fleet) : choose(request.options, fleet);
+      keeps_selection ? choose_same(current, request.service, fleet) : choose(request.options, fleet);
   if (!chosen) return fail(chosen.error());
   // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.
   const bool is_canary = request.is_canary && current != nullptr && !current->package.empty();
@@ -281,9 +364,16 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                     .with("hint", fmt::format("follow it with p2p_admin deploy watch {0}, or undo it with "
                                               "p2p_admin deploy rollback {0}",
                                               request.service)));
+  Result<std::optional<Copies>> copies = copies_for(current, request, keeps_selection, *chosen, fleet);
+  if (!copies) return fail(copies.error());
+  Deployment next{.service = request.service,
+                  .package = request.package,
+                  .replace = request.replace,
+                  .copies = *std::move(copies)};
+  if (next.copies && !is_canary) chosen = choose_holders(current, next, fleet);
+  if (!chosen) return fail(chosen.error());
   if (auto checked = check_settings(request, *chosen, fleet); !checked) return fail(checked.error());
   if (auto checked = check_by_hand(request, *chosen); !checked) return fail(checked.error());
-  Deployment next{.service = request.service, .package = request.package, .replace = request.replace};
   if (is_canary) {
     if (auto checked = check_canary(*current, *chosen); !checked) return fail(checked.error());
     next.package = current->package;
@@ -297,10 +387,10 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
       std::erase(next.replace_on, node->id);
       if (request.replace) next.replace_on.push_back(node->id);
     }
-  } else if (current != nullptr && request.keeps_selection) {
+  } else if (!next.copies && current != nullptr && request.keeps_selection) {
     next.select = current->select;
     next.by_labels = current->by_labels;
-  } else {
+  } else if (!next.copies) {
     const NodeSelector select = request.options.select.resolved(fleet_rows(fleet));
     next.select = settled(select, *chosen, fleet);
     next.by_labels = label_selector(select, fleet);
@@ -327,11 +417,11 @@ std::optional<std::vector<std::string>> widening(const Deployment* current, cons
     return std::nullopt;
   std::vector<std::string> added;
   for (const FleetNode& node : fleet)
-    if (node.is_expected() && next.select.matches(node.row) && !current->select.matches(node.row))
+    if (node.is_expected() && next.candidates().matches(node.row) && !current->candidates().matches(node.row))
       added.push_back(node.id);
-  const bool was_everywhere =
-      current->select.empty() || selector_value(current->select) == selector_value({.nodes = {"*"}});
-  if (added.empty() && (was_everywhere || !next.select.empty())) return std::nullopt;
+  const bool was_everywhere = current->candidates().empty() ||
+                              selector_value(current->candidates()) == selector_value({.nodes = {"*"}});
+  if (added.empty() && (was_everywhere || !next.candidates().empty())) return std::nullopt;
   return added;
 }
 
@@ -351,6 +441,9 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
     next.package = current.history.front().package;
     next.select = current.history.front().select;
     next.by_labels = current.history.front().by_labels;
+    next.copies = current.history.front().copies;
+    if (auto held = next.copies ? choose_holders(&current, next, fleet) : Chosen(); !held)
+      return fail(held.error());
     next.history.erase(next.history.begin());
     // --replace was given for the nodes of the current selection.
     next.replace = current.replace && selector_value(next.select) == selector_value(current.select);

@@ -23,6 +23,8 @@ struct DeploymentRequest {
   bool keeps_selection = false;  ///< `same_nodes`
   std::vector<std::string>
       settings{};  ///< top-level keys of service.toml; a dry run may have no package to read
+  std::optional<std::size_t> copies{};  ///< as Copies::count
+  std::optional<std::chrono::milliseconds> replace_after{};
 
   [[nodiscard]] static Result<DeploymentRequest> read(Value body);
 };

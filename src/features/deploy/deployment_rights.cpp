@@ -15,7 +15,9 @@ std::vector<std::string> affected_nodes(const Deployment* current, const Deploym
     if (deployment.package.empty() && !deployment.is_rolling()) return;
     for (const auto& [id, package] : deployment.canaries) ids.insert(id);
     for (const FleetNode& node : fleet)
-      if (node.is_expected() && deployment.select.matches(node.row)) ids.insert(node.id);
+      if (node.is_expected() &&
+          (deployment.select.matches(node.row) || deployment.candidates().matches(node.row)))
+        ids.insert(node.id);
   };
   if (!next.rollout.is_canary) {
     add_nodes_of(next);

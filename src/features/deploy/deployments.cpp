@@ -14,6 +14,7 @@
 #include "deploy/deployment_rights.hpp"
 #include "deploy/new_settings.hpp"
 #include "deploy/package.hpp"
+#include "framework/service_registry.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "service_layer/live_events.hpp"
@@ -62,6 +63,8 @@ Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies
   table_.set_tag_suffix(folder_);
   table_.on_change([this](bool) { table_changed(); });
   share_table();
+  node.placements = this;
+  refuse_calls_ = std::exchange(node.set_drained, std::bind_front(&Deployments::set_drained, this));
 }
 
 void Deployments::share_table() {
@@ -76,7 +79,9 @@ void Deployments::share_table() {
     return accepted ? Result<void>() : fail(accepted.error());
   };
   const auto reissue = [this] {
-    return table_.commit([](DeploymentTable& table) {
+    // After `recover`, the lost majority may have made placements that this table does not have.
+    if (highest_epoch_ > 0 && was_shared_ && !node_.leadership.store().is_shared()) ++highest_epoch_;
+    return commit([](DeploymentTable& table) {
       table.version += versions_to_skip;
       return Result<void>();
     });
@@ -88,6 +93,8 @@ void Deployments::share_table() {
 void Deployments::tick() {
   const bool has_changed = refresh_table();
   table_.tick();
+  keep_copies();
+  continue_drain();
   if (has_changed) return;
   keep_services();
   run_rollouts();
@@ -163,8 +170,13 @@ void Deployments::keep_services() {
                       .is_watched = deployment.is_rolling(),
                       .is_deploying = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
                                       deployment.rollout.has_reached(node_.facts.node_id),
-                      .attempt = deployment.at});
+                      .attempt = deployment.at,
+                      .epoch = !deployment.is_exclusive() && deployment.epochs.contains(self->id)
+                                   ? deployment.epochs.at(self->id)
+                                   : 0});
   keeper_.keep(orders);
+  for (const ServiceKeeper::Order& order : orders)
+    stop_if_replaced(*table_.snapshot().find(order.service), order.wanted);
 }
 
 std::vector<Value> Deployments::neighbours_of(const ClusterMember& member) const {
@@ -183,8 +195,10 @@ std::vector<Value> Deployments::neighbours_of(const ClusterMember& member) const
 void Deployments::table_changed() {
   const DeploymentTable& table = table_.snapshot();
   const DeploymentTable before = std::exchange(applied_, table);
+  highest_epoch_ = std::max(highest_epoch_, table.last_epoch);
   stalled_.clear();
   for (const Deployment& deployment : table.deployments) {
+    node_.services.set_interchangeable(deployment.service, deployment.has_number());
     const Deployment* const old = before.find(deployment.service);
     const Rollout &now = deployment.rollout, then = old == nullptr ? Rollout() : old->rollout;
     const bool is_same = old != nullptr && old->at == deployment.at && now.status == then.status &&
@@ -207,6 +221,7 @@ void Deployments::table_changed() {
                                 node_.clock.wall());
   }
   keep_services();
+  continue_drain();
 }
 
 std::string Deployments::unstored_problem() const {
@@ -233,6 +248,7 @@ void Deployments::report(const std::string& from, std::uint64_t version, const s
   for (const Deployment& deployment : table_.snapshot().deployments)
     services.push_back(keeper_.report(deployment.service).to_value());
   Value page{{"version", table_.snapshot().version}, {"folder", folder_}};
+  if (drain_) page.set("drain", drain_stage() == DrainStage::idle ? "idle" : "leaving");
   // A failure with an earlier table says nothing about this one: the disk may have room again.
   if (std::string problem = unstored_problem(); !problem.empty() && table_.unstored().version >= version)
     page.set("problem", std::move(problem));
@@ -307,7 +323,7 @@ void Deployments::advance_rollouts() {
 }
 
 bool Deployments::save(const Store::Edit& edit) {
-  const Result<void> saved = table_.commit(edit);
+  const Result<void> saved = commit(edit);
   if (!saved && is_store_error(saved.error())) return false;  // the next writer continues
   const std::string why = saved ? "" : saved.error().message() + "; rollouts wait until it can be written";
   if (std::exchange(stalled_, why) != why && !saved) node_.log.error("Deploy", "{}", why);
@@ -369,22 +385,37 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
       std::make_shared<const Caller>(by), {.action = Action::deploy, .object = service},
       affected_nodes(table_.snapshot().find(service), *planned, nodes));
   if (!admitted) return fail(admitted.error());
-  if (is_dry_run) return deployment_page(*planned, nodes).set("dry_run", true);
+  if (auto checked = planned->copies ? check_copies_survive(nodes) : Result<void>(); !checked)
+    return fail(checked.error());
+  Value warnings = Value::array();
+  if (planned->copies && table_.snapshot().last_epoch == 0)
+    warnings.push_back(
+        "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "
+        "1.2.0 or earlier");
+  if (planned->is_exclusive() && node_.leadership.is_networked())
+    warnings.push_back(service +
+                       " is exclusive, so it stops when its node reaches no writer (the coordinator that "
+                       "makes changes) for 30 s");
+  if (is_dry_run) return deployment_page(*planned, nodes).set("dry_run", true).set("warnings", warnings);
+  if (auto raised = planned->copies ? raise_format() : Result<void>(); !raised) return fail(raised.error());
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
     Deployment* const current = table.find(service);
     Result<Deployment> next = plan(current);  // another node of this machine may have changed the table
     if (!next) return fail(next.error());
     next->credential = (*admitted)->credential;
+    if (next->copies && !next->rollout.is_canary && !next->rollout.is_rolling_back)
+      next->copies->credential =
+          by.role == Role::admin ? std::nullopt : std::optional(next->credential.value_or(TokenOrigin()));
     if (current == nullptr) return table.add(*std::move(next));
     *current = *std::move(next);
     return {};
   };
-  if (auto changed = table_.commit(edit); !changed)
+  if (auto changed = commit(edit); !changed)
     return fail(changed.error().code(),
                 changed.error().message() + (is_store_error(changed.error()) ? "" : "; no node was changed"),
                 changed.error().detail());
   ask_all({}, [] {});  // tells them the new version
-  Value page = deployment_page(*table_.snapshot().find(service), nodes);
+  Value page = deployment_page(*table_.snapshot().find(service), nodes).set("warnings", warnings);
   if (const std::vector<std::string>& rules = (*admitted)->rules; !rules.empty())
     page.set("rules", Array(rules.begin(), rules.end()));
   return page;
@@ -407,15 +438,20 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
     return done(fail(Errc::forbidden,
                      "package: the same files were already deployed as another service, so deploying them "
                      "under this name requires the admin role; ask an administrator to deploy them"));
-  const auto is_older = [](const Value& row) { return protocol_level_of(row) < new_settings_level; };
-  if (const Value rows = node_.view.known_nodes(); std::ranges::none_of(rows.as_array(), is_older))
-    return plan_and_start(*read, by, std::move(done));
-  auto next = [this, request = *read, by,
-               done = std::move(done)](const std::vector<std::string>& keys) mutable {
-    request.settings.insert(request.settings.end(), keys.begin(), keys.end());
-    plan_and_start(request, by, std::move(done));
+  auto start = [this, request = *read, by, done = std::move(done)](const Result<void>& secured) mutable {
+    if (!secured) return done(fail(secured.error()));
+    copies_.read_settings(
+        request.package, !request.is_dry_run,
+        [this, request, by, respond = std::move(done)](const Result<std::vector<std::string>>& keys) mutable {
+          // Copies depend on whether the service is exclusive. Without them, the package may still arrive later.
+          const Deployment* const current = table_.snapshot().find(request.service);
+          if (!keys && !request.is_dry_run && (request.copies || (current != nullptr && current->copies)))
+            return respond(fail(keys.error()));
+          if (keys) request.settings.insert(request.settings.end(), keys->begin(), keys->end());
+          plan_and_start(request, by, std::move(respond));
+        });
   };
-  copies_.read_settings(read->package, !read->is_dry_run, std::move(next));
+  read->is_dry_run ? start({}) : copies_.secure(read->package, std::move(start));
 }
 
 void Deployments::plan_and_start(const DeploymentRequest& request, const Caller& by, Done done) {
@@ -429,20 +465,15 @@ void Deployments::plan_and_start(const DeploymentRequest& request, const Caller&
     Result<Value> page =
         change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
           Result<Deployment> next = plan_deployment(current, request, nodes, author);
-          if (next && by.role != Role::admin) pin_to_planned_nodes(*next);
+          if (next && by.role != Role::admin && !next->copies) pin_to_planned_nodes(*next);
           if (next) added = widening(current, request, *next, nodes);
           return next;
         });
     if (page && added) page->set("widens_to", Array(added->begin(), added->end()));
     (*respond)(std::move(page));
   };
-  auto ask = [this, service = request.service, begin = std::move(begin)]() mutable {
-    ask_all(service,
-            [this, service, next = std::move(begin)]() mutable { report_one(service, std::move(next)); });
-  };
-  if (request.is_dry_run) return ask();
-  copies_.secure(request.package, [respond, ask = std::move(ask)](const Result<void>& secured) mutable {
-    secured ? ask() : (*respond)(fail(secured.error()));
+  ask_all(request.service, [this, service = request.service, next = std::move(begin)]() mutable {
+    report_one(service, std::move(next));
   });
 }
 

@@ -2,7 +2,7 @@
 //
 //   * keeps this node's services as the table wants them (ServiceKeeper),
 //   * changes the table for administrators,
-//   * runs the rollouts, if this node is the leader.
+//   * runs the rollouts and replaces copies, if this node is the leader.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it. `done` may run inside the call that gets it.
@@ -12,9 +12,11 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "deploy/copy_watch.hpp"
 #include "deploy/deployment_plan.hpp"
 #include "deploy/fleet.hpp"
 #include "deploy/node_reports.hpp"
@@ -22,12 +24,13 @@
 #include "deploy/rollout.hpp"
 #include "deploy/service_keeper.hpp"
 #include "feature/feature.hpp"
+#include "feature/placements.hpp"
 #include "fleet/replicated_table.hpp"
 #include "fleet/table_file.hpp"
 
 namespace p2p {
 
-class Deployments {
+class Deployments final : public Placements {
  public:
   using Done = NodeDone;
 
@@ -56,7 +59,18 @@ class Deployments {
   /// The node `from` has this version of the table. `done` gets the state of the table's services here, and of `also`.
   void report(const std::string& from, std::uint64_t version, const std::string& also, Done done);
 
+  [[nodiscard]] std::optional<std::uint64_t> epoch(std::string_view folder,
+                                                   std::string_view node) const override;
+  [[nodiscard]] bool has_number(std::string_view folder) const override;
+  [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
+  void drain_after_moves() override;
+  [[nodiscard]] std::vector<Move> moves() const override;
+
  private:
+  struct Drain {
+    std::optional<Instant> refuses_since;
+    std::map<std::string, Instant> services;  // whose copies have to leave, and since when
+  };
   using Store = TableFile<DeploymentTable>;
   /// The service's next entry in the table; `current` is null when it has none.
   using Plan = std::function<Result<Deployment>(const Deployment* current)>;
@@ -87,6 +101,19 @@ class Deployments {
   [[nodiscard]] NodeProgress reported_progress(const std::string& node, const std::string& service) const;
   [[nodiscard]] std::vector<Value> neighbours_of(const ClusterMember& member) const;
 
+  /// As ReplicatedTable::commit, with epochs for new placements.
+  [[nodiscard]] Result<void> commit(const Store::Edit& edit);
+  [[nodiscard]] Result<void> raise_format();
+  [[nodiscard]] Result<void> check_copies_survive(const FleetNodes& nodes) const;
+  /// Whether the rules with which the copies were deployed allow that node.
+  [[nodiscard]] bool may_place(const Deployment& deployment, const std::string& node) const;
+  void keep_copies();
+  void replace_copies(FleetNodes& nodes, Instant now);
+  void stop_if_replaced(const Deployment& deployment, const Wanted& wanted);
+  void set_drained(bool is_drained);
+  void continue_drain();
+  [[nodiscard]] DrainStage drain_stage() const;
+
   /// All machines with their last reports. `own` takes the place of this node's report about that service.
   [[nodiscard]] FleetNodes fleet(const ServiceReport* own = nullptr) const;
 
@@ -99,7 +126,14 @@ class Deployments {
   DeploymentTable applied_;  // as of the last `table_changed`
   NodeReports reports_;
   std::map<std::string, RolloutWatch> watches_;  // by service
-  bool is_asking_ = false;
+  std::map<std::string, CopyWatch> copy_watches_;
+  std::set<std::string> polled_;   // the holders whose report is awaited
+  std::set<std::string> stopped_;  // by stop_if_replaced
+  Instant ticked_at_{}, leading_since_{};
+  std::uint64_t highest_epoch_ = 0;  // of all tables since the start
+  std::optional<Drain> drain_;
+  std::function<void(bool)> refuse_calls_;
+  bool is_asking_ = false, has_raised_format_ = false, was_shared_ = false;
   std::string problem_;  // of the table's file, already logged
   std::string stalled_;  // why the last `save` failed
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

@@ -44,6 +44,8 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
     const ClusterMember* const member = view->find(node.id);  // null: only the inventory knows it
     if (node.id == node_.facts.node_id) {
       node.folder = folder_;
+      node.heard_at = node_.clock.now();
+      node.drain = drain_stage();
       node.problem = unstored_problem();
       for (const Deployment& deployment : table_.snapshot().deployments)
         node.reports[deployment.service] = keeper_.report(deployment.service);
@@ -55,9 +57,14 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       node.is_unsuitable = known->is_unsuitable;
       node.problem = known->problem;
       node.reports = known->services;
+      node.heard_at = known->at;
+      node.drain = known->drain;
     } else if (member != nullptr) {
       node.folder = folder_in(*member);
     }
+    for (const Deployment& deployment : table_.snapshot().deployments)
+      node.copies += deployment.epochs.count(node.id);
+    node.is_silent = reports_.is_silent(node.id);
     fleet.push_back(std::move(node));
   }
   std::ranges::sort(fleet, {}, &FleetNode::id);
@@ -75,6 +82,18 @@ std::vector<FeatureProblem> Deployments::problems() const {
           {"folder",
            fmt::format("{}: files differ from the deployed version: {}; deploy it again to restore them",
                        deployment.service, report.edits)});
+  if (table_.snapshot().last_epoch == 0 || !node_.leadership.is_leader())
+    return all;  // only the leader has recent reports
+  const FleetNodes nodes = fleet();
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    if (const std::string text = shortfall_of(deployment, nodes); !text.empty())
+      all.push_back({"deployment", deployment.service + ": " + text});
+    if (deployment.copies && deployment.copies->credential &&
+        std::ranges::none_of(nodes, [&](const FleetNode& node) { return may_place(deployment, node.id); }))
+      all.push_back({"deployment", fmt::format("{}: no copy can be added or replaced, because the rules with "
+                                               "which {} deployed it no longer apply; deploy it again",
+                                               deployment.service, deployment.copies->credential->subject)});
+  }
   return all;
 }
 

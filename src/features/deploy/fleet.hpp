@@ -29,6 +29,10 @@ struct FleetNode {
   bool is_unsuitable = false;       ///< its version of this program has no deployments
   std::string problem{};            ///< why it cannot store the current table of deployments
   std::map<std::string, ServiceReport, std::less<>> reports{};  ///< the last ones, by service
+  Instant heard_at{};                                           ///< when it sent them
+  bool is_silent = false;                                       ///< see NodeReports::is_silent
+  DrainStage drain = DrainStage::none;
+  std::size_t copies = 0;  ///< that it holds, of services with a number of them
 
   [[nodiscard]] const ServiceReport* report(std::string_view service) const {
     const auto found = reports.find(service);

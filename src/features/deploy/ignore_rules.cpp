@@ -14,6 +14,7 @@
 #include "base/file_io.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
+#include "base/utf16.hpp"
 
 namespace p2p {
 namespace {
@@ -63,41 +64,6 @@ bool fits(std::span<const std::string> rule, std::span<const std::string> path) 
     }
   }
   return at == rule.size();
-}
-
-void append_as_utf8(std::string& text, std::uint32_t code) {
-  constexpr std::array<std::uint32_t, 4> lead{0x00, 0xC0, 0xE0, 0xF0};
-  const unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  text += static_cast<char>(lead[more] | (code >> (6 * more)));
-  for (unsigned left = more; left > 0; --left)
-    text += static_cast<char>(0x80U | ((code >> (6 * (left - 1))) & 0x3FU));
-}
-
-/// UTF-16 with a byte order mark as UTF-8; any other bytes as they are.
-Result<std::string> decode_rules(std::string_view bytes) {
-  const bool is_big_endian = bytes.starts_with("\xFE\xFF");
-  if (!is_big_endian && !bytes.starts_with("\xFF\xFE")) return std::string(bytes);
-  const auto unit = [&](std::size_t at) -> std::uint32_t {
-    const std::uint32_t first = static_cast<unsigned char>(bytes[at]);
-    const std::uint32_t second = static_cast<unsigned char>(bytes[at + 1]);
-    return is_big_endian ? (first << 8U) | second : (second << 8U) | first;
-  };
-  const auto mixed = [] {
-    return fail(Errc::invalid_request, "is a mix of UTF-16 and another encoding; save it as UTF-8");
-  };
-  if (bytes.size() % 2 != 0) return mixed();
-  std::string text;
-  for (std::size_t at = 2; at < bytes.size(); at += 2) {
-    std::uint32_t code = unit(at);
-    // `echo x >> file` appends UTF-8, whose line feed is then half of a unit. At the end it gives that away.
-    if (at + 2 == bytes.size() && bytes.back() == '\n' && code != '\n') return mixed();
-    if ((code & 0xFC00U) == 0xD800 && at + 2 < bytes.size() && (unit(at + 2) & 0xFC00U) == 0xDC00) {
-      at += 2;
-      code = 0x10000 + ((code & 0x3FFU) << 10U) + (unit(at) & 0x3FFU);
-    }
-    append_as_utf8(text, code);
-  }
-  return text;
 }
 
 constexpr std::string_view needed_escapes = "\\*?[]#! ";
@@ -152,7 +118,7 @@ Result<IgnoreRules> IgnoreRules::of_folder(const std::filesystem::path& folder) 
 }
 
 Result<void> IgnoreRules::add(std::string_view bytes) {
-  const Result<std::string> decoded = decode_rules(bytes);
+  const Result<std::string> decoded = decode_utf16(bytes);
   if (!decoded) return fail(decoded.error());
   std::string_view text = *decoded;
   for (std::size_t number = 1; !text.empty(); ++number) {

@@ -13,7 +13,9 @@
 namespace p2p {
 namespace {
 
-constexpr std::string_view new_setting_keys[] = {"interchangeable", "health"};
+/// With the protocol level from which nodes know them.
+constexpr std::pair<std::string_view, int> new_setting_keys[] = {
+    {"interchangeable", 9}, {"health", 9}, {"vars", 10}, {"events", 10}, {"exclusive", 10}};
 
 }  // namespace
 
@@ -22,17 +24,24 @@ std::vector<std::string> new_settings_in(std::string_view archive) {
   const Result<std::string> text =
       read_package_file(archive, std::string(service_toml_name), service_toml_limit);
   const Result<TomlNode> settings = text ? read_toml(*text) : fail(text.error());
-  for (const std::string_view key : new_setting_keys)
+  for (const auto& [key, level] : new_setting_keys)
     if (settings && settings->find(key) != nullptr) used.emplace_back(key);
+  if (const TomlNode* const flag = settings ? settings->find("exclusive") : nullptr;
+      flag != nullptr && flag->value == Value(true))
+    used.emplace_back(exclusive_setting);
   return used;
 }
 
 Result<void> check_settings_known(const std::vector<std::string>& keys, const Array& rows) {
   std::vector<std::string_view> used, older;
-  for (const std::string_view key : new_setting_keys)
-    if (std::ranges::count(keys, key) > 0) used.push_back(key);
+  int needed = 0;
+  for (const auto& [key, level] : new_setting_keys) {
+    if (std::ranges::count(keys, key) == 0) continue;
+    used.push_back(key);
+    needed = std::max(needed, level);
+  }
   for (const Value& row : rows)
-    if (protocol_level_of(row) < new_settings_level) older.emplace_back(row["node_id"].as_string());
+    if (protocol_level_of(row) < needed) older.emplace_back(row["node_id"].as_string());
   if (used.empty() || older.empty()) return {};
   return fail(
       Error(Errc::conflict,

@@ -12,7 +12,10 @@
 
 namespace p2p {
 
-inline constexpr int new_settings_level = 9;  ///< the protocol level from which nodes know all of them
+inline constexpr int new_settings_level = 10;  ///< the protocol level from which nodes know all of them
+
+/// Listed beside the key if its value is true.
+inline constexpr std::string_view exclusive_setting = "exclusive=true";
 
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
 [[nodiscard]] std::vector<std::string> new_settings_in(std::string_view archive);

@@ -24,8 +24,12 @@ void NodeReports::refresh(std::vector<std::string> nodes, std::chrono::milliseco
 }
 
 void NodeReports::take(const std::string& node, const Result<Value>& document) {
+  if (!document && document.error().code() != Errc::not_found) {
+    failed_.insert(node);
+    return;
+  }
+  failed_.erase(node);
   if (!document) {
-    if (document.error().code() != Errc::not_found) return;
     reports_[node] = {.at = peers_.loop().clock().now(), .folder = {}, .services = {}, .is_unsuitable = true};
     return;
   }
@@ -35,6 +39,8 @@ void NodeReports::take(const std::string& node, const Result<Value>& document) {
                 .services = {}};
   if (const Value& problem = (*document)["problem"]; problem.is_string())
     report.problem = problem.as_string().substr(0, 500);
+  if (const Value& drain = (*document)["drain"]; drain.is_string())
+    report.drain = drain == Value("idle") ? DrainStage::idle : DrainStage::leaving;
   if (services.is_array())
     for (const Value& row : services.as_array())
       if (const Result<ServiceReport> service = ServiceReport::parse(row))
@@ -47,7 +53,14 @@ const NodeReports::Report* NodeReports::find(std::string_view node) const {
   return found == reports_.end() ? nullptr : &found->second;
 }
 
+bool NodeReports::is_silent(const std::string& node) const {
+  const Report* const last = find(node);
+  return failed_.contains(node) &&
+         (last == nullptr || peers_.loop().clock().now() - last->at > 2 * report_route.timeout);
+}
+
 void NodeReports::forget_except(const std::function<bool(std::string_view node)>& is_known) {
+  std::erase_if(failed_, std::not_fn(is_known));
   std::erase_if(reports_, [&](const auto& known) { return !is_known(known.first); });
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ class NodeReports {
     std::map<std::string, ServiceReport, std::less<>> services;
     bool is_unsuitable = false;  ///< its version of this program has no deployments
     std::string problem{};       ///< why it cannot store the table of this node
+    DrainStage drain = DrainStage::none;
   };
 
   explicit NodeReports(Peers& peers) : peers_(peers) {}
@@ -38,6 +40,8 @@ class NodeReports {
                const std::string& also, Job done);
   /// The last report; null when there is none.
   [[nodiscard]] const Report* find(std::string_view node) const;
+  /// Whether the last request failed and no report is recent. Gossip may still find such a node alive.
+  [[nodiscard]] bool is_silent(const std::string& node) const;
   void forget_except(const std::function<bool(std::string_view node)>& is_known);
 
  private:
@@ -45,6 +49,7 @@ class NodeReports {
 
   Peers& peers_;
   std::map<std::string, Report, std::less<>> reports_;
+  std::set<std::string> failed_;
 };
 
 }  // namespace p2p

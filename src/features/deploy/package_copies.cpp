@@ -90,12 +90,15 @@ void PackageCopies::copy(const std::shared_ptr<Securing>& securing, const std::s
   });
 }
 
-void PackageCopies::read_settings(const std::string& hash, bool may_fetch,
-                                  std::move_only_function<void(const std::vector<std::string>&)> done) {
-  auto read = [this, hash, done = std::move(done)](const Result<void>&) mutable {
-    const auto work = [store = store_, hash] {
+void PackageCopies::read_settings(
+    const std::string& hash, bool may_fetch,
+    std::move_only_function<void(const Result<std::vector<std::string>>&)> done) {
+  auto read = [this, hash, done = std::move(done)](const Result<void>& fetched) mutable {
+    if (!fetched) return done(fail(fetched.error()));
+    const auto work = [store = store_, hash]() -> Result<std::vector<std::string>> {
       const Result<std::string> archive = store.load(hash);
-      return archive ? new_settings_in(*archive) : std::vector<std::string>();
+      if (!archive) return fail(archive.error());
+      return new_settings_in(*archive);
     };
     run_on_pool(node_.loop, alive_, work, std::move(done));
   };

@@ -27,9 +27,9 @@ class PackageCopies {
   void secure(const std::string& hash, Done done);
   /// Fetches those of the packages that this node lacks. Call it once a second on a coordinator.
   void keep(const std::vector<std::string>& hashes);
-  /// `done` gets new_settings_in of the package, or none if it is not to be had. `may_fetch`: also from other nodes.
+  /// `done` gets new_settings_in of the package. `may_fetch`: also from other nodes.
   void read_settings(const std::string& hash, bool may_fetch,
-                     std::move_only_function<void(const std::vector<std::string>&)> done);
+                     std::move_only_function<void(const Result<std::vector<std::string>>&)> done);
 
  private:
   struct Securing;

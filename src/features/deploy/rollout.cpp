@@ -51,9 +51,14 @@ void end_rollout(Deployment& deployment, RolloutStatus status) {
 std::vector<Deployment::Release> history_before(const Deployment& next, const Deployment::Before& before) {
   Deployment kept{.service = {}, .package = next.package, .history = before.history};
   if (!before.package.empty())
-    kept.history.insert(kept.history.begin(), {before.package, before.select, before.by_labels});
+    kept.history.insert(kept.history.begin(),
+                        {before.package, before.select, before.by_labels, before.copies});
+  const auto placement = [](const auto& of) {  // the holders of copies change without a new release
+    return of.copies ? Value::array({Value(of.copies->count), selector_value(of.copies->among)})
+                     : selector_value(of.select);
+  };
   std::erase_if(kept.history, [&](const Deployment::Release& release) {
-    return release.package == next.package && selector_value(release.select) == selector_value(next.select);
+    return release.package == next.package && placement(release) == placement(next);
   });
   while (kept.history.size() > Deployment::max_history || kept.previous().size() > Deployment::max_previous)
     kept.history.pop_back();
@@ -71,6 +76,8 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
     since_ = now;
     reported_.clear();
   }
+  if (!rollout.nodes.empty() && std::exchange(last_node_, rollout.nodes.back().id) != rollout.nodes.back().id)
+    since_ = now;  // a replacement has joined the step
   if (rollout.is_rolling_back) return finish_return(deployment, look, now);
   bool is_changed = false, is_open = false;
   for (RolloutNode& node : rollout.nodes) {
@@ -206,8 +213,9 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr && is_partial(*current))
     next.before = current->before;
   else if (current != nullptr && !current->package.empty())
-    next.before = {current->package,  current->select,  current->history,
-                   current->canaries, current->replace, current->by_labels};
+    next.before = {current->package, current->select,    current->history, current->canaries,
+                   current->replace, current->by_labels, current->copies};
+  if (current != nullptr) next.epochs = current->epochs;
   if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;
   if (!rollout.is_canary) rollout.package = next.package;
@@ -229,6 +237,7 @@ void roll_back(Deployment& deployment, std::string why) {
   deployment.package = before.package;
   deployment.select = before.select;
   deployment.by_labels = before.by_labels;
+  deployment.copies = before.copies;
   deployment.history = before.history;
   deployment.canaries = before.canaries;
   deployment.replace = before.replace;

@@ -60,7 +60,8 @@ class RolloutWatch {
   [[nodiscard]] bool finish_return(Deployment& deployment, const Look& look, Instant now);
 
   std::string watched_;  // which rollout and step
-  Instant since_{};      // when it was first seen
+  std::string last_node_;
+  Instant since_{};  // when it was first seen
   std::map<std::string, Instant> reported_;
 };
 

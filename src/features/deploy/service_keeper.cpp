@@ -44,6 +44,9 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
       service.error.clear();
     }
     service.attempt = order.attempt;
+    // Another copy may have run between two placements, so the memory of this one is stale.
+    if (order.epoch != 0 && service.epoch != 0 && order.epoch != service.epoch) service.loaded.clear();
+    if (order.epoch != 0) service.epoch = order.epoch;
     if (service.work == Work::none) keep_one(order, service);
     const bool may_recover = service.unhealthy_since != Instant{};
     if ((order.is_watched || may_recover) && service.work == Work::none) check_health(order.service, service);
@@ -162,6 +165,12 @@ void ServiceKeeper::check_health(const std::string& name, Service& service) {
   });
 }
 
+bool ServiceKeeper::is_removing(const std::string& name) const {
+  const auto found = services_.find(name);
+  return found != services_.end() && found->second.wanted.kind == Kind::nothing &&
+         !found->second.installed.empty() && found->second.error.empty();
+}
+
 ServiceReport ServiceKeeper::report(const std::string& name) const {
   const Loaded loaded = hooks_.loaded(name);
   const auto found = services_.find(name);
@@ -176,6 +185,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   if (service.wanted.kind == Kind::package) report.wanted = service.wanted.package;
   report.error = service.error;
   report.edits = service.edits;
+  report.is_up = !service.installed.empty() && (loaded.state == LoadedState::running || loaded.is_leaving);
   report.attempt = service.attempt;
   const auto state = [&] {
     if (service.work == Work::installing) return ServiceState::fetching;

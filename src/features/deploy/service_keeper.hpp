@@ -37,13 +37,15 @@ class ServiceKeeper {
     bool is_watched = false;    ///< a rollout waits until it is healthy
     bool is_deploying = false;  ///< a rollout brings `wanted` to this node right now
     std::string attempt{};      ///< changes when the service is deployed again, even in the same version
+    std::uint64_t epoch = 0;    ///< another one reloads the service; 0: none, or its lease has that effect
   };
   /// How the loader of services sees a folder.
   struct Loaded {
     enum class State { absent, busy, running, failed };
     State state = State::absent;
-    std::string error{};  ///< also of a new version that was rejected while the one before runs on
-    std::string waits{};  ///< why it cannot start yet, if an administrator has to act
+    std::string error{};      ///< also of a new version that was rejected while the one before runs on
+    std::string waits{};      ///< why it cannot start yet, if an administrator has to act
+    bool is_leaving = false;  ///< it finishes its calls, because another node is to run it
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {
@@ -61,6 +63,7 @@ class ServiceKeeper {
 
   void keep(const std::vector<Order>& orders);
   [[nodiscard]] ServiceReport report(const std::string& service) const;
+  [[nodiscard]] bool is_removing(const std::string& service) const;
 
  private:
   enum class Work { none, installing, removing, loading };
@@ -71,6 +74,7 @@ class ServiceKeeper {
     std::string edits;
     Wanted wanted;
     std::string attempt;
+    std::uint64_t epoch = 0;
     bool is_repeated = false;  // the installed version was deployed again, and has not been checked yet
     Instant wanted_since{};
     Work work = Work::none;

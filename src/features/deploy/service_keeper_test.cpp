@@ -98,6 +98,14 @@ TEST(ServiceKeeper, edits_are_reported_and_stay_until_the_version_is_deployed_ag
   EXPECT_EQ(node.reloads, 2) << "nothing was edited";
 }
 
+TEST(ServiceKeeper, a_copy_that_is_placed_anew_is_reloaded) {
+  KeeperNode node;
+  for (const unsigned epoch : {0U, 5U, 5U, 0U, 7U, 7U}) {
+    node.keeper.keep({{.service = "web", .wanted = {Kind::package, "one"}, .epoch = epoch}});
+    EXPECT_EQ(node.reloads, epoch == 7 ? 2 : 1);
+  }
+}
+
 TEST(ServiceKeeper, installs_and_loads_what_is_wanted_once) {
   KeeperNode node;
   const ServiceReport report = node.keep({Kind::package, "one"}, 12s);

@@ -35,6 +35,7 @@ Value ServiceReport::to_value() const {
   if (is_by_hand) value.set("by_hand", true);
   if (!edits.empty()) value.set("edits", edits);
   if (!attempt.empty()) value.set("attempt", attempt);
+  if (is_up) value.set("up", true);
   return value;
 }
 
@@ -51,7 +52,8 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .healthy_for = std::chrono::milliseconds(value["healthy_for_ms"].get<std::int64_t>()),
         .is_by_hand = value["by_hand"].get<bool>(),
         .edits = value["edits"].get<std::string>().substr(0, 500),
-        .attempt = value["attempt"].get<std::string>().substr(0, 64)};
+        .attempt = value["attempt"].get<std::string>().substr(0, 64),
+        .is_up = value["up"].get<bool>()};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

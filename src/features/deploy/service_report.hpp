@@ -19,6 +19,9 @@ enum class ServiceState {
 };
 [[nodiscard]] std::string_view service_state_name(ServiceState state) noexcept;
 
+/// A node that is `leaving` wants its copies moved. An `idle` one also refuses calls, and runs none.
+enum class DrainStage { none, leaving, idle };
+
 struct ServiceReport {
   std::string service;
   std::string package{};  ///< that is installed; empty: none
@@ -32,6 +35,7 @@ struct ServiceReport {
   std::string edits{};      ///< the files that were edited on the node, as one line
   /// `Deployment::at` of the deployment that this report is about. Nodes of protocol level 1 do not say.
   std::string attempt{};
+  bool is_up = false;  ///< some deployed version runs, healthy or not
 
   [[nodiscard]] Value to_value() const;
   /// invalid_params when it is not one.

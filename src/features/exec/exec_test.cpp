@@ -43,7 +43,7 @@ TEST(RunningCommand, input_in_frames_of_any_size_comes_back_whole_on_both_stream
     auto ends = socket_pair().value(), node = socket_pair().value();
     Channel client(std::move(ends.first)), task(std::move(ends.second)), supervisor(std::move(node.first));
     auto following = std::async(std::launch::async, [&] {
-      const LoginUser user{.name = {}, .home = "/", .environment = {"PATH=/usr/bin:/bin"}};
+      const LoginUser user{.name = {}, .home = "/", .shell = {}, .environment = {"PATH=/usr/bin:/bin"}};
       ExecEnd end = follow_exec_command({task, supervisor, -1, clock},
                                         ExecProcess::start("tee /dev/stderr; exit 3", user).value());
       (void)task.send(Value{{"op", "exit"}});

@@ -52,7 +52,8 @@ Result<CertificateIdentity> identify_member(const AccessTablePtr& table, const s
   if (table->is_removed(identity->node_id, certificate.valid_until - certificate_lifetime,
                         epoch_of_serial(certificate.serial)))
     return fail(Errc::forbidden,
-                identity->node_id + " was removed from the cluster; it can rejoin with a new join token");
+                identity->node_id + " was removed from the cluster; it can rejoin with a new join token",
+                Value{{"access_version", table->version}});
   return identity;
 }
 

@@ -34,6 +34,10 @@ void Hubs::follow_table() {
   const AccessTablePtr table = parts_.table();
   const bool dials_out = node_.config.dials_out();
   if (table->hub_list.serial == 0 && !dials_out) return;
+  const std::shared_ptr<const TunnelStatus> status = parts_.tunnels->status();
+  if (dials_out && std::ranges::none_of(status->uplinks, &UplinkStatus::is_up))
+    for (const UplinkStatus& uplink : status->uplinks)  // a hub with an older table may be wrong
+      if (std::cmp_greater_equal(uplink.removed_in, table->version)) node_.on_removal();
   const auto [server, client] = parts_.tls();
   std::vector<HubTarget> targets = hub_targets(
       *table, *node_.peers.members(), dials_out ? node_.config.dial_out.hubs : std::vector<std::string>());

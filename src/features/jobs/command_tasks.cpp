@@ -80,6 +80,7 @@ Value task_params(const system_service::DetachedOrder& order) {
   return Value{{"command", order.command},
                {"arguments", Value(Array(order.arguments.begin(), order.arguments.end()))},
                {"variables", Value(Array(order.variables.begin(), order.variables.end()))},
+               {"secrets", string_array(order.secrets)},
                {"login", !order.user.empty()},
                {"working_dir", order.working_dir},
                {"timeout_ms", order.timeout_ms},
@@ -135,8 +136,9 @@ void CommandTasks::start(const system_service::DetachedOrder& order, Reply done)
   };
   Result<std::vector<UniqueFd>> descriptors = descriptors_for(order);
   if (!descriptors) return finish(fail(descriptors.error()));
+  // After a downgrade, the installed program refuses the kind `masked`, whereas it would ignore `secrets`.
   channels_.start_task(
-      {.kind = "command",
+      {.kind = order.secrets.empty() ? "command" : "masked",
        .user = order.user,
        .params = task_params(order),
        .descriptors = *std::move(descriptors),

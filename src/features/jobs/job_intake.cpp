@@ -8,6 +8,7 @@
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "jobs/job_keepers.hpp"
+#include "jobs/job_vars.hpp"
 #include "jobs/restart_rule.hpp"
 #include "model/value_text.hpp"
 
@@ -169,7 +170,9 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     }));
   }
 
-  void finish_dry_run(const JobRecord& job) {
+  void finish_dry_run(JobRecord& job) {
+    if (Value secrets = forecast_job_vars(jobs_.calls(), job); !secrets.is_null())
+      remarks_.set("secrets", std::move(secrets));
     if (!traits_of(spec_).restarts_nodes || !parts_.forecast_restart) return finish(plan_document(job));
     parts_.forecast_restart(job, then([this, plan = plan_document(job)](std::vector<std::string> found) {
                               std::ranges::move(found, std::back_inserter(warnings_));

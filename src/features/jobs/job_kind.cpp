@@ -10,8 +10,8 @@
 namespace p2p {
 
 std::span<const JobKind* const> job_kinds() {
-  static const std::array kinds{&command_kind(), &reboot_kind(), &unit_kind(), &upgrade_kind(),
-                                &patch_kind()};
+  static const std::array kinds{&command_kind(), &reboot_kind(), &unit_kind(),
+                                &upgrade_kind(), &patch_kind(),  &config_kind()};
   static_assert(kinds.size() == std::variant_size_v<decltype(JobSpec::work)>);
   return kinds;
 }

@@ -118,6 +118,7 @@ class JobKind {
 [[nodiscard]] const JobKind& unit_kind();
 [[nodiscard]] const JobKind& upgrade_kind();
 [[nodiscard]] const JobKind& patch_kind();
+[[nodiscard]] const JobKind& config_kind();
 
 /// In the order of JobSpec::work.
 [[nodiscard]] std::span<const JobKind* const> job_kinds();

@@ -35,9 +35,12 @@ Jobs::Jobs(Parts parts, std::string node_id, std::string folder)
       node_id_(std::move(node_id)),
       folder_(std::move(folder)),
       files_(JobFiles::open(parts_.state, folder_)),
-      calls_{parts_.loop, parts_.peers, [this](const std::string& node) { return machines()[node].is_up; },
+      calls_{parts_.loop,
+             parts_.peers,
+             [this](const std::string& node) { return machines()[node].is_up; },
              [this](const std::string& node) { return machines()[node].protocol_level; },
-             [this](const std::string& node) { return machines()[node].dials_out; }} {
+             [this](const std::string& node) { return machines()[node].dials_out; },
+             parts_.resolve_var} {
   if (parts_.leadership != nullptr)
     shared_.emplace(
         parts_.peers, *parts_.leadership,

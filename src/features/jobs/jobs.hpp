@@ -50,6 +50,7 @@ class Jobs final : public system_service::NodeJobs {
     std::function<std::vector<std::string>()> hubs{};
     /// JobIntake::retry, with the body of the request.
     std::function<void(const std::string& job, const Value& options, CallerPtr by, NodeDone done)> retry{};
+    ResolveVar resolve_var{};
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);
@@ -71,6 +72,7 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] const JobMachines& machines();
   /// Renews them, and returns their rows.
   Value read_machines();
+  [[nodiscard]] const CommandCalls& calls() const { return calls_; }
   /// The node begins to stop: ends all readers. The commands continue, and so do the jobs after the next start.
   void stop();
   /// Before an operator restarts `system`: conflict while it runs a command of an administrator. Otherwise its present

@@ -36,7 +36,7 @@ class JobsFeature final : public Feature {
                [&node](const JobRecord& job, const std::string& from) {
                  node.audit.record_own("job.takeover", job.id + " from " + from);
                },
-               [&node] { return node.hubs(); }, std::bind_front(&JobsFeature::retry, this)},
+               [&node] { return node.hubs(); }, std::bind_front(&JobsFeature::retry, this), node.resolve_var},
               node.facts.node_id, node.home + "/jobs"),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),

@@ -47,6 +47,9 @@ class RemoteCommandListener {
   ~RemoteCommandListener() = default;
 };
 
+struct ResolvedVar;
+using ResolveVar = std::function<Result<ResolvedVar>(const std::string& node, const std::string& name)>;
+
 /// What commands on other nodes need, for all jobs.
 struct CommandCalls {
   Executor& loop;
@@ -55,6 +58,7 @@ struct CommandCalls {
   std::function<bool(const std::string& node)> is_up;
   std::function<std::int64_t(const std::string& node)> protocol_level;
   std::function<bool(const std::string& node)> dials_out = [](const std::string&) { return false; };
+  ResolveVar resolve_var{};
   std::multiset<std::string> open_calls{};  ///< a node for each call of the kinds that limit theirs
 };
 

@@ -45,7 +45,10 @@ Reboot::Machine NodeDetached::machine() {
   return {.boot_id = boot_id.substr(0, boot_id.find('\n')),
           .has_systemd = ::access("/run/systemd/system/", F_OK) == 0,  // see sd_booted(3)
           .reboot_reason = [this] { return node_.reboot_reason(); },
-          .is_drained = [this] { return node_.view.health()["state"] == Value("draining"); },
+          .is_drained =
+              [this] {
+                return node_.view.health()["state"] == Value("draining") || node_.placements->is_moving();
+              },
           .set_drained =
               [this](bool is_drained) {
                 if (!node_.is_stopping) node_.set_drained(is_drained);
@@ -74,7 +77,9 @@ Reboot::Machine NodeDetached::machine() {
           .read_patch = std::bind_front(&NodeDetached::read_patch, this),
           .stop_patch =
               [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); },
-          .kernel_warning = [this] { return node_.kernel_warning(); }};
+          .kernel_warning = [this] { return node_.kernel_warning(); },
+          .drain_after_moves = [this] { node_.placements->drain_after_moves(); },
+          .moves = [this] { return node_.placements->moves(); }};
 }
 
 /// Whoever sees the end of the patch also sees the new facts.

@@ -205,7 +205,7 @@ void Reboot::prepare() {
     record_.limit_ms = elapsed_ms() + time_for_reboot_.count();
     obstacle_.clear();
     record_.was_drained = machine_.is_drained() && !record_.holds_drain;
-    machine_.set_drained(true);
+    machine_.drain_after_moves ? machine_.drain_after_moves() : machine_.set_drained(true);
     waiting_since_ = clock_.now();
     enter(Phase::draining, record_.was_drained ? "already drained" : "draining");
   });
@@ -214,14 +214,22 @@ void Reboot::prepare() {
 void Reboot::drain() {
   if (is_cancelled_ || elapsed_ms() >= record_.limit_ms)
     return give_up("not rebooted: the time limit was reached while the node was draining; raise --timeout");
+  std::string copies;
+  for (const Placements::Move& move : machine_.moves()) {
+    if (move.is_needed) waiting_since_ = clock_.now();
+    if (move.is_moving) return;
+    copies += move.obstacle.empty()
+                  ? fmt::format("moved the copy of {}\n", move.service)
+                  : fmt::format("warning: the copy of {} cannot move: {}\n", move.service, move.obstacle);
+  }
   const std::uint64_t calls = machine_.running_calls();
   if (clock_.now() - waiting_since_ < (calls > 0 ? longest_drain : shortest_drain)) return;
-  const std::string line =
+  const std::string last =
       calls == 0
           ? "rebooting"
           : fmt::format("rebooting without waiting any longer; method calls that are still running: {}",
                         calls);
-  check_restart([this, line](const std::string& warning) {
+  check_restart([this, line = copies + last](const std::string& warning) {
     enter(Phase::rebooting, warning.empty() ? line : "warning: " + warning + '\n' + line,
           [this](const Result<void>& saved) {
             if (!saved) return give_up("the reboot cannot be recorded: " + saved.error().message());

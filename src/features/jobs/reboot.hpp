@@ -17,6 +17,7 @@
 #include <system/detached_commands.hpp>
 
 #include "base/clock.hpp"
+#include "feature/placements.hpp"
 #include "jobs/restart_findings.hpp"
 
 namespace p2p {
@@ -52,6 +53,8 @@ class Reboot {
     std::function<void(const std::string& job, std::uint64_t after, Reply done)> read_patch{};
     std::function<void(const std::string& job)> stop_patch{};
     std::function<std::string()> kernel_warning = [] { return std::string(); };
+    std::function<void()> drain_after_moves{};  ///< as in Placements; null: the node has no copies
+    std::function<std::vector<Placements::Move>()> moves = [] { return std::vector<Placements::Move>(); };
   };
 
   /// `saved`: the last record that was saved, or null.

@@ -20,6 +20,7 @@ struct RebootWorld {
   std::function<void(bool succeeds)> pending;
   int boots = 0, requests = 0, patches = 0;
   RestartFindings findings;
+  std::vector<Placements::Move> moves;
   bool was_clear = false, patch_works = true;
   const std::string report = "upgraded tool 1 -> 2\n";
   std::uint64_t running_calls = 0;
@@ -47,7 +48,8 @@ struct RebootWorld {
                                    .check_restart = std::bind_front(&RebootWorld::check_restart, this),
                                    .start_patch = std::bind_front(&RebootWorld::start_patch, this),
                                    .read_patch = std::bind_front(&RebootWorld::read_patch, this),
-                                   .stop_patch = [](const std::string&) {}},
+                                   .stop_patch = [](const std::string&) {},
+                                   .moves = [this] { return moves; }},
                    saved);
     reboot->step();  // the first tick comes first
     EXPECT_FALSE(pending);
@@ -183,6 +185,17 @@ TEST(Reboot, it_does_not_begin_after_its_time_limit) {
   EXPECT_EQ(world.finish("job", true, Reboot::longest_drain / 2), Value("failed"));
   EXPECT_EQ(world.requests, 0);
   EXPECT_FALSE(world.is_drained);
+}
+
+TEST(Reboot, it_waits_for_a_copy_that_moves_but_not_for_one_that_cannot) {
+  for (const bool is_moving : {true, false}) {
+    RebootWorld world;
+    world.start_node();
+    world.moves = {
+        {.service = "web", .nodes = {}, .obstacle = is_moving ? "" : "no room", .is_moving = is_moving}};
+    EXPECT_EQ(world.finish("job", true), Value(is_moving ? "failed" : "done"));
+    EXPECT_EQ(world.requests, is_moving ? 0 : 1);
+  }
 }
 
 TEST(Reboot, whatever_fails_it_reboots_at_most_once_and_succeeds_only_after_a_new_boot_and_the_check) {

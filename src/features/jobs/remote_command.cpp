@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "jobs/job_vars.hpp"
 #include "jobs/restart_findings.hpp"
 #include "model/may_have_run.hpp"
 
@@ -176,9 +177,14 @@ void RemoteCommand::send_start() {
   if (!params_["patch"].is_null() && calls_.protocol_level(node_) < patch_level)
     return end({.certainty = Certainty::not_run,
                 .error = "the node is unknown or runs an earlier release, which lacks `patch`"});
+  Result<Value> params = with_var_values(calls_, node_, params_);
+  // After a restart of this node, the other's release and labels may not be known yet.
+  if (!params && !calls_.is_up(node_) && now() < where_.wait_until)
+    return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);
+  if (!params) return end({.certainty = Certainty::not_run, .error = "not run: " + params.error().message()});
   ++starts_;
   wants_items = false;
-  call("start_command", params_, start_time);
+  call("start_command", *std::move(params), start_time);
 }
 
 /// The command's end is the confirmation. Until then the stop is repeated with the reads.

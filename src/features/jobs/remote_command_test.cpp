@@ -160,5 +160,17 @@ TEST_F(RemoteCommandTest, variables_are_not_sent_to_a_node_of_an_earlier_release
   EXPECT_TRUE(end.error.contains("lacks --env")) << end.error;
 }
 
+TEST_F(RemoteCommandTest, a_node_that_cannot_mask_is_sent_nothing_of_a_job_with_stored_variables) {
+  calls_.protocol_level = [](const std::string&) { return 9; };
+  RecordingCommand listener;
+  RemoteCommand command(calls_, {"job-2", 0, FakeNode::request("a/b").caller}, {.id = "web-1"}, listener);
+  command.start(Value{{"job", "job-2"}, {"vars", Value::array({"KEY"})}});
+  node_.executor.run_ready();
+  EXPECT_EQ(called(), "start_command ") << "that of the other job";
+  const CommandEnd end = listener.end.value_or(CommandEnd{});
+  EXPECT_EQ(end.certainty, Certainty::not_run);
+  EXPECT_TRUE(end.error.contains("KEY was not sent")) << end.error;
+}
+
 }  // namespace
 }  // namespace p2p

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "config/live_config.hpp"
 #include "jobs/job_kind.hpp"
 #include "model/value_text.hpp"
 
@@ -58,7 +59,7 @@ void RestartChecks::check(bool is_reboot, RestartOptions options, std::function<
     found.add_lines(text_in(ended["output"]));
     done(found.verdict(options));
   };
-  node_.check_config([this, alive = std::weak_ptr(alive_), order, judge](const std::string& mistake) {
+  node_.live_config->check([this, alive = std::weak_ptr(alive_), order, judge](const std::string& mistake) {
     if (!alive.expired()) tasks_.run(order, std::bind_front(judge, mistake));
   });
 }

@@ -46,7 +46,8 @@ Result<void> SharedJobs::check_room(const JobRecord& job, std::size_t bytes_on_t
   const std::size_t limit =
       job.spec.wait_offline || job.by.role != Role::admin ? max_shared_bytes / 3 * 2 : max_shared_bytes;
   std::size_t bytes = bytes_on_their_way + json::dump(job.to_saved()).size();
-  for (const auto& [name, document] : store_.documents()) bytes += document.text.size();
+  for (const auto& [name, document] : store_.documents())
+    if (!name.starts_with("store/")) bytes += document.text.size();  // services have their own limit
   if (bytes <= limit) return {};
   return fail(
       Errc::overloaded,

@@ -100,7 +100,8 @@ Result<system_service::CommandRequest> TaskCommand::prepare(const Value& params,
       .working_dir = text_in(params["working_dir"]),
       .sink = output_,
       .variables = params["variables"].get<std::vector<std::string>>(),
-      .input = input_ ? input_->reading_end() : nullptr};
+      .input = input_ ? input_->reading_end() : nullptr,
+      .secrets = params["secrets"].get<std::vector<std::string>>()};
   if (script.empty()) return request;
   Result<std::string> file = write_temporary_script(script);
   if (!file) return fail(file.error());

@@ -36,12 +36,16 @@ gossip::Tags with_node_tags(gossip::Tags tags, std::string_view degraded_reasons
   return tags;
 }
 
+int ClusterMember::level() const {
+  const std::string_view text = tag("proto_level");
+  int number = 1;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
 bool ClusterMember::knows_hubs() const {
   constexpr int first_level = 8;
-  const std::string_view text = tag("proto_level");
-  int level = 0;
-  std::from_chars(text.data(), text.data() + text.size(), level);
-  return level >= first_level;
+  return level() >= first_level;
 }
 
 gossip::Tags ClusterMember::operator_tags() const {

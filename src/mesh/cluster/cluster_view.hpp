@@ -56,6 +56,8 @@ struct ClusterMember {
   [[nodiscard]] std::string_view role() const { return tag("role"); }
   /// Whether it is reached through hubs, and takes no part in gossip.
   [[nodiscard]] bool dials_out() const { return tags.contains(dial_out_tag); }
+  /// As in model/protocol_level.hpp.
+  [[nodiscard]] int level() const;
   /// Whether its release can reach nodes that dial out, and be a hub.
   [[nodiscard]] bool knows_hubs() const;
   /// Whether it is normal for it to be away.

@@ -106,6 +106,13 @@ class ControlStore {
   virtual void replace(const std::string& /*name*/, std::optional<std::string> /*text*/, Confirmed done) {
     done(false);
   }
+  using RecordChanges = std::map<std::string, std::optional<std::string>, std::less<>>;
+  using Written = std::move_only_function<void(Result<void>)>;
+  /// Replaces or removes all these records at once if this node is still the writer; without any, only confirms that it is.
+  /// It does not block. After an error for which `is_outcome_unknown`, this node has stepped down.
+  virtual void replace_as_writer(RecordChanges /*changes*/, Written done) { done({}); }
+  /// Differs each time that this node becomes the writer; empty while it is not, or the store is not shared.
+  [[nodiscard]] virtual std::string_view term() const { return {}; }
   /// Says why the records are still needed, which keeps the cluster from returning to two coordinators by removing `node`.
   std::function<Result<void>(const std::string& node)> give_up_records = [](const std::string&) {
     return Result<void>();

@@ -9,6 +9,7 @@
 
 #include "base/secret.hpp"
 #include "base/transient_error.hpp"
+#include "model/var_name.hpp"
 
 namespace p2p {
 namespace {
@@ -38,11 +39,20 @@ Confirmations count_confirmations(const std::vector<FanOutRow>& rows, std::vecto
 
 }  // namespace
 
+struct Replication::Notice {
+  Value version;  // as from own_version
+  Secret document;
+  bool has_learnt = false;  // a node had changes that this one lacked, so there is a newer table to confirm
+};
+
 Replication::Replication(Peers& peers, const Leadership& leadership, Log& log, const TableSpec& spec,
                          TableStore& store)
     : peers_(peers), leadership_(leadership), log_(log), spec_(spec), store_(store) {
-  peers.handle(spec.read_route(),
-               [this](const PeerCall&, NodeDone reply) { reply(Value(store_.document())); });
+  peers.handle(spec.read_route(), [this](const PeerCall&, NodeDone reply) {
+    const bool is_private =
+        spec_.is_for_coordinators && !leadership_.is_networked();  // all nodes read the file
+    reply(Value(is_private ? "{}" : store_.document()));
+  });
   if (spec.sends_notices)
     peers.handle(spec.notice_route(),
                  [this](const PeerCall& call, NodeDone reply) { on_notice(call, std::move(reply)); });
@@ -70,7 +80,7 @@ std::vector<std::uint64_t> Replication::announced_versions() const {
 void Replication::changed(bool is_foreign) {
   unstored_ = {};
   if (on_change_) on_change_(is_foreign);
-  peers_.set_tag(spec_.tag, tag_value());
+  if (!spec_.is_for_coordinators) peers_.set_tag(spec_.tag, tag_value());
 }
 
 // ---------------------------------------------------------------- tables of other nodes
@@ -119,7 +129,22 @@ const ClusterMember* Replication::choose_source(const ClusterView& view) const {
   return source;
 }
 
+void Replication::compare_with_coordinators(const ClusterView& view) {
+  if (store_.version() == 0) return;
+  for (const std::string& id : leadership_.other_coordinators()) {
+    const ClusterMember* const member = view.find(id);
+    if (member == nullptr || member->status != MemberStatus::alive || member->level() < vars_level) continue;
+    const std::string mark = fmt::format("{} {}", start_of(*member), store_.version());
+    if (std::exchange(compared_[id], mark) == mark) continue;
+    notify(std::make_shared<Notice>(own_version(), Secret(std::string(store_.document()))), id,
+           [this, id](const Result<Value>& confirmed) {
+             if (!confirmed) compared_.erase(id);
+           });
+  }
+}
+
 void Replication::cluster_changed(const ClusterView& view) {
+  if (spec_.is_for_coordinators) return compare_with_coordinators(view);
   if (const ClusterMember* const source = choose_source(view))
     pull(source->id, version_of(*source),
          std::string(source->role() == "coordinator" ? source->tag(spec_.tag) : ""));
@@ -185,12 +210,6 @@ void Replication::try_again(const std::string& node, const Error& error) {
 
 // ---------------------------------------------------------------- notices of a new version
 
-struct Replication::Notice {
-  Value version;  // as from own_version
-  Secret document;
-  bool has_learnt = false;  // a node had changes that this one lacked, so there is a newer table to confirm
-};
-
 Value Replication::own_version() const {
   return {{"version", static_cast<std::int64_t>(store_.version())}, {"hash", store_.hash()}};
 }
@@ -200,9 +219,10 @@ void Replication::confirm(Confirmed done) {
   const ClusterViewPtr machines = peers_.machines();
   std::vector<std::string> off;
   for (const ClusterMember& machine : machines->members())
-    if (!machine.is_self && machine.is_missing()) off.push_back(machine.id);
+    if (!spec_.is_for_coordinators && !machine.is_self && machine.is_missing()) off.push_back(machine.id);
   fan_out(
-      peers_.loop(), peers_.live_others(), Peers::request_rules,
+      peers_.loop(), spec_.is_for_coordinators ? leadership_.other_coordinators() : peers_.live_others(),
+      Peers::request_rules,
       [this, notice](std::size_t, const std::string& node, NodeDone told) {
         notify(notice, node, std::move(told));
       },

@@ -40,10 +40,13 @@ struct TableSpec {
   /// False: the owner uses the POST route for a request of its own, and calls `commit` instead of `propose`.
   bool sends_notices = true;
   std::chrono::seconds retry_pause{60};  ///< until a node whose table could not be used is asked again
+  /// Workers neither copy it nor may read it. It needs no tag: the coordinators compare their copies by notices.
+  bool is_for_coordinators = false;
 
   [[nodiscard]] constexpr PeerRoute read_route() const {
     return {.verb = "GET",
             .pattern = path,
+            .scope = is_for_coordinators ? "admin:nodes" : "",
             .accepts_returning = accepts_returning,
             .content_type = "application/json",
             .max_response = format.max_bytes,
@@ -52,6 +55,7 @@ struct TableSpec {
   [[nodiscard]] constexpr PeerRoute notice_route() const {
     return {.verb = "POST",
             .pattern = path,
+            .scope = read_route().scope,
             .accepts_returning = accepts_returning,
             .max_request = 2 * format.max_bytes,
             .timeout = std::chrono::seconds(10)};
@@ -115,6 +119,7 @@ class Replication {
   [[nodiscard]] std::string tag_value() const;
   [[nodiscard]] std::uint64_t version_of(const ClusterMember& member) const;
   [[nodiscard]] const ClusterMember* choose_source(const ClusterView& view) const;
+  void compare_with_coordinators(const ClusterView& view);
   void pull(const std::string& node, std::uint64_t version, std::string coordinators_tag);
   void fetch(const std::string& node, Peers::TextDone done);
   void send_missing(const std::string& coordinator, std::string_view its_document);
@@ -134,6 +139,7 @@ class Replication {
   Unstored unstored_;
   std::set<std::string> failed_sources_;  // starts of nodes with which tables could not be exchanged
   std::string compared_tag_;  // what the coordinator announced when this node last fetched its table
+  std::map<std::string, std::string> compared_;  // by coordinator: its start, and the version that it has
   Instant poll_at_{}, retry_at_ = Instant::max();
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -18,6 +18,8 @@ class EtcdSpace {
   void compact(const EtcdStatus& status);
   /// On each member, during the alarm: shrinks its file and ends the alarm, which etcd raises again if it is still full.
   void reclaim(const EtcdStatus& status, Instant now);
+  /// etcd keeps its last 5,000 changes in memory, whatever their size. Empty ones after a large one bound their average.
+  void pad_log(std::size_t bytes_of_change);
 
  private:
   void end_alarms();

@@ -73,6 +73,10 @@ class EtcdStore final : public ControlStore {
   HttpFetch send_to(const std::string& node, HttpFetchRequest request, HttpFetchCallback done) override;
   [[nodiscard]] const StoredDocuments& documents() const override { return mirror_.documents(); }
   void replace(const std::string& name, std::optional<std::string> text, Confirmed done) override;
+  void replace_as_writer(RecordChanges changes, Written done) override;
+  [[nodiscard]] std::string_view term() const override {
+    return is_writer_ ? std::string_view(own_term_) : std::string_view();
+  }
 
  private:
   using Texts = std::map<std::string, std::string, std::less<>>;
@@ -106,6 +110,7 @@ class EtcdStore final : public ControlStore {
   [[nodiscard]] bool apply_documents();
   [[nodiscard]] Result<void> commit_all(const Texts& texts, Array operations, Value condition,
                                         std::chrono::milliseconds timeout);
+  void write_records(RecordChanges changes, Written done);
   /// Wraps a callback for the member so that it also runs, with an error, if this node leaves the group first.
   [[nodiscard]] NodeDone outlasting_member(NodeDone done);
   [[nodiscard]] std::string new_term() const;

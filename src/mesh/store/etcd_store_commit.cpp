@@ -18,6 +18,11 @@ Error unknown_outcome(const std::string& message) {
              "when 'p2p_admin coordinators' shows a majority, check whether the change has taken effect"}}};
 }
 
+Error unconfirmed_change(const Error& cause) {
+  return unknown_outcome("outcome unknown: a majority of the coordinators has not confirmed the change (" +
+                         cause.message() + ')');
+}
+
 }  // namespace
 
 Error EtcdStore::refusal() const {
@@ -83,9 +88,7 @@ Result<void> EtcdStore::commit_all(const Texts& texts, Array operations, Value c
   if (!response || (*response)["succeeded"] != Value(true)) {
     step_down();
     if (response) return fail(refusal());
-    return fail(
-        unknown_outcome("outcome unknown: a majority of the coordinators has not confirmed the change (" +
-                        response.error().message() + ')'));
+    return fail(unconfirmed_change(response.error()));
   }
   for (const auto& [name, text] : texts) {
     mirror_.written(name, text, *response);
@@ -126,6 +129,45 @@ void EtcdStore::replace(const std::string& name, std::optional<std::string> text
                               mirror_.written(name, text, *response);
                               done(true);
                             }));
+}
+
+/// As in `commit`, the read comes first.
+void EtcdStore::replace_as_writer(RecordChanges changes, Written done) {
+  if (!is_shared() && changes.empty()) return done({});
+  if (!is_writer_ || (!changes.empty() && !alarms().empty())) return done(fail(refusal()));
+  auto confirmed = [this, begun_in = own_term_, changes = std::move(changes),
+                    done = std::move(done)](const Result<Value>& response) mutable {
+    if (response && term() == begun_in && term_in(*response) != begun_in) step_down();
+    if (!response || term() != begun_in) return done(fail(refusal()));
+    changes.empty() ? done({}) : write_records(std::move(changes), std::move(done));
+  };
+  member_->client().request("kv/range", writer_query(), EtcdClient::read_timeout,
+                            outlasting_member(std::move(confirmed)));
+}
+
+void EtcdStore::write_records(RecordChanges changes, Written done) {
+  Array operations, conditions(1, has_term(own_term_));
+  for (const auto& [name, text] : changes) {
+    conditions.push_back(mirror_.is_unchanged(name));
+    mirror_.add_writing(name, text, operations);
+  }
+  std::size_t bytes = 0;
+  for (const Value& operation : operations)
+    if (const Value& put = operation["request_put"]["value"]; put.is_string())
+      bytes += put.as_string().size();
+  auto ended = [this, begun_in = own_term_, changes = std::move(changes),
+                done = std::move(done)](const Result<Value>& response) mutable {
+    if (!response || (*response)["succeeded"] != Value(true)) {
+      if (term() == begun_in) step_down();
+      return done(fail(response ? refusal() : unconfirmed_change(response.error())));
+    }
+    for (const auto& [name, text] : changes) mirror_.written(name, text, *response);
+    done({});
+  };
+  member_->client().request("kv/txn",
+                            Value{{"compare", std::move(conditions)}, {"success", std::move(operations)}},
+                            EtcdClient::write_timeout, outlasting_member(std::move(ended)));
+  member_->space().pad_log(bytes);
 }
 
 HttpFetch EtcdStore::send_to(const std::string& node, HttpFetchRequest request, HttpFetchCallback done) {

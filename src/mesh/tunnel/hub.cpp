@@ -28,7 +28,7 @@ void Hub::configure(HubSettings settings, TunnelTrust trust) {
   listen();
   for (auto& [number, client] : clients_)
     if (const Result<CertificateIdentity> known = trust_.identify(client.certificate); !known)
-      refuse(client, "removed", known.error().message());
+      refuse(client, "removed", known.error().message(), known.error().detail());
 }
 
 void Hub::retire() {
@@ -137,12 +137,12 @@ void Hub::on_message(Client& client, const Value& message) {
   drop(client, "the node has left");
 }
 
-void Hub::refuse(Client& client, std::string_view code, const std::string& reason) {
+void Hub::refuse(Client& client, std::string_view code, const std::string& reason, const Value& detail) {
   if (client.state == Client::State::closed) return;
   ++refusals_;
   log_.warn("Hub", "refused the tunnel of {} from {}: {}", client.identity.node_id,
             client.origin.address_text(), reason);
-  client.tunnel->send({{"type", "refused"}, {"code", code}, {"reason", reason}});
+  client.tunnel->send({{"type", "refused"}, {"code", code}, {"reason", reason}, {"detail", detail}});
   drop(client, reason);
 }
 

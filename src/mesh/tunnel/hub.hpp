@@ -88,7 +88,7 @@ class Hub {
   void on_stream(Client& client, const StreamPtr& stream, std::string_view path);
   void open_stream(const Client& client, const StreamPtr& stream, std::string_view target);
   void on_message(Client& client, const Value& message);
-  void refuse(Client& client, std::string_view code, const std::string& reason);
+  void refuse(Client& client, std::string_view code, const std::string& reason, const Value& detail = {});
   void drop(Client& client, const std::string& why);
   [[nodiscard]] const Client* attached(std::string_view id) const;
   [[nodiscard]] const Client* coordinator() const;

@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds pause_per_tunnel{1}, shortest_publish_pause{
 /// The first row is the greeting. The certificate decides the name and the role, whatever the row says.
 void Hub::on_row(Client& client, const Value& row) {
   const Result<CertificateIdentity> identity = trust_.identify(client.certificate);
-  if (!identity) return refuse(client, "removed", identity.error().message());
+  if (!identity) return refuse(client, "removed", identity.error().message(), identity.error().detail());
   Result<ClusterMember> member = read_member_row(row);
   if (!member) return refuse(client, "invalid", member.error().message());
   const bool is_first = client.state == Client::State::greeting;

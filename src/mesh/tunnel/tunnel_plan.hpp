@@ -50,6 +50,7 @@ struct UplinkStatus {
   std::string
       failed_step{};  ///< of the last attempt: "dns", "connect", "proxy", "tls" or "tunnel"; empty: none
   std::string error{};
+  std::int64_t removed_in = -1;  ///< the version of the hub's access table, if that has this node as removed
 };
 
 struct HubStatus {

@@ -114,6 +114,8 @@ void Uplink::on_message(const Value& message) {
   if (type == Value("expired")) is_renewing_ = true;
   if (type != Value("refused")) return;
   const std::string reason = message_text(message["reason"]);
+  if (const Value& version = message["detail"]["access_version"]; version.kind() == Value::Kind::integer)
+    removed_in_ = version.as_int();
   if (message["code"] == Value("conflict")) parts_.conflict(reason);
   tunnel_->close(message["code"] == Value("conflict") ? "there is " + reason : reason);
 }
@@ -121,6 +123,7 @@ void Uplink::on_message(const Value& message) {
 void Uplink::on_members(const Value& message) {
   if (state_ == State::greeting) {
     state_ = State::up;
+    removed_in_ = -1;
     failed_step_.clear();
     error_.clear();
     parts_.log.info("Tunnel", "connected to the hub {} at {}", hub_, address().text());
@@ -192,8 +195,9 @@ void Uplink::tick() {
 
 UplinkStatus Uplink::status() const {
   const bool is_up = state_ == State::up && tunnel_ != nullptr;
-  UplinkStatus status{hub_,         address(), parts_.proxy.proxy_for(address()), is_up && !is_renewing_, {},
-                      failed_step_, error_};
+  UplinkStatus status{
+      hub_,   address(),  parts_.proxy.proxy_for(address()), is_up && !is_renewing_, {}, failed_step_,
+      error_, removed_in_};
   if (is_up) status.round_trip = tunnel_->delay();
   if (is_up && is_renewing_) {
     status.failed_step = "tunnel";

@@ -110,6 +110,7 @@ class Uplink {
   TlsClientPtr dialled_as_;  // this node's certificate at that time
   std::size_t address_ = 0;
   std::uint64_t failures_ = 0;
+  std::int64_t removed_in_ = -1;
   Instant since_{};
   std::string failed_step_, error_;
   bool is_renewing_ = false, is_hub_stopping_ = false;

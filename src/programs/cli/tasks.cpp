@@ -11,7 +11,8 @@
 namespace p2p {
 
 std::span<const TaskKind> task_kinds() {
-  static constexpr std::array<TaskKind, 6> kinds{{{"command", &serve_command, true},
+  static constexpr std::array<TaskKind, 7> kinds{{{"command", &serve_command, true},
+                                                  {"masked", &serve_command, true},
                                                   {"exec", &serve_exec, true},
                                                   {"files", &serve_files},
                                                   {"shell", &serve_shell, true},

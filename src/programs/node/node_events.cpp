@@ -69,6 +69,7 @@ void NodeEvents::publish_node_event(const ClusterMember& member, std::string_vie
   if (change == "degraded") data.set("degraded", member.degraded_reasons());
   data.set("by", self_);
   events_.publish(EventTopic::nodes, std::move(data), row, clock_.wall());
+  on_change();
 }
 
 void NodeEvents::cluster_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events) {
@@ -101,6 +102,7 @@ void NodeEvents::drain_changed(bool drain_changed, const Value& row) {
              {"status", "alive"},
              {"by", self_}};
   events_.publish(EventTopic::nodes, std::move(data), row, clock_.wall());
+  on_change();
 }
 
 void NodeEvents::compare(const ClusterMember* before, const ClusterMember& now, bool has_joined) {
@@ -130,6 +132,7 @@ void NodeEvents::publish_service_event(std::string_view node, std::string_view s
   Value data{{"node_id", node}, {"service", service}, {"change", change}};
   for (Member& member : more.make_object()) data.set(member.first, std::move(member.second));
   events_.publish(EventTopic::services, std::move(data), row, clock_.wall());
+  on_change();
 }
 
 void NodeEvents::publish_and_share(std::string_view service, std::string_view change, const Value& row,
@@ -196,6 +199,7 @@ void NodeEvents::services_changed(const ServiceRegistry& services, const Value& 
   for (const auto& [folder, was] : services_)
     if (!now.contains(folder)) publish_service_event(self_, was.name, "removed", row);
   services_ = std::move(now);
+  on_change();
 }
 
 void NodeEvents::compare(const Service& before, const Service& now, const Value& row) {

@@ -43,6 +43,8 @@ class NodeEvents {
   /// `listener` learns of reloads on all nodes.
   using ReloadListener = std::function<void(std::string_view node, std::string_view service)>;
   void on_reload(ReloadListener listener) { reloaded_ = std::move(listener); }
+  /// Called after each event, and when the services of this node may have changed.
+  std::function<void()> on_change = [] {};
 
  private:
   /// The part of a service's state that is compared.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "bridge/offered_events.hpp"
 #include "cluster/catalogue_document.hpp"
 #include "node/peer_usage.hpp"
 
@@ -198,6 +199,9 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
   offer.has_page = details_.has_page && details_.has_page(name);
   service.settings += offer.has_page ? "\npage" : "\n";
   if (generation->is_interchangeable()) service.settings += " interchangeable";
+  // Not under the name of its folder too, or the service would get each event twice.
+  const Value events = details_.events && called == name ? details_.events(name) : Value();
+  service.settings += canonical_json(events);
   for (const MethodEntry* method : generation->methods())
     if (method->is_public) service.settings += ' ' + std::to_string(details_.timeout_ms(*method));
   if (const auto before = written_.find(called); before != written_.end() &&
@@ -206,7 +210,8 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
     return before->second;
   for (const MethodEntry* method : generation->methods())
     if (method->is_public) offer.methods.push_back(offered(*method, called));
-  Result<CatalogueDocumentPtr> document = read_catalogue(write_catalogue({std::move(offer)}));
+  Result<CatalogueDocumentPtr> document =
+      read_catalogue(with_events(write_catalogue({std::move(offer)}), events));
   if (document)
     service.document = *std::move(document);
   else if (document.error().code() == Errc::too_large)

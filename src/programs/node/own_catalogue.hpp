@@ -51,6 +51,7 @@ class OwnCatalogue {
     std::function<bool(std::string_view service)> has_page = {};
     /// Why its health check fails; empty: it does not. The text must not change while that lasts.
     std::function<std::string(std::string_view service)> unhealthy_reason = {};
+    std::function<Value(std::string_view service)> events = {};  ///< {event: method}
   };
   using CountNodes = std::function<std::size_t()>;
   using Text = std::shared_ptr<const std::string>;

@@ -8,8 +8,9 @@ namespace {
 /// Null when nothing is wrong with the service.
 Value problem_of(const std::string& name, const Value& service) {
   const Value& status = service["status"];
-  const bool is_well = status == Value("running") || status == Value("starting");
-  if (is_well && service["waits_long"].is_null() && service["update"]["reason"].is_null() &&
+  const bool is_healthy =
+      status == Value("running") || status == Value("starting") || service["standby"] == Value(true);
+  if (is_healthy && service["waits_long"].is_null() && service["update"]["reason"].is_null() &&
       service["problem"].is_null())
     return {};
   Value problem{{"kind", "service"}, {"service", name}, {"status", status}};

@@ -10,6 +10,7 @@
 #include "config/gossip_timing.hpp"
 #include "config/written_path.hpp"
 #include "hosting/crash_line.hpp"
+#include "jobs/node_settings.hpp"
 #include "node/impl/parts.hpp"
 #include "node/listening.hpp"
 #include "node/version.hpp"
@@ -44,8 +45,8 @@ Result<void> check_state_dir(const Config& config) {
 
 }  // namespace
 
-P2PAdminSystem::P2PAdminSystem(Config config, ReadConfig read)
-    : config_(std::move(config)), read_(std::move(read)) {}
+P2PAdminSystem::P2PAdminSystem(Config config, ReadConfig read, ManagedStore* managed)
+    : config_(std::move(config)), read_(std::move(read)), managed_(managed) {}
 P2PAdminSystem::~P2PAdminSystem() = default;
 
 Result<void> P2PAdminSystem::check(const Config& config) {
@@ -94,6 +95,7 @@ Result<void> P2PAdminSystem::start() {
   p.make_catalogue();
   p.make_links();
   if (auto installed = p.install_features(); !installed) return installed;
+  p.features.push_back(install_node_settings(*p.context, managed_));
   if (auto made = p.make_loops(config, *keys); !made) return made;
   p.make_watchdog();
   p.node->connect({p.cluster.get(), &*p.own_catalogue, p.watchdog.get(), &*p.router, &*p.links,

@@ -17,12 +17,13 @@
 
 namespace p2p {
 
+struct ManagedStore;
 struct Route;
 
 class P2PAdminSystem {
  public:
   /// `read` reads the configuration again on SIGHUP; without it the configuration cannot change.
-  explicit P2PAdminSystem(Config config, ReadConfig read = {});
+  explicit P2PAdminSystem(Config config, ReadConfig read = {}, ManagedStore* managed = nullptr);
   P2PAdminSystem(const P2PAdminSystem&) = delete;
   P2PAdminSystem& operator=(const P2PAdminSystem&) = delete;
   ~P2PAdminSystem();
@@ -51,6 +52,7 @@ class P2PAdminSystem {
   struct Parts;
   Config config_;  // until `start` gives it to LiveConfig
   ReadConfig read_;
+  ManagedStore* managed_;
   std::unique_ptr<Parts> parts_;
 };
 

@@ -74,10 +74,12 @@ class ReachabilityFeature final : public Feature {
     node_.leadership.forward_to_leader(
         Reachability::route, {},
         [this, tries, pause, id = coordinator == nullptr ? "" : coordinator->id](const Result<Value>& found) {
-          if (found && (*found)["address"].is_string()) return report(id, *found);
-          if (tries > 1)
-            node_.loop.post_at(node_.clock.now() + pause,
-                               [this, tries] { request_connection_back(tries - 1); });
+          const bool is_checked = found && (*found)["address"].is_string();
+          if (is_checked && (*found)["address"] == Value(node_.advertised().text()))
+            return report(id, *found);
+          // An earlier address stays registered for a while. A node that withdrew now would never replace it.
+          if (const int left = is_checked ? tries : tries - 1; left > 0)
+            node_.loop.post_at(node_.clock.now() + pause, [this, left] { request_connection_back(left); });
         });
   }
 

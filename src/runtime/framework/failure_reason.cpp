@@ -1,5 +1,7 @@
 #include "framework/failure_reason.hpp"
 
+#include "base/known_secrets.hpp"
+
 namespace p2p {
 
 std::string FailureReason::text() const {
@@ -7,7 +9,7 @@ std::string FailureReason::text() const {
   if (!file.empty())
     text += file + (line > 0 ? ':' + std::to_string(line) : "") +
             (column > 0 ? ':' + std::to_string(column) : "") + ": ";
-  text += message;
+  text += masked_text(message);
   if (!log.empty()) text += " (log " + log + " in the state directory)";
   return text;
 }
@@ -18,7 +20,7 @@ Value FailureReason::to_value() const {
   if (line > 0) reason.set("line", line);
   if (column > 0) reason.set("column", column);
   if (!log.empty()) reason.set("log", log);
-  reason.set("message", message);
+  reason.set("message", masked_text(message));
   return reason;
 }
 

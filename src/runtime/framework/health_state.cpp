@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/known_secrets.hpp"
 #include "base/lower_case.hpp"
 #include "base/utf8.hpp"
 
@@ -13,7 +14,9 @@ namespace {
 constexpr std::uint64_t min_judged_calls = 20;
 constexpr std::chrono::minutes failure_window{1};
 
-std::string reason_line(std::string_view text) {
+std::string reason_line(std::string_view given) {
+  const std::string shown = masked_text(std::string(given));
+  std::string_view text = shown;
   std::string line;
   while (!text.empty() && line.size() < CheckResult::max_reason) {
     const std::size_t size = utf8_length(text);

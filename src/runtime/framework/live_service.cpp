@@ -4,6 +4,7 @@
 
 #include "base/json.hpp"
 #include "framework/declared_methods.hpp"
+#include "framework/event_handlers.hpp"
 
 namespace p2p {
 namespace {
@@ -61,6 +62,8 @@ std::optional<FailureReason> LiveService::prepare() {
   if (auto failure = check(settings_.methods)) return failure;
   for (const MethodInfo& method : object.declared_methods())
     declared_public_.push_back(method.options.is_public);
+  if (auto failure = check_event_handlers(settings_, object.declared_methods(), declared_public_))
+    return failure;
   std::vector<std::string> rejected;
   generation_ = make_generation(settings_.methods, &rejected);
   for (const std::string& method : rejected)
@@ -259,6 +262,7 @@ void LiveService::wait_for_threads(Instant leave_at) {
 void LiveService::leak(const std::string& why) {
   leaked_ = true;
   limit_timer_ = 0;
+  if (settings().exclusive) instance_->kill_process();
   dependencies_.log.warn(
       "Hosting",
       "{}: the old version (generation {}) stays in memory: {}; its memory is freed when the node restarts",

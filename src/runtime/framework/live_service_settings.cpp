@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "framework/event_handlers.hpp"
 #include "framework/live_service.hpp"
 
 namespace p2p {
@@ -16,6 +17,8 @@ void LiveService::apply(ServiceSettings settings, std::function<void(std::option
   std::swap(settings_.file, settings.file);  // used in messages
   std::optional<FailureReason> failure = check(settings.methods);
   std::swap(settings_.file, settings.file);
+  if (!failure)
+    failure = check_event_handlers(settings, instance_->object().declared_methods(), declared_public_);
   if (failure) return done(std::move(failure));
   if (settings.config == settings_.config) {
     use_settings(std::move(settings));

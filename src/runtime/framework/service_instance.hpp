@@ -54,6 +54,8 @@ class ServiceInstance {
   /// signal 11". Never called for a service inside the node.
   using ExitHandler = std::move_only_function<void(std::string why)>;
   virtual void on_unexpected_exit(ExitHandler handler) { (void)handler; }
+  /// Kills its process, if it still has one.
+  virtual void kill_process() {}
 
   /// As in LiveService, for timers that run in the service's own process.
   virtual void hold_timers(bool held) { (void)held; }

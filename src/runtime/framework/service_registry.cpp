@@ -74,7 +74,8 @@ void ServiceRegistry::publish(Slot& at, ServiceStatus status) {
   if (at.folder != at.service && at.is_called_by_folder()) entry.folder_name = at.folder;
   entry.status = status;
   if (at.running != nullptr)
-    at.running->generation()->set_interchangeable(at.running->settings().interchangeable);
+    at.running->generation()->set_interchangeable(at.running->settings().interchangeable ||
+                                                  interchangeable_.contains(at.folder));
   if (status == ServiceStatus::running && !at.is_paused) entry.generation = at.running->generation();
   if (status == ServiceStatus::running && at.is_paused) {
     entry.reason = "is being reloaded, and its new version is not ready yet";
@@ -95,6 +96,14 @@ void ServiceRegistry::publish(Slot& at, ServiceStatus status) {
   methods_.publish(std::move(entry));
 }
 
+void ServiceRegistry::set_interchangeable(const std::string& folder, bool is_so) {
+  const bool is_changed = is_so ? interchangeable_.insert(folder).second : interchangeable_.erase(folder) > 0;
+  const Slot* const at = find_folder(folder);
+  if (!is_changed || at == nullptr || at->running == nullptr) return;
+  at->running->generation()->set_interchangeable(is_so || at->running->settings().interchangeable);
+  if (hooks_.any_changed) hooks_.any_changed();
+}
+
 /// Posted, not called directly: a listener may add the service again.
 void ServiceRegistry::notify_changed(const Slot& at) {
   executor_.post([this, folder = at.folder] {
@@ -105,10 +114,11 @@ void ServiceRegistry::notify_changed(const Slot& at) {
 
 // ---------------------------------------------------------------- reports from hosting
 
-void ServiceRegistry::report_step(const std::string& folder, const std::string& step) {
+void ServiceRegistry::report_step(const std::string& folder, const std::string& step, Slot::Lease lease) {
   if (stopping_) return;
   Slot& at = slot(folder);
   at.step = step;
+  if (std::exchange(at.lease, lease) != Slot::Lease::none || lease != Slot::Lease::none) at.reason.reset();
   cancel_retry(at);  // this is the try
   if (!at.is_occupied() && at.activity != Activity::stopping) publish(at, ServiceStatus::starting);
 }
@@ -117,6 +127,7 @@ void ServiceRegistry::report_failure(const std::string& folder, FailureReason re
   if (stopping_) return;
   Slot& at = slot(folder);
   at.order = Order::run;
+  at.lease = {};
   cancel_retry(at);
   reject(at, std::move(reason));
 }
@@ -171,8 +182,10 @@ bool ServiceRegistry::apply(const std::string& folder, ServiceSettings settings,
   const bool runs =
       at.running != nullptr && at.candidate == nullptr && at.queued == nullptr && at.order == Order::run;
   if (!runs || at.running->settings().role != settings.role ||
+      at.running->settings().exclusive != settings.exclusive ||
       at.running->settings().process != settings.process)
     return false;
+  if (add_vars && add_vars(folder, at.service, settings)) return false;  // the load reports it
   if (at.applying) {
     at.applying->next.emplace(std::move(settings), std::move(content));
     return true;
@@ -192,7 +205,7 @@ bool ServiceRegistry::apply(const std::string& folder, ServiceSettings settings,
 
 void ServiceRegistry::on_settings_applied(Slot& at, const std::string& content,
                                           std::optional<FailureReason> failure) {
-  auto next = std::move(std::exchange(at.applying, std::nullopt)->next);
+  const auto ended = *std::exchange(at.applying, std::nullopt);
   if (failure) {
     reject(at, *std::move(failure));
   } else {
@@ -203,8 +216,30 @@ void ServiceRegistry::on_settings_applied(Slot& at, const std::string& content,
     log_.info("Registry", "{}: new settings applied without a reload", at.service);
     notify_changed(at);
   }
-  if (next && !apply(at.folder, std::move(next->first), std::move(next->second)) && hooks_.reload_folder)
-    hooks_.reload_folder(at.folder);
+  apply_next(at, ended);
+}
+
+void ServiceRegistry::apply_next(Slot& at, const Slot::SettingsChange& ended) {
+  if (ended.next && !apply(at.folder, ended.next->first, ended.next->second)) request_reload(at.folder);
+}
+
+void ServiceRegistry::change_config(const std::string& folder, Value config,
+                                    std::function<void(const FailureReason&)> on_refusal) {
+  Slot& at = slot(folder);
+  ServiceSettings settings = at.running->settings();
+  settings.config = std::move(config);
+  at.applying.emplace();
+  at.running->apply(std::move(settings), [this, folder, number = at.running->number(),
+                                          on_refusal = std::move(on_refusal)](const auto& failure) {
+    const auto found = slots_.find(folder);
+    if (found == slots_.end()) return;
+    Slot& now = *found->second;
+    if (now.running == nullptr || now.running->number() != number || !now.applying) return;
+    const auto ended = *std::exchange(now.applying, std::nullopt);
+    failure ? on_refusal(*failure) : publish(now, ServiceStatus::running);
+    notify_changed(now);
+    apply_next(now, ended);
+  });
 }
 
 // ---------------------------------------------------------------- removed and disabled services
@@ -216,11 +251,12 @@ void ServiceRegistry::remove(const std::string& folder) {
   stop_service(*found->second);
 }
 
-void ServiceRegistry::disable(const std::string& folder, std::string why) {
+void ServiceRegistry::disable(const std::string& folder, std::string why, Slot::Lease lease) {
   if (stopping_) return;
   Slot& at = slot(folder);
   const bool was_disabled = at.order == Order::disable && at.status == ServiceStatus::stopped;
   at.order = Order::disable;
+  at.lease = lease;
   at.disabled_reason = std::move(why);
   if (!was_disabled) log_.info("Registry", "{}: {}", at.service, at.disabled_reason);
   stop_service(at);
@@ -260,7 +296,8 @@ void ServiceRegistry::finish_stop(Slot& at) {
   at.step.clear();
   at.pending = false;
   at.update_reason.reset();
-  at.reason = FailureReason{"disabled", at.disabled_reason, {}, 0, 0, {}};
+  at.reason =
+      FailureReason{at.lease == Slot::Lease::none ? "disabled" : "standby", at.disabled_reason, {}, 0, 0, {}};
   publish(at, ServiceStatus::stopped);
   notify_changed(at);
   if (stopping_) stop_next();
@@ -329,7 +366,7 @@ bool ServiceRegistry::is_settled() const {
   return std::none_of(slots_.begin(), slots_.end(), [](const auto& entry) {
     const Slot& at = *entry.second;
     return at.running == nullptr && at.status == ServiceStatus::starting && !at.has_waited_long &&
-           at.held_generation == nullptr && at.step != manual_start_step;
+           at.held_generation == nullptr && at.step != manual_start_step && at.lease == Slot::Lease::none;
   });
 }
 

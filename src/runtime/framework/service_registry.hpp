@@ -9,6 +9,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,7 +45,7 @@ class ServiceRegistry {
   static constexpr const char* manual_start_step = "wait for its process to be started by hand";
   /// The folder is being processed: `step` is "compile", "load", ... or `manual_start_step`, which does not
   /// delay the node's readiness.
-  void report_step(const std::string& folder, const std::string& step);
+  void report_step(const std::string& folder, const std::string& step, ServiceSlot::Lease lease = {});
   /// A loaded version of the folder's service, to be started and to replace the running one.
   void offer(const std::string& folder, std::unique_ptr<ServiceInstance> instance,
              ServiceSettings settings = {});
@@ -57,6 +58,8 @@ class ServiceRegistry {
   void report_program(const std::string& folder, std::string digest);
   /// Whether the folder has a page for browsers.
   void report_page(const std::string& folder, bool has_page);
+  /// Makes the service of this folder interchangeable, whatever its settings say.
+  void set_interchangeable(const std::string& folder, bool is_so);
   /// The folder had another name before, so it is no copy of the one that seems to be removed.
   void report_renamed(const std::string& folder);
   /// All that is wrong in the services folder and belongs to no service. New ones are logged.
@@ -73,13 +76,20 @@ class ServiceRegistry {
   /// The folder was removed: stops its service.
   void remove(const std::string& folder);
   /// The service is disabled: stops it and shows it as `stopped` with `why`.
-  void disable(const std::string& folder, std::string why);
+  void disable(const std::string& folder, std::string why, ServiceSlot::Lease lease = {});
   /// The folder has changed, but the service is reloaded only on the operator's command.
   void mark_pending(const std::string& folder);
   /// Only the settings of a running service have changed. False when they cannot be applied without a reload,
   /// or the service is not running: then offer it again. `content` is the digest of the folder's contents,
   /// for the audit log.
   [[nodiscard]] bool apply(const std::string& folder, ServiceSettings settings, std::string content);
+  /// Adds the values of `vars` to the settings of each version that is offered or applied, or says why it cannot run.
+  std::function<std::optional<FailureReason>(const std::string& folder, const std::string& service,
+                                             ServiceSettings&)>
+      add_vars;
+  /// Gives a service that is running and idle another `config`. What is reported about its folder stays.
+  void change_config(const std::string& folder, Value config,
+                     std::function<void(const FailureReason&)> on_refusal);
 
   /// Stops the service and starts it again with a new object of the same code; calls wait meanwhile. A script is
   /// loaded again instead. False when it is not running or is being reloaded.
@@ -169,6 +179,7 @@ class ServiceRegistry {
   void roll_back(Slot& slot, FailureReason reason);
   void restart_halted(Slot& slot, Activity how);
   void on_settings_applied(Slot& slot, const std::string& content, std::optional<FailureReason> failure);
+  void apply_next(Slot& slot, const Slot::SettingsChange& ended);
   void publish(Slot& slot, ServiceStatus status);
   void stop_next();
   void erase(Slot& slot);
@@ -185,6 +196,7 @@ class ServiceRegistry {
   std::map<std::string, std::unique_ptr<Slot>, std::less<>> slots_;
   std::vector<std::unique_ptr<LiveService>> retiring_, leaked_services_;
   std::vector<std::string> folder_problems_;
+  std::set<std::string> interchangeable_;  // folders
   Compiling compiling_;
   std::uint64_t next_number_ = 1;
   std::size_t leaked_ = 0;

@@ -18,6 +18,10 @@ constexpr std::chrono::milliseconds slow_hand_over{100};  // it blocks the main 
 constexpr Backoff transient_retries{std::chrono::seconds(1), std::chrono::seconds(60)};
 constexpr Backoff restart_pauses{std::chrono::seconds(1), std::chrono::seconds(30)};
 
+bool is_exclusive_version(const std::unique_ptr<LiveService>& live) {
+  return live && live->settings().exclusive;
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- the candidate
@@ -30,6 +34,7 @@ void ServiceRegistry::offer(const std::string& folder, std::unique_ptr<ServiceIn
   }
   Slot& at = slot(folder);
   at.order = Order::run;
+  at.lease = {};
   cancel_retry(at);
   // something has changed: count the failures from zero
   if (!std::exchange(at.is_retry, false)) at.failures.clear();
@@ -71,6 +76,10 @@ void ServiceRegistry::make_candidate(Slot& at, ServiceOffer offer) {
   at.dependency_cycle.clear();
   at.restart_policy = offer.settings.restart;
   at.start_timeout = offer.settings.start;
+  if (auto missing = add_vars ? add_vars(at.folder, name, offer.settings) : std::nullopt) {
+    offer.instance->unload();
+    return reject(at, *std::move(missing));
+  }
   at.candidate = make_live(std::move(offer));
   if (auto failure = at.candidate->prepare()) {
     retire(std::move(at.candidate), false, {});
@@ -122,7 +131,8 @@ void ServiceRegistry::try_start(Slot& at) {
         [this, folder = at.folder, number = at.candidate->number()] { end_short_wait(folder, number); });
     return;
   }
-  if (at.running != nullptr && at.candidate->settings().reload == ReloadMode::stop_first)
+  if (at.running != nullptr && (at.candidate->settings().reload == ReloadMode::stop_first ||
+                                is_exclusive_version(at.running) || is_exclusive_version(at.candidate)))
     return halt_running(at, Activity::halting);
   if (at.running != nullptr && at.candidate->settings().reload != ReloadMode::overlap)
     return pause_running(at);
@@ -346,6 +356,8 @@ void ServiceRegistry::halt_running(Slot& at, Activity why) {
 
 void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
   const bool is_restart = std::exchange(at.activity, Activity::idle) == Activity::restarting;
+  if (is_exclusive_version(at.halted) || is_exclusive_version(at.candidate))
+    at.halted->instance().kill_process();
   if (end != LiveService::End::halted) {  // it may still run: it stays mapped and has no state to hand over
     ++leaked_;
     leaked_services_.push_back(std::move(at.halted));

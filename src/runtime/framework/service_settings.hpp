@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -67,6 +68,7 @@ struct ServiceSettings {
 
   bool enabled = true;
   bool interchangeable = false;  ///< any copy can answer any call
+  bool exclusive = false;        ///< at most one copy runs in the cluster
   std::string entry;             ///< the file to run; empty: there is only one candidate
   ReloadMode reload = ReloadMode::pause;
   Role role = Role::operator_;  ///< of the service's own identity
@@ -78,6 +80,8 @@ struct ServiceSettings {
   ProcessSettings process;
   MethodOverrides methods;
   Value config = Value::object();
+  std::map<std::string, std::string> vars;    ///< by key of `config`: the variable that gives its value
+  std::map<std::string, std::string> events;  ///< by event: the method that handles it
 
   std::string file;  ///< "my_service/service.toml", for messages; empty: there is none
   std::string hash;  ///< SHA-256 of the file in hexadecimal; empty: there is none

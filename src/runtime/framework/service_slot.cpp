@@ -1,5 +1,8 @@
 #include "framework/service_slot.hpp"
 
+#include "base/known_secrets.hpp"
+#include "framework/event_handlers.hpp"
+
 namespace p2p {
 namespace {
 
@@ -59,12 +62,12 @@ Value ServiceSlot::describe(std::string_view node_id) const {
     const ServiceInfo& info = live->info();
     entry.set("info", Value{{"name", service},
                             {"version", info.version},
-                            {"description", info.description},
+                            {"description", masked_text(info.description)},
                             {"dependencies", names_of(info.dependencies)},
                             {"exposed_methods", names_of(open)},
                             {"node_id", node_id},
                             {"domain", info.domain},
-                            {"metadata", info.metadata}});
+                            {"metadata", masked_value(info.metadata)}});
     if (live->settings() != ServiceSettings{})
       entry.set("settings", settings_json(live->settings(), *live->generation()));
     entry.set("language", live->instance().language()).set("isolation", live->instance().isolation());
@@ -77,6 +80,9 @@ Value ServiceSlot::describe(std::string_view node_id) const {
   if (status == ServiceStatus::error) entry.set("retry_at", rfc3339(retry_at));
   entry.set("reason", reason ? reason->to_value() : Value());
   if (!problem.empty()) entry.set("problem", problem);
+  if (Value events = subscriptions_of(this); events.size() > 0) entry.set("events", std::move(events));
+  if (lease == Lease::awaited) entry.set("problem", step);
+  if (lease == Lease::elsewhere) entry.set("standby", true);
   if (has_page) entry.set("ui", true);
   if (!program.empty()) entry.set("program", program.substr(0, shown_digits));
   Value update;

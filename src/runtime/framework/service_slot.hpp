@@ -54,6 +54,12 @@ struct ServiceSlot {
     disable,  ///< stop it and show it as `stopped`
     remove    ///< stop it and forget it: the folder is gone
   };
+  /// Why an exclusive service does not start.
+  enum class Lease {
+    none,
+    awaited,   ///< `step` has the reason
+    elsewhere  ///< another node is to run it; it is shown as `stopped`
+  };
   /// New settings that the running version is taking over.
   struct SettingsChange {
     /// Arrived meanwhile, with the digest of the folder's contents.
@@ -67,6 +73,7 @@ struct ServiceSlot {
   ServiceStatus status = ServiceStatus::starting;
   Activity activity = Activity::idle;
   Order order = Order::run;
+  Lease lease = Lease::none;
   std::string disabled_reason;  ///< with Order::disable
   std::string step;
   std::unique_ptr<LiveService> running, candidate;

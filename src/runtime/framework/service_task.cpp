@@ -2,6 +2,8 @@
 
 #include <limits>
 
+#include "base/known_secrets.hpp"
+
 namespace p2p {
 namespace {
 
@@ -18,7 +20,7 @@ std::string exception_text(const std::exception_ptr& error) {
     std::rethrow_exception(error);
   } catch (const std::exception& exception) {
     const char* text = exception.what();
-    return text == nullptr ? "an exception without a message" : text;
+    return text == nullptr ? "an exception without a message" : masked_text(text);
   } catch (...) {
     return "an exception that is not a std::exception";
   }

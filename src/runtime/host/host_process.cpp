@@ -10,6 +10,7 @@
 
 #include "base/process_limits.hpp"
 #include "base/signal_text.hpp"
+#include "host/process_fence.hpp"
 
 namespace p2p {
 namespace {
@@ -45,7 +46,7 @@ std::string exit_text(const ChildResult& result) {
 
 Result<std::unique_ptr<HostProcess>> HostProcess::start(Loop& loop, Log& log, std::string logger,
                                                         ChildSpec spec, const ProcessSettings::Limits& limits,
-                                                        Ended ended) {
+                                                        Ended ended, std::shared_ptr<ProcessFence> fence) {
   std::unique_ptr<HostProcess> host(new HostProcess(loop, log, std::move(logger), limits, std::move(ended)));
   const UniqueFd output = host->output_.take_write_end(), errors = host->errors_.take_write_end();
   if (!output || !errors)
@@ -61,10 +62,13 @@ Result<std::unique_ptr<HostProcess>> HostProcess::start(Loop& loop, Log& log, st
   if (!sanitized && host->memory_ > 0)
     spec.data_size = static_cast<std::uint64_t>(allocation_limit(host->memory_, 0, 0));
   spec.open_files = static_cast<std::uint64_t>(limits.open_files);
+  if (auto added = fence ? fence->add(host.get()) : Result<void>(); !added) return fail(added.error());
+  host->fence_ = std::move(fence);
   auto child =
       ChildProcess::start(loop, spec, [at = host.get()](const ChildResult& result) { at->on_exit(result); });
   if (!child) return fail(std::move(child.error()));
   host->child_ = *std::move(child);
+  host->tell_fence();
   return host;
 }
 
@@ -80,7 +84,17 @@ HostProcess::HostProcess(Loop& loop, Log& log, std::string logger, const Process
       errors_(loop, [this](std::string_view line) { on_output(LogLevel::warn, line); }),
       lines_left_(log_burst) {}
 
-HostProcess::~HostProcess() { loop_.cancel(timer_); }
+HostProcess::~HostProcess() {
+  loop_.cancel(timer_);
+  child_.reset();
+  if (fence_) fence_->remove(this);
+}
+
+/// The pool starts the process, so its id is known a moment later.
+void HostProcess::tell_fence() {
+  if (!fence_) return;
+  pid() > 0 ? fence_->set_group(this, pid()) : after(std::chrono::milliseconds(1), &HostProcess::tell_fence);
+}
 
 bool HostProcess::may_log() {
   const Instant now = loop_.clock().coarse_now();
@@ -119,6 +133,7 @@ void HostProcess::remember_line(std::string_view line) {
 }
 
 void HostProcess::on_exit(const ChildResult& result) {
+  if (fence_) std::exchange(fence_, {})->remove(this);
   output_.finish();
   errors_.finish();
   remember_line({});  // discards an old line

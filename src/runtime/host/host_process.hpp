@@ -18,6 +18,8 @@
 
 namespace p2p {
 
+class ProcessFence;
+
 class HostProcess {
  public:
   /// `why`: "was ended by signal 11 (SIGSEGV)"; `last_line`: the last relevant line on stderr.
@@ -27,7 +29,8 @@ class HostProcess {
   [[nodiscard]] static Result<std::unique_ptr<HostProcess>> start(Loop& loop, Log& log, std::string logger,
                                                                   ChildSpec spec,
                                                                   const ProcessSettings::Limits& limits,
-                                                                  Ended ended);
+                                                                  Ended ended,
+                                                                  std::shared_ptr<ProcessFence> fence = {});
   HostProcess(const HostProcess&) = delete;
   HostProcess& operator=(const HostProcess&) = delete;
   ~HostProcess();
@@ -55,6 +58,7 @@ class HostProcess {
   void log_dropped_lines();
   void remember_line(std::string_view line);
   void after(std::chrono::milliseconds time, void (HostProcess::*step)());
+  void tell_fence();
   void terminate();
   void kill_now() { child_->signal(9); }
 
@@ -68,6 +72,7 @@ class HostProcess {
   std::string last_line_;
   Instant last_line_at_{};
   std::string why_;  // why we have ended it; empty: we have not
+  std::shared_ptr<ProcessFence> fence_;
   std::unique_ptr<ChildProcess> child_;
   Executor::TimerId timer_ = 0;
   bool is_measuring_ = false;

@@ -6,6 +6,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/known_secrets.hpp"
+
 namespace p2p {
 namespace {
 
@@ -31,7 +33,7 @@ bool LinePipe::read() {
     if (size == 0 || (errno != EAGAIN && errno != EINTR)) watch_.reset();
     return false;
   }
-  split_lines({bytes, static_cast<std::size_t>(size)});
+  split_lines(masked_piece({bytes, static_cast<std::size_t>(size)}, masking_, false));
   return true;
 }
 
@@ -54,6 +56,7 @@ void LinePipe::split_lines(std::string_view bytes) {
 void LinePipe::finish() {
   for (int i = 0; watch_ && i < max_final_reads && read(); ++i) {
   }
+  split_lines(masked_piece({}, masking_, true));
   if (!partial_line_.empty()) line_(partial_line_);
   partial_line_.clear();
 }

@@ -1,5 +1,5 @@
 // LinePipe: receives the output of a child process line by line. Its write end becomes the child's stdout or
-// stderr.
+// stderr. Known secrets are masked before a line is cut.
 //
 // Threads: the loop's own.
 #pragma once
@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
+#include "base/secret_mask.hpp"
 #include "base/unique_fd.hpp"
 #include "net/fd_watch.hpp"
 
@@ -34,6 +35,7 @@ class LinePipe {
   void split_lines(std::string_view bytes);
 
   Line line_;
+  SecretMask::Stream masking_;
   std::string partial_line_;  // an incomplete line
   bool too_long_ = false;     // ... that is cut
   UniqueFd read_end_, write_end_;

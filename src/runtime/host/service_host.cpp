@@ -19,6 +19,7 @@
 
 #include <fmt/format.h>
 
+#include "base/known_secrets.hpp"
 #include "base/secret.hpp"
 #include "model/may_have_run.hpp"
 
@@ -80,9 +81,9 @@ void ServiceHost::start(Declared declared) {
   spec.directory = launch_.directory;
   spec.environment = launch_.environment;
   spec.environment.push_back("P2P_TOKEN=" + launch_.token);
-  auto process =
-      HostProcess::start(loop_, log_, name(), std::move(spec), launch_.limits,
-                         [this](std::string why, const std::string& line) { on_exit(std::move(why), line); });
+  auto process = HostProcess::start(
+      loop_, log_, name(), std::move(spec), launch_.limits,
+      [this](std::string why, const std::string& line) { on_exit(std::move(why), line); }, launch_.fence);
   if (!process) return fail_start(std::move(process.error()));
   process_ = *std::move(process);
 }
@@ -355,7 +356,8 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
 /// Logs the traceback line by line, because the log escapes line ends.
 void ServiceHost::log_traceback(const Value& detail) {
   if (!detail["traceback"].is_string()) return;
-  std::string_view rest = detail["traceback"].as_string();
+  const std::string traceback = masked_text(detail["traceback"].as_string());
+  std::string_view rest = traceback;
   while (!rest.empty() && (process_ == nullptr || process_->may_log())) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(rest.size(), line.size() + 1));

@@ -43,6 +43,7 @@ struct HostLaunch {
   ProcessSettings::Limits limits;
   std::chrono::milliseconds start_timeout{30'000};  ///< time limit for `hello`
   Value node = Value::object();                     ///< more members for the response to `hello`
+  std::shared_ptr<ProcessFence> fence{};            ///< of an exclusive service
 };
 
 class ServiceHost final : private HostListener {

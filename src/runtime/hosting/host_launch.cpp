@@ -67,7 +67,8 @@ void write_manual(const HostLaunch& launch) {
 
 HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& services_dir,
                                      const std::string& folder, ServiceSource::Kind kind,
-                                     const std::string& program, const ServiceSettings& settings) {
+                                     const std::string& program, const ServiceSettings& settings,
+                                     std::shared_ptr<ProcessFence> fence) {
   HostLaunch launch;
   std::error_code error;
   launch.folder = folder;
@@ -81,6 +82,7 @@ HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& 
   launch.limits = settings.process.limits;
   launch.start_timeout = settings.start;
   launch.node = paths.node;
+  launch.fence = std::move(fence);
   if (settings.process.manual) launch.manual_file = paths.run_dir + '/' + folder + ".env";
   return [&paths, order = std::move(launch),
           file = std::make_shared<OwnedFile>(kind == ServiceSource::Kind::sources ? program : "")] {

@@ -37,7 +37,8 @@ struct HostPaths {
 [[nodiscard]] HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& services_dir,
                                                    const std::string& folder, ServiceSource::Kind kind,
                                                    const std::string& program,
-                                                   const ServiceSettings& settings);
+                                                   const ServiceSettings& settings,
+                                                   std::shared_ptr<ProcessFence> fence = {});
 
 /// Converts the error of a failed start, with the file and line that the process has reported.
 [[nodiscard]] FailureReason start_failure_reason(const Error& error);

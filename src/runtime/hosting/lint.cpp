@@ -13,6 +13,7 @@
 
 #include "base/read_text.hpp"
 #include "framework/declared_methods.hpp"
+#include "framework/event_handlers.hpp"
 #include "framework/service_instance.hpp"
 #include "hosting/compile_error.hpp"
 #include "hosting/describing_child.hpp"
@@ -20,6 +21,7 @@
 #include "hosting/folder_check.hpp"
 #include "hosting/lint_warnings.hpp"
 #include "hosting/misnamed_files.hpp"
+#include "hosting/misplaced_settings.hpp"
 #include "hosting/new_service.hpp"
 #include "hosting/service_toml.hpp"
 #include "net/signals.hpp"
@@ -86,6 +88,7 @@ class Linter {
  private:
   void check_program() {
     read_settings();
+    for (const std::string& text : misplaced_settings(settings_)) warn(text, shown(settings_.file));
     for (const MisnamedFile& file : misnamed_files(listing_.files))
       warn(file.text(), shown(name_ + '/' + file.name));
     const HostingResult<Kind> kind = program_kind();
@@ -290,6 +293,7 @@ class Linter {
     report_.description = description;
     report_.service = description["service"].as_string();
     check_method_overrides();
+    check_events();
     check_hand_over(description);
     for (LintFinding& finding : find_description_problems(description, name_, other_services(), sources_))
       report_.findings.push_back(std::move(finding));
@@ -312,6 +316,21 @@ class Linter {
         names.push_back(property.first);
     }
     if (const auto error = check_overrides(settings_.methods, settings_.file, known)) add_error(*error);
+  }
+
+  void check_events() {
+    std::vector<MethodInfo> methods;
+    std::vector<bool> is_public;
+    for (const Value& row : report_.description["methods"].as_array()) {
+      MethodInfo& method = methods.emplace_back();
+      method.name = row["name"].as_string();
+      method.params_schema = row["params_schema"];
+      method.options.role = role_of(row["role"].as_string());
+      method.options.cache_ttl_ns = row["cache_ttl_ms"].as_int() * 1'000'000;
+      method.options.stream = row["stream"].as_bool();
+      is_public.push_back(row["public"].as_bool());
+    }
+    if (const auto error = check_event_handlers(settings_, methods, is_public)) add_error(*error);
   }
 
   std::vector<std::string> other_services() const {

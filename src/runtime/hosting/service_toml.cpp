@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <fmt/ranges.h>
 #include <p2p/convert.hpp>
 #include <p2p/detail/declaration.hpp>
 
 #include "base/digest.hpp"
 #include "hosting/folder_check.hpp"
 #include "hosting/impl/toml_reader.hpp"
+#include "model/event_name.hpp"
+#include "model/var_name.hpp"
 
 namespace p2p {
 namespace {
@@ -155,6 +158,31 @@ constexpr Key<ServiceSettings::Build> build_keys[] = {
 
 // ---------------------------------------------------------------- the rest
 
+void config_vars(TomlReader& reader, const Node& node, const std::string& path, ServiceSettings& into) {
+  if (!node.is_table) return reader.expected(node, path, "a table");
+  for (const TomlNode& member : node.members) {
+    const std::string& name = into.vars[member.key] = reader.word(member, path + '.' + member.key);
+    if (!is_var_name(name))
+      reader.add_error(
+          member.value_position,
+          path + '.' + member.key + ": expected the name of a variable: " + std::string(var_name_rule));
+  }
+}
+
+void subscribed_events(TomlReader& reader, const Node& node, const std::string& path, ServiceSettings& into) {
+  if (!node.is_table || node.members.size() > max_subscriptions)
+    return reader.expected(node, path, "a table of at most 100 events");
+  for (const TomlNode& member : node.members) {
+    if (!is_event_name(member.key))
+      return reader.add_error(member.key_position,
+                              fmt::format("{}: expected \"SERVICE.NAME\" in quotes, or one of {}", path,
+                                          fmt::join(live_event_names, ", ")));
+    const std::string key = path + ".\"" + member.key + '"';
+    if (!is_method_name(into.events[member.key] = reader.word(member, key)))
+      reader.add_error(member.value_position, key + ": expected the name of a method");
+  }
+}
+
 struct Timeouts {
   milliseconds start, stop;
 };
@@ -232,10 +260,13 @@ constexpr Key<ServiceSettings> keys[] = {
     {"build", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, build_keys, s.build); }},
     {"restart", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, restart_keys, s.restart); }},
     {"interchangeable", [](auto& r, auto& n, auto& p, auto& s) { s.interchangeable = r.flag(n, p); }},
+    {"exclusive", [](auto& r, auto& n, auto& p, auto& s) { s.exclusive = r.flag(n, p); }},
     {"health", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, health_keys, s.health); }},
     {"limits", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, limit_keys, s.process.limits); }},
     {"env", [](auto& r, auto& n, auto& p, auto& s) { s.process.env = variables(r, n, p); }},
     {"methods", &methods},
+    {"events", &subscribed_events},
+    {"vars", &config_vars},
     {"config", [](auto& r, auto& n, auto& p, auto& s) { s.config = r.document(n, p); }},
 };
 
@@ -260,6 +291,18 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
   TomlReader reader(file);
   reader.table(*parsed, "", keys, settings);
   if (reader.reason()) return failed_step(*std::move(reader.reason()));
+  if (!settings.exclusive) return settings;
+  if (parsed->find("isolation") == nullptr) settings.process.own_process = true;
+  if (parsed->find("reload") == nullptr) settings.reload = ReloadMode::stop_first;
+  const bool overlaps = settings.reload == ReloadMode::overlap || settings.reload == ReloadMode::pause;
+  if (overlaps || !settings.process.own_process || settings.process.manual)
+    return failed_step("settings",
+                       std::string("exclusive: the node must start the service in a separate process, and "
+                                   "stop the old version first; remove ") +
+                           (overlaps                  ? "`reload`"
+                            : settings.process.manual ? "`start`"
+                                                      : "`isolation`"),
+                       file);
   return settings;
 }
 

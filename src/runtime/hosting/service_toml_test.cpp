@@ -36,6 +36,26 @@ TEST(ServiceToml, an_empty_file_is_valid) {
   EXPECT_EQ(settings, ServiceSettings{});
 }
 
+TEST(ServiceToml, events_name_a_sender_or_a_known_change_and_a_method) {
+  EXPECT_EQ(read("events = { 'shop.sold' = 'a', 'node:dead' = 'b' }").events.at("node:dead"), "b");
+  for (const std::string name : {"shop.sold", "'node:died'", "'shop.*'", "'shop.'", "reset"})
+    EXPECT_TRUE(refused("[events]\n" + name + " = 'a'").contains("events: expected \"SERVICE.NAME\""))
+        << name;
+  EXPECT_TRUE(refused("events = { 'shop.sold' = 'a/b' }").ends_with("expected the name of a method"));
+  std::string many = "[events]\n";
+  for (int i = 0; i < 101; ++i) many += "'shop." + std::to_string(i) + "' = 'a'\n";
+  EXPECT_TRUE(refused(many).contains("at most 100 events"));
+}
+
+TEST(ServiceToml, exclusive_implies_a_separate_process_that_stops_first) {
+  EXPECT_TRUE(read("exclusive = true").process.own_process);
+  EXPECT_EQ(read("exclusive = true").reload, ReloadMode::stop_first);
+  EXPECT_EQ(read("exclusive = true\nreload = 'manual'").reload, ReloadMode::manual);
+  EXPECT_TRUE(refused("exclusive = true\nreload = 'overlap'").ends_with("remove `reload`"));
+  EXPECT_TRUE(refused("exclusive = true\nisolation = 'in_process'").ends_with("remove `isolation`"));
+  EXPECT_TRUE(refused("exclusive = true\nstart = 'manual'").ends_with("remove `start`"));
+}
+
 TEST(ServiceToml, every_key_is_read) {
   const ServiceSettings settings = read(R"(
 enabled = false

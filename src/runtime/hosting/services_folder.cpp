@@ -175,10 +175,20 @@ Result<void> ServicesFolder::enable(const std::string& name) {
   return {};
 }
 
-void ServicesFolder::stop_service(Folder& at, const std::string& why) {
+void ServicesFolder::stop_service(Folder& at, const std::string& why, ServiceSlot::Lease lease) {
   cancel_work(at);
   at.main_files.clear();  // nothing runs that could miss them
-  registry_.disable(at.name, why);
+  registry_.disable(at.name, why, lease);
+}
+
+void ServicesFolder::stand_by(const std::string& name, const std::string& why) {
+  const auto found = folders_.find(name);
+  if (stopped_ || found == folders_.end() || !found->second->is_registered) return;
+  const ServiceSlot* slot = registry_.find_folder(name);
+  // A new version may not be exclusive.
+  const bool has_changed = is_busy(name) || (slot != nullptr && !slot->is_idle());
+  stop_service(*found->second, why, ServiceSlot::Lease::elsewhere);
+  if (has_changed) request_load(name);
 }
 
 void ServicesFolder::request_load(const std::string& name, Request request) {

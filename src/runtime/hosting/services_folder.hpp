@@ -92,6 +92,17 @@ class ServicesFolder {
   /// Whether the folder is being examined or built, or is about to be.
   [[nodiscard]] bool is_busy(std::string_view folder) const;
 
+  /// With a `fence` the service starts. Otherwise it waits, stands by or, with Lease::none, fails.
+  struct LeaseAnswer {
+    ServiceSlot::Lease lease{};
+    std::string reason{};
+    std::shared_ptr<ProcessFence> fence{};
+  };
+  /// Asked before a process of an exclusive service is started, and repeatedly while it waits.
+  std::function<LeaseAnswer(const std::string& folder)> ask_lease;
+  /// Stops the service until it is loaded again, because another node is to run it.
+  void stand_by(const std::string& folder, const std::string& why);
+
   /// Whether the registry knows all services that were in the folder at the start.
   [[nodiscard]] bool first_scan_done() const noexcept { return first_scan_done_; }
 
@@ -178,12 +189,14 @@ class ServicesFolder {
   void prepare_host(Folder& at, ExaminationResult result);
   void make_environment(Folder& at, ExaminationResult result);
   void start_host(Folder& at, ExaminationResult result);
+  void wait_for_lease(Folder& at, ExaminationResult result, const LeaseAnswer& answer);
   [[nodiscard]] std::shared_ptr<void> start_process(const std::string& name, std::uint64_t job,
-                                                    ExaminationResult result);
+                                                    ExaminationResult result,
+                                                    std::shared_ptr<ProcessFence> fence);
   void check_shared_packages(const Folder& at);
   void rescan_soon();
   void apply_settings(Folder& at, ExaminationResult& result);
-  void stop_service(Folder& at, const std::string& why);
+  void stop_service(Folder& at, const std::string& why, ServiceSlot::Lease lease = {});
   void cancel_build(Folder& at);
   void cancel_work(Folder& at);
   void read_disabled();

@@ -84,25 +84,57 @@ void ServicesFolder::check_shared_packages(const Folder& at) {
 /// with its methods.
 void ServicesFolder::start_host(Folder& at, ExaminationResult result) {
   at.job = ++last_job_;
+  const bool needs_lease = result.settings.exclusive && ask_lease;
+  const LeaseAnswer answer = needs_lease ? ask_lease(at.name) : LeaseAnswer();
+  if (needs_lease && !answer.fence) return wait_for_lease(at, std::move(result), answer);
   const bool manual = result.settings.process.manual;
   registry_.report_step(at.name, manual ? ServiceRegistry::manual_start_step : "start");
   const bool ran_before = !at.content.empty();  // then somebody waits for its new version
-  auto start = [this, name = at.name, job = at.job, result = std::move(result)]() mutable {
-    return start_process(name, job, std::move(result));
+  auto start = [this, name = at.name, job = at.job, result = std::move(result),
+                fence = answer.fence]() mutable {
+    return start_process(name, job, std::move(result), fence);
   };
   at.starting = manual ? start() : starts_.enter(std::move(start), ran_before);
 }
 
+void ServicesFolder::wait_for_lease(Folder& at, ExaminationResult result, const LeaseAnswer& answer) {
+  using enum ServiceSlot::Lease;
+  constexpr std::chrono::milliseconds pause{100};
+  if (answer.lease != awaited) {
+    discard(result);
+    at.job = 0;
+    at.starting.reset();
+    if (answer.lease == none) return on_failure(at, {"lease", answer.reason, {}, 0, 0, {}});
+    const Request request = at.request;
+    stop_service(at, answer.reason, elsewhere);
+    at.request = request;
+    return on_work_done(at);
+  }
+  const std::string step = answer.reason.empty() ? "start" : "waiting for its lease: " + answer.reason;
+  if (const ServiceSlot* slot = registry_.find_folder(at.name);
+      slot == nullptr || slot->step != step || slot->retry != 0)
+    registry_.report_step(at.name, step, answer.reason.empty() ? none : awaited);
+  at.starting = std::make_shared<int>();  // a change of the folder ends the wait, as it ends a start
+  auto again = [this, alive = std::weak_ptr(alive_), name = at.name, job = at.job,
+                result = std::move(result)]() mutable {
+    if (alive.expired()) return;
+    Folder* folder = folder_of_job(name, job);
+    folder == nullptr ? discard(result) : start_host(*folder, std::move(result));
+  };
+  loop_.post_at(loop_.clock().now() + pause, std::move(again));
+}
+
 std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std::uint64_t job,
-                                                    ExaminationResult result) {
+                                                    ExaminationResult result,
+                                                    std::shared_ptr<ProcessFence> fence) {
   const std::size_t waiting = starts_.waiting();
   log_.info("Hosting", "starting the process of {}{}", name,
             waiting > 0 ? "; " + std::to_string(waiting) + " more waiting" : "");
   std::string runs = result.staged_library;
   if (result.kind == ServiceSource::Kind::python)
     runs = result.environment ? result.environment->python() : result.settings.process.python;
-  auto orders =
-      make_launcher(settings_.hosts, settings_.services_dir, name, result.kind, runs, result.settings);
+  auto orders = make_launcher(settings_.hosts, settings_.services_dir, name, result.kind, runs,
+                              result.settings, std::move(fence));
   const std::string content = result.content;
   return HostInstance::start({loop_, log_, registry_.home_runner()}, std::move(orders), content,
                              [this, name, job, result = std::move(result)](auto instance) mutable {

@@ -14,6 +14,7 @@
 #include "hosting/library.hpp"
 #include "hosting/main_files.hpp"
 #include "hosting/misnamed_files.hpp"
+#include "hosting/misplaced_settings.hpp"
 #include "hosting/services_folder.hpp"
 
 namespace p2p {
@@ -250,6 +251,9 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
   if (result.has_failed()) return on_failure(*at, std::move(result.reason));
   at->lacks_header = false;
   if (!result.code.empty()) at->main_files = main_files(at->listed_files, result.settings);
+  if (result.settings.hash != at->settings)
+    for (const std::string& text : misplaced_settings(result.settings))
+      log_.warn("Hosting", "{}: {}", name, text);
   switch (result.outcome) {
     case Outcome::disabled:
       stop_service(*at, "disabled by `enabled = false` in its service.toml");

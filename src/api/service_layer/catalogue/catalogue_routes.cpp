@@ -9,9 +9,9 @@
 namespace p2p {
 namespace {
 
-constexpr std::string_view service_columns[] = {"name",     "status", "version", "methods", "calls",
-                                                "nodes",    "reason", "update",  "step",    "waits_long",
-                                                "versions", "ui",     "failures"};
+constexpr std::string_view service_columns[] = {"name",     "status", "version",  "methods", "calls",
+                                                "nodes",    "reason", "update",   "step",    "waits_long",
+                                                "versions", "ui",     "failures", "events"};
 constexpr std::string_view service_fleeting[] = {"calls"};
 constexpr std::string_view service_texts[] = {"name"};
 constexpr ListShape services_shape{"services", "name", service_columns, service_texts, 100, service_fleeting};
@@ -67,7 +67,7 @@ Value service_row(ApiContext& api, const ServiceEntry& service) {
   if (!service.reason.empty()) row.set("reason", service.reason);
   if (service.status == ServiceStatus::failed || service.status == ServiceStatus::error)
     row.set("failures", Value{{api.settings.self.node_id, service.reason}});
-  for (const char* key : {"update", "problem", "step", "waits_long", "ui"})
+  for (const char* key : {"update", "problem", "step", "waits_long", "ui", "events"})
     if (const Value& value = described[key]; !value.is_null()) row.set(key, value);
   return row;
 }
@@ -79,15 +79,20 @@ void services(ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (!catalogue_query) return respond_error(api, request, exchange, catalogue_query.error());
   const CatalogueViewPtr view = api.node.catalogue();
   const auto services = sorted_services(api.runner.snapshot());
+  const auto runs_elsewhere = [&](const ServiceEntry& service) {
+    return service.status == ServiceStatus::stopped && view->services().contains(service.name) &&
+           api.node.local_service(service.name)["standby"] == Value(true);
+  };
   ListQuery::Keys names;
   for (const ServiceEntry* service : services)
-    if (catalogue_query->matches(*service)) names.insert(service->name);
+    if (catalogue_query->matches(*service) && !runs_elsewhere(*service)) names.insert(service->name);
   add_remote_names(names, *view, *catalogue_query);
   Result<Value> page = catalogue_query->list.page(names, [&](const ListQuery::Keys* chosen) {
     catalogue_query->chosen = chosen;
     Rows rows;
     for (const ServiceEntry* service : services)
-      if (catalogue_query->is_chosen(service->name) && catalogue_query->matches(*service))
+      if (catalogue_query->is_chosen(service->name) && catalogue_query->matches(*service) &&
+          !runs_elsewhere(*service))
         rows[service->name] = service_row(api, *service);
     add_remote_services(rows, *view, *catalogue_query);
     return as_array(std::move(rows));

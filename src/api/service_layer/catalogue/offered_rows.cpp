@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/json.hpp"
+#include "bridge/offered_events.hpp"
 
 namespace p2p {
 namespace {
@@ -157,6 +158,10 @@ void add_remote_services(Rows& rows, const CatalogueView& view, const CatalogueQ
                     {"nodes", Value::array()}};
       add_nodes(row, nodes);
       if (offer.definition->has_page) row.set("ui", true);
+      Value events = offered_events(offer);
+      if (row["events"].is_object())
+        for (const auto& [event, method] : row["events"].as_object()) events.set(event, method);
+      if (events.size() > 0) row.set("events", std::move(events));
     }
     const auto row = rows.find(name);
     if (versions.size() < 2 || row == rows.end()) continue;

@@ -65,7 +65,7 @@ std::vector<Route> problem_routes() {
                  "problems": {"type": "array", "items": {"type": "object", "required": ["kind"],
                  "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "config", "hubs", "network",
                  "inventory", "access", "versions", "disk", "unit", "facts", "history", "coordinators", "health", "timer",
-                 "restarts", "deployment", "inodes", "package"]},
+                 "restarts", "store", "deployment", "inodes", "package"]},
                  "service": {"type": "string"},
                  "nodes": {"type": "array", "items": {"type": "string"}}}}},
                  "warnings": {"type": "array", "items": {"type": "object"}},

@@ -172,8 +172,10 @@ Problem ProblemTexts::text_of(const Value& problem) const {
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             "p2p_admin logs --logger " + std::string(logger) +
                 (on.empty() ? "" : " --node " + cell_text(ids[0]))};
+  if (kind == "deployment") return {reason, "p2p_admin deploy ls"};
   if (kind == "coordinators")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin coordinators"};
+  if (kind == "store") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin store ls"};
   if (kind == "hubs") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin hub ls"};
   if (kind == "disk" || kind == "unit")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,

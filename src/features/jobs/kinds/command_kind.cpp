@@ -5,7 +5,9 @@
 
 #include "channel/login_user.hpp"
 #include "jobs/job_kind.hpp"
+#include "jobs/job_vars.hpp"
 #include "jobs/remote_command.hpp"
+#include "model/var_name.hpp"
 
 namespace p2p {
 namespace {
@@ -19,11 +21,12 @@ class CommandKind final : public JobKind {
     return {.right = {.action = Action::run, .account = command.account.value_or("")},
             .has_input = command.has_input,
             .runs_in_task = command.account || command.has_input,
+            .coordinator_level = command.vars.empty() ? 1 : vars_level,
             .time_to_return = command.account ? RemoteCommand::grace_for_detached : std::chrono::seconds(0)};
   }
 
   [[nodiscard]] std::vector<std::string_view> members() const override {
-    return {"command", "script", "script_base64", "arguments", "env", "as", "stdin", "working_dir"};
+    return {"command", "script", "script_base64", "arguments", "env", "as", "stdin", "working_dir", "vars"};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {
@@ -38,6 +41,7 @@ class CommandKind final : public JobKind {
     if (!body["working_dir"].is_null()) command.working_dir = text_in(body["working_dir"]);
     if (!line.is_null() && !body["arguments"].is_null()) return invalid_job(arguments_of_line);
     if (auto valid = read_job_flag(body, "stdin", command.has_input); !valid) return valid;
+    if (auto valid = read_job_texts(body, "vars", command.vars); !valid) return valid;
     return read_job_texts(body, "arguments", command.arguments);
   }
 
@@ -52,6 +56,7 @@ class CommandKind final : public JobKind {
                   "wait_offline_ms (--wait-offline): cannot be combined with env or stdin, because their "
                   "values are never stored",
                   Value{{"hint", "let the command read its input from a file on the machine"}});
+    if (auto valid = check_job_var_names(command, spec.env); !valid) return valid;
     return check_what_runs(command);
   }
 
@@ -84,6 +89,12 @@ class CommandKind final : public JobKind {
     if (!command.arguments.empty()) params.set("args", string_array(command.arguments));
   }
 
+  [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
+                                        const Rights::Nodes& nodes) const override {
+    if (auto allowed = admit_job_vars(of(spec), *by); !allowed) return fail(allowed.error());
+    return JobKind::admit(spec, rights, by, nodes);
+  }
+
  private:
   using Form = CommandJob::Form;
   static constexpr const char* arguments_of_line = "arguments: only valid with a script";
@@ -96,6 +107,7 @@ class CommandKind final : public JobKind {
   static void add_mode(const CommandJob& command, Value& document) {
     if (command.account) document.set("as", *command.account);
     if (command.has_input) document.set("stdin", true);
+    if (!command.vars.empty()) document.set("vars", string_array(command.vars));
   }
 
   static Result<void> check_what_runs(const CommandJob& command) {

@@ -236,7 +236,7 @@ class UpgradeKind final : public JobKind {
   void recognise(JobSpec& spec) const override {
     const CommandJob* const command = std::get_if<CommandJob>(&spec.work);
     if (command == nullptr || command->form != CommandJob::Form::line || command->account != "root" ||
-        command->has_input || command->working_dir || !spec.env.is_null())
+        command->has_input || command->working_dir || !spec.env.is_null() || !command->vars.empty())
       return;
     if (std::optional<UpgradeJob> upgrade = upgrade_in(command->text)) spec.work = *std::move(upgrade);
   }

@@ -32,7 +32,8 @@ enum class ValueKind {
   setting,
   file,
   folder,
-  command
+  command,
+  variable
 };
 
 struct Argument {

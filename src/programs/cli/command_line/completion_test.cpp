@@ -38,7 +38,7 @@ TEST(Completion, offers_subcommands) {
 }
 
 TEST(Completion, offers_configuration_keys) {
-  EXPECT_EQ(completed({"config", ""}), "show check init path");
+  EXPECT_EQ(completed({"config", ""}), "show set unset check init path");
   EXPECT_EQ(completed({"config", "show", "http.max_"}), "http.max_body http.max_connections");
 }
 

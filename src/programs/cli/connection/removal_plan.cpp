@@ -15,7 +15,7 @@ Result<Value> remove_machine(CliContext& cli, NodeSession& session, const std::s
         session.client().post("/admin/nodes/" + percent_encoded(name) + "/remove", Value::object());
     if (removed || removed.error().detail()["reason"] != Value("jobs_moving") || tries == max_tries)
       return removed;
-    if (tries == 1) cli.terminal.note("moving the waiting jobs to the remaining coordinators\n");
+    if (tries == 1) cli.terminal.note("moving waiting jobs and stores to the remaining coordinators\n");
     if (!session.client().wait(std::chrono::seconds(1))) return removed;
   }
 }
@@ -29,6 +29,16 @@ void warn_of_hub_loss(CliContext& cli, const Value& response) {
   cli.terminal.err("warning: " + cell_text(response["hub_loss"]["message"]) +
                    "; without it, a machine is cut off until a hub has the same address (p2p_admin hub add), "
                    "or you start the machine with another --hub\n");
+}
+
+void warn_of_secrets(CliContext& cli, const Value& response, const std::string& machines) {
+  for (const auto& [member, text] :
+       {std::pair{"secrets_granted", " gets access to these secrets:\n"},
+        {"secrets_to_replace", " had access to these secrets; replace them with `p2p_admin var set`:\n"}}) {
+    if (response[member].size() == 0) continue;
+    cli.terminal.err("warning: " + machines + text);
+    for (const Value& secret : response[member].as_array()) cli.terminal.err("  " + cell_text(secret) + '\n');
+  }
 }
 
 Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes) {
@@ -46,6 +56,10 @@ Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Arr
   if (const Value& loss = (*plan)["hub_loss"]; !loss.is_null() && !strands_machines(*plan))
     cli.terminal.err("warning: " + cell_text(loss["message"]) + '\n');
   warn_of_hub_loss(cli, *plan);
+  warn_of_secrets(cli, *plan, cell_text(Value(nodes)));
+  if ((*plan)["secrets_unknown"] == Value(true))
+    cli.terminal.err(
+        "warning: a worker cannot list the secrets to replace; ask a coordinator with --coord\n");
   const Value& records = (*plan)["records"];
   for (std::size_t i = 0; i < std::min(records.size(), max_shown); ++i)
     cli.terminal.note(cell_text(records[i]["message"]) + '\n');

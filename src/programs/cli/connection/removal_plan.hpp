@@ -16,5 +16,7 @@ namespace p2p {
 [[nodiscard]] bool strands_machines(const Value& response);
 /// Names those machines, if there are any.
 void warn_of_hub_loss(CliContext& cli, const Value& response);
+/// Prints the members `secrets_granted` and `secrets_to_replace` of a response about `machines`.
+void warn_of_secrets(CliContext& cli, const Value& response, const std::string& machines);
 
 }  // namespace p2p

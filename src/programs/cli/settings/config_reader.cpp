@@ -129,6 +129,11 @@ void ConfigReader::merge_entry(const TomlNode& entry, const std::string& key_nam
               "join.proxy contains a password and every user can read the file; run: chmod o-r " + name);
 }
 
+void ConfigReader::merge_texts(const std::map<std::string, std::string>& texts, const std::string& origin) {
+  for (const auto& [name, text] : texts)
+    set(*find_config_key(name), value_of_text(*find_config_key(name), text), origin, name + ' ', origin);
+}
+
 // ---- flags
 
 void ConfigReader::merge_flags(std::span<const FlagSetting> flags) {

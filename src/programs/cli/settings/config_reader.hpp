@@ -38,6 +38,8 @@ class ConfigReader {
   void merge_file(const std::string& path, bool required);
   /// `name` is shown in errors. A file that every user may read must not contain a password.
   void merge_toml(std::string_view text, const std::string& name, bool all_may_read = false);
+  /// The keys must exist.
+  void merge_texts(const std::map<std::string, std::string>& texts, const std::string& origin);
   void merge_environment(const Environment& environment);
   void merge_flags(std::span<const FlagSetting> flags);
   /// Reads the secret that signs tokens and the previous one. Call it last, because auth.secret_file may name

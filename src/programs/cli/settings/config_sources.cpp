@@ -2,7 +2,9 @@
 
 #include <filesystem>
 
+#include "config/managed_settings.hpp"
 #include "state/network_files.hpp"
+#include "state/node_id.hpp"
 
 namespace p2p {
 
@@ -24,10 +26,26 @@ Result<Config> ConfigSources::read() const {
   find_sdk(config);
   ConfigReader reader(std::move(config));
   for (const File& file : files) reader.merge_file(file.path, file.required);
+  const auto managed =
+      managed_values ? ManagedSettings{*managed_values} : ManagedSettings::read(managed_file);
+  managed ? reader.merge_texts(managed->values, managed_file + std::string(managed_origin))
+          : reader.add_error("config set", managed.error().message());
   reader.merge_environment(environment);
   reader.merge_flags(flags);
   reader.merge_secrets(environment);
   return reader.finish();
+}
+
+std::string packaged_managed_file(const std::string& role) {
+  return "/etc/p2p_admin/managed-" + role + ".json";
+}
+
+/// A state directory that cannot be searched is reported when the node opens it.
+std::string own_managed_file(const std::string& state_dir, std::uint16_t port) {
+  const std::string home = state_dir + '/' + node_folder(port);
+  std::error_code error;
+  (void)std::filesystem::exists(home + "/managed.json", error);
+  return error ? "" : home + "/managed.json";
 }
 
 Result<Config> local_config() {

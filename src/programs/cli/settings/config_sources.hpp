@@ -28,13 +28,19 @@ struct ConfigSources {
   std::vector<File> files;  ///< later ones override earlier ones
   std::string role = "coordinator";
   int ready_fd = -1;
+  std::string managed_file;  ///< has the values of `config set`; empty: none
+  std::optional<std::map<std::string, std::string>> managed_values;  ///< instead of those in that file
 
   /// /etc/p2p_admin/config.toml, then the file named by `config_flag` (--config) or P2P_CONFIG.
   static std::vector<File> default_files(const Environment& environment, const std::string& config_flag);
 
-  /// Priority: flags, environment, files, defaults. Returns all errors at once (ConfigReader::finish).
+  /// Priority: flags, environment, `config set`, files, defaults. Returns all errors at once (ConfigReader::finish).
   [[nodiscard]] Result<Config> read() const;
 };
+
+/// Where a node keeps the values of `config set`. That of a packaged node belongs to root, as its config.toml does.
+[[nodiscard]] std::string packaged_managed_file(const std::string& role);
+[[nodiscard]] std::string own_managed_file(const std::string& state_dir, std::uint16_t port);
 
 /// The configuration that a node started here would use, for commands that need no running node.
 /// invalid_params when it has errors; the member `errors` lists them.

@@ -5,6 +5,7 @@
 
 #include "access/network_mode.hpp"
 #include "base/units.hpp"
+#include "framework/event_handlers.hpp"
 #include "net/systemd.hpp"
 #include "node/quiet_point.hpp"
 #include "node/version.hpp"
@@ -203,6 +204,7 @@ void P2PAdminSystem::Parts::make_catalogue() {
     return slot != nullptr && slot->has_page;
   };
   details.unhealthy_reason = [this](std::string_view service) { return health->announced_reason(service); };
+  details.events = [this](std::string_view service) { return subscriptions_of(services->find(service)); };
   details.timeout_ms = [this](const MethodEntry& method) { return runner->timeout_of(method) / 1'000'000; };
   own_catalogue.emplace(
       methods, loop, log, std::move(details), [this] { return cluster->catalogue()->nodes().size(); },

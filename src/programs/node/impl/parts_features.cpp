@@ -2,6 +2,7 @@
 
 #include "control/control.hpp"
 #include "deploy/deploy.hpp"
+#include "events/events_feature.hpp"
 #include "exec/exec_feature.hpp"
 #include "facts/facts_feature.hpp"
 #include "files/files_feature.hpp"
@@ -10,13 +11,16 @@
 #include "hosting/builtin_instance.hpp"
 #include "hubs/hubs_feature.hpp"
 #include "jobs/jobs_feature.hpp"
+#include "leases/leases_feature.hpp"
 #include "model/machine_credential.hpp"
 #include "node/impl/parts.hpp"
 #include "node/problem_metrics.hpp"
 #include "node/reachability_feature.hpp"
 #include "node/system_settings.hpp"
 #include "records/records.hpp"
+#include "service_store/service_store_feature.hpp"
 #include "shell/shell_feature.hpp"
+#include "vars/vars_feature.hpp"
 
 extern const p2p::PluginEntry p2p_builtin_system;
 
@@ -39,7 +43,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
                          [this] { return std::pair(access->tls()->server(), access->tls()->client()); },
                          std::bind_front(&AccessFeature::change_table, access)});
   };
-  context->check_config = std::bind_front(&LiveConfig::check, &live);
+  context->live_config = &live;
   context->hubs = [this] {
     std::vector<std::string> ids;
     if (const AccessTablePtr table = access->table())
@@ -50,7 +54,9 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     return install_records(given, loop, [this] { return access->retired_machines(); });
   };
   const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
+  const auto events = [this](NodeContext& given) { return install_events(given, node_events->on_change); };
   const std::vector<std::function<Installed(NodeContext&)>> all{records,
+                                                                install_vars,
                                                                 install_jobs,
                                                                 install_gateway,
                                                                 install_files,
@@ -58,10 +64,13 @@ Result<void> P2PAdminSystem::Parts::install_features() {
                                                                 exec,
                                                                 install_control,
                                                                 install_deploy,
+                                                                install_leases,
+                                                                install_service_store,
                                                                 install_facts,
                                                                 install_history,
                                                                 reachability,
                                                                 hubs,
+                                                                events,
                                                                 install_problem_metrics};
   for (const auto& install : all) {
     Installed feature = install(*context);

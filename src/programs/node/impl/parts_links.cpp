@@ -154,6 +154,7 @@ void P2PAdminSystem::Parts::make_links() {
                                    !is_networked || facts.role == "coordinator"},
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
+  context->node_methods = &router->node_methods();
   peer_usage.emplace(clock, [this](const std::string& of, std::function<void(const Result<Value>&)> done) {
     peers->call_as_node({of, "get_activity"},
                         [this, of, done = std::move(done)](const Result<Value>& load) mutable {

@@ -33,6 +33,15 @@ std::string decision_lines(const Value& answer) {
   return lines;
 }
 
+/// The answer is about the user's rights. The machine may still refuse.
+void note_allow_list(CliContext& cli, const std::string& action) {
+  if (!action.starts_with("unit")) return;
+  cli.terminal.note(
+      "note: a machine changes only the units in its own allow-list\n"
+      "  to see it:     p2p_admin config show system.services_allow --node NODE\n"
+      "  to replace it: p2p_admin config set system.services_allow=UNIT.service,... --node NODE\n");
+}
+
 Result<int> ask_can(const Invocation& args, CliContext& cli, NodeSession& session) {
   if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
   Value body{{"user", args.text("USER")}, {"action", args.text("ACTION")}, {"select", selectors_of(args)}};
@@ -44,6 +53,7 @@ Result<int> ask_can(const Invocation& args, CliContext& cli, NodeSession& sessio
     print_document(cli.terminal, cli.output, *answer);
   else
     cli.terminal.out(decision_lines(*answer));
+  note_allow_list(cli, args.text("ACTION"));
   return (*answer)["allowed"] == Value(true) ? 0 : exit_not_allowed;
 }
 

@@ -160,6 +160,8 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
       "{} will become the writer, {} will be removed from the cluster, and unused join and claim tokens will "
       "stop working",
       *survivor, cell_text(others));
+  cli.terminal.err("warning: if services use their stores, recent writes that " + *survivor +
+                   " has not copied will be lost\n");
   if (auto agreed = confirm_risk(args, cli, effect); !agreed) return fail(agreed.error());
   session.client().set_timeout(session.timeout());
   const Result<Value> recovered = session.client().post("/admin/coordinators/recover", Value::object());

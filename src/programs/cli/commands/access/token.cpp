@@ -274,6 +274,7 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
         fmt::format("warning: the new machine will not be a hub until you run: p2p_admin hub add {} "
                     "--address HOST:PORT\n",
                     args.text("replace")));
+  warn_of_secrets(cli, *issued, "a machine that joins with this token");
   if (args.has("replace") && labels->empty()) warn_of_lost_labels(cli, client, args.text("replace"));
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *issued);

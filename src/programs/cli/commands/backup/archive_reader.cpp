@@ -23,7 +23,9 @@ constexpr std::uint64_t end_marker_bytes = 1024;  // a tar archive ends with so 
 
 std::unexpected<Error> damaged_archive(std::string_view why) {
   return fail(Errc::invalid_params, fmt::format("the archive is damaged or incomplete ({})", shown_name(why)),
-              Value{{"hint", "use another backup; it must be a tar archive, plain or compressed with gzip"}});
+              Value{{"hint",
+                     "use another backup; it must be a tar archive, plain or compressed with gzip, so "
+                     "decrypt an encrypted one first"}});
 }
 
 std::unexpected<Error> archive_too_large(std::string_view limit) {

@@ -136,7 +136,9 @@ std::string steps_after_restore(const backup::Restored& restored, const std::fil
     text +=
         "      Do not start the old coordinator again. Check 'p2p_admin status' until the workers are back.\n"
         "      If the coordinator has a new address, start each worker once with: p2p_admin worker --coord "
-        "NEW:8001\n";
+        "NEW:8001\n"
+        "      If the cluster had other coordinators and they are lost too, start this one and run: "
+        "p2p_admin coordinators recover\n";
   return text;
 }
 
@@ -172,6 +174,7 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
                        {"state_dir", state->folder.native()},
                        {"files", written.files},
                        {"bytes", written.bytes},
+                       {"encrypted", false},
                        {"skipped", warn_of_each(cli, result->skipped_files, skipped_file_text)},
                        {"changed", warn_of_each(cli, written.changed_files,
                                                 "changed while it was copied; for an exact copy, stop the "
@@ -188,7 +191,9 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       "backed up {} to {}: {} ({}), {}\n"
       "left out: compiled services, virtual environments, sockets and locks, which are recreated, and the "
       "folder 'replaced' (the state from before a restore)\n"
-      "The archive contains all keys. Copy the services folder and the configuration file separately.\n",
+      "The archive contains all keys and secrets, unencrypted. To encrypt a backup: p2p_admin backup - | age "
+      "-r RECIPIENT > FILE\n"
+      "Copy the services folder, the configuration file and any /etc/p2p_admin/managed-*.json separately.\n",
       state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
       text_of_bytes(static_cast<double>(written.bytes)),
       is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
@@ -232,21 +237,22 @@ Result<int> restore_backup(const Invocation& args, CliContext& cli) {
 }  // namespace
 
 Command backup_command() {
-  return {.name = "backup",
-          .purpose = "write this machine's state directory to an archive",
-          .run = &back_up_state,
-          .arguments = {{.name = "FILE",
-                         .purpose = "the archive to write (.tar.gz), or - for standard output",
-                         .required = true,
-                         .value_kind = ValueKind::file}},
-          .options = {{.names = "--force", .purpose = "overwrite an existing file"}},
-          .option_sets = message_options | output_options | state_dir_options,
-          .examples = {"p2p_admin backup p2p_admin.tar.gz",
-                       "sudo p2p_admin backup - | gpg --symmetric > backup.gpg"},
-          .description =
-              "Run this on the node's machine; the node can keep running. The archive contains all keys in "
-              "the state directory and is created with mode 0600. It does not include the services folder or "
-              "the configuration file, so copy those separately."};
+  return {
+      .name = "backup",
+      .purpose = "write this machine's state directory to an archive",
+      .run = &back_up_state,
+      .arguments = {{.name = "FILE",
+                     .purpose = "the archive to write (.tar.gz), or - for standard output",
+                     .required = true,
+                     .value_kind = ValueKind::file}},
+      .options = {{.names = "--force", .purpose = "overwrite an existing file"}},
+      .option_sets = message_options | output_options | state_dir_options,
+      .examples = {"p2p_admin backup p2p_admin.tar.gz",
+                   "sudo p2p_admin backup - | age -R recipients.txt > backup.age"},
+      .description =
+          "Run this on the node's machine; the node can keep running. The archive contains all keys and "
+          "secrets, unencrypted, and is created with mode 0600. It does not include the services folder or "
+          "the configuration file, so copy those separately."};
 }
 
 Command restore_command() {
@@ -260,7 +266,8 @@ Command restore_command() {
           .options = {{.names = "--dry-run",
                        .purpose = "only check that the archive is complete and safe to unpack"}},
           .option_sets = message_options | output_options | state_dir_options,
-          .examples = {"p2p_admin restore p2p_admin.tar.gz", "p2p_admin restore --dry-run p2p_admin.tar.gz"},
+          .examples = {"p2p_admin restore p2p_admin.tar.gz", "p2p_admin restore --dry-run p2p_admin.tar.gz",
+                       "age -d -i backup.key backup.age | sudo p2p_admin restore -"},
           .description =
               "Stop the nodes on this machine first. The archive is checked before anything changes. The "
               "previous state is kept in the folder `replaced` inside the state directory."};

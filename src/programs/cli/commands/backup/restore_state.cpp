@@ -10,6 +10,8 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -107,10 +109,22 @@ class Workspace {
   bool is_new_ = false;
 };
 
-/// A copy of a pipe's content, without a name, since the archive is read twice.
-Result<UniqueFd> spool_archive(int pipe, const std::string& path) {
+/// Replaces a file in memory by one on the disk that has no name.
+Result<void> spill_archive(UniqueFd& held, off_t size, const std::string& path) {
   UniqueFd copy(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!copy || ::unlink(path.c_str()) != 0) return system_failure(path, "open");
+  for (off_t at = 0; at < size;)
+    if (::sendfile(copy.get(), held.get(), &at, static_cast<std::size_t>(size - at)) <= 0)
+      return system_failure(path, "write");
+  held = std::move(copy);
+  return {};
+}
+
+/// A copy of a pipe's content, since the archive is read twice. It may have just been decrypted, so it stays in memory if it can.
+Result<UniqueFd> spool_archive(int pipe, const std::string& path, Restored& restored) {
+  constexpr std::uint64_t max_in_memory = std::uint64_t{256} << 20;
+  UniqueFd copy(::memfd_create("archive", MFD_CLOEXEC));
+  if (!copy) return system_failure("the archive", "memfd_create");
   std::array<char, std::size_t{64} * 1024> piece{};
   for (std::uint64_t total = 0; total <= max_unpacked_bytes;) {
     const ssize_t count = ::read(pipe, piece.data(), piece.size());
@@ -118,16 +132,22 @@ Result<UniqueFd> spool_archive(int pipe, const std::string& path) {
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) return system_failure("the archive", "read");
     const std::string_view bytes(piece.data(), static_cast<std::size_t>(count));
+    if (total <= max_in_memory && total + bytes.size() > max_in_memory) {
+      if (auto moved = spill_archive(copy, static_cast<off_t>(total), path); !moved)
+        return fail(moved.error());
+      restored.warnings.push_back("the archive has more than " + size_text(max_in_memory) +
+                                  ", so it was buffered in the state directory; that copy has been deleted");
+    }
     if (auto written = write_all(copy.get(), bytes, path); !written) return fail(std::move(written.error()));
     total += bytes.size();
   }
   return fail(Errc::invalid_params, "the archive has more than " + size_text(max_unpacked_bytes));
 }
 
-Result<Contents> unpack_archive(int archive, const fs::path& incoming) {
+Result<Contents> unpack_archive(int archive, const fs::path& incoming, Restored& restored) {
   Result<UniqueFd> copy;
   if (::lseek(archive, 0, SEEK_CUR) != 0) {
-    copy = spool_archive(archive, incoming / "archive");
+    copy = spool_archive(archive, incoming / "archive", restored);
     if (!copy) return fail(std::move(copy.error()));
     archive = copy->get();
     ::lseek(archive, 0, SEEK_SET);
@@ -308,9 +328,9 @@ Result<Restored> restore_state(int archive, const fs::path& folder, WallTime now
   };
   Workspace workspace(folder);
   if (auto opened = workspace.open(); !opened) return unchanged(opened.error());
-  Result<Contents> contents = unpack_archive(archive, workspace.incoming());
-  if (!contents) return unchanged(contents.error());
   Restored restored;
+  Result<Contents> contents = unpack_archive(archive, workspace.incoming(), restored);
+  if (!contents) return unchanged(contents.error());
   restored.contents = *std::move(contents);
   if (auto ready = prepare_incoming(folder, workspace.incoming(), restored); !ready)
     return unchanged(ready.error());

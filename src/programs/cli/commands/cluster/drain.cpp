@@ -58,10 +58,37 @@ std::chrono::milliseconds max_remote_wait(const P2PClient& client) {
   return left ? std::clamp(*left - for_the_answer, std::chrono::milliseconds(0), longest) : longest;
 }
 
+Array copies_in(const Value& row, const char* state) {
+  Array copies = row["copies"].is_array() ? row["copies"].as_array() : Array();
+  std::erase_if(copies, [&](const Value& copy) { return copy["state"] != Value(state); });
+  return copies;
+}
+
+/// Drains the node, and waits while its copies move. A resume ends the waiting request, and with it this loop.
+Result<Value> drain_and_move(CliContext& cli, NodeSession& session, const std::string& name,
+                             const std::string& query) {
+  P2PClient& client = session.client();
+  Result<Value> row = client.post(drain_path(name) + query, Value::object());
+  if (!row || copies_in(*row, "moving").empty()) return row;
+  for (const Value& copy : copies_in(*row, "moving"))
+    cli.terminal.note("moving the copy of " + cell_text(copy["service"]) + '\n');
+  while (row && !copies_in(*row, "moving").empty()) {
+    if (!session.has_limit()) client.set_timeout(session.timeout());
+    const auto wait = max_remote_wait(client);
+    if (wait.count() == 0)
+      return fail(Errc::timeout, name + " is still moving its copies; to wait longer, run the command again");
+    row = client.post(fmt::format("{}?wait={}ms", drain_path(name), wait.count()), Value::object());
+  }
+  if (row && (*row)["state"] != Value("draining"))
+    return fail(Errc::conflict, name + " was resumed while its copies were moving");
+  return row;
+}
+
 /// Drains the node once and then only polls its state, so that a node which is resumed or restarted meanwhile
 /// is not drained again. Only the node itself knows how many calls it runs: when another node is contacted,
 /// that one waits for the drain.
-Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::string& name) {
+Result<Value> drain_and_wait(CliContext& cli, NodeSession& session, const std::string& name) {
+  P2PClient& client = session.client();
   constexpr std::chrono::milliseconds between_looks{200};
   const std::string node = "/cluster/nodes/" + percent_encoded(name);
   const Result<Value> known = client.get(node);
@@ -69,7 +96,8 @@ Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::stri
   const bool is_contacted_node = (*known)["self"] == Value(true);
   const auto wait = is_contacted_node ? std::chrono::milliseconds(0) : max_remote_wait(client);
   const std::string query = wait.count() > 0 ? fmt::format("?wait={}ms", wait.count()) : std::string();
-  Result<Value> row = client.post(drain_path(name) + query, Value::object());
+  Result<Value> row = drain_and_move(cli, session, name, query);
+  const Value first = row.value_or(Value());
   if (row && is_contacted_node && calls_of(*row) > 0)
     cli.terminal.note(calls_text(calls_of(*row)) + ", waiting\n");
   while (row && calls_of(*row) > 0 && (*row)["state"] == Value("draining")) {
@@ -83,6 +111,7 @@ Result<Value> drain_and_wait(CliContext& cli, P2PClient& client, const std::stri
                                    ':' + cell_text((*row)["port"])}});
     if (!client.wait(between_looks)) return fail(interrupted_error());
     row = client.get(node);
+    if (row && first["copies"].is_array()) row->set("copies", first["copies"]);
   }
   if (row && (*row)["state"] != Value("draining"))
     return fail(Errc::conflict, name +
@@ -97,9 +126,18 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
   P2PClient& client = (*session)->client();
   const std::string name = args.text("NODE");
   const Result<Value> row =
-      args.has("wait") ? drain_and_wait(cli, client, name) : client.post(drain_path(name), Value::object());
+      args.has("wait") ? drain_and_wait(cli, **session, name) : drain_and_move(cli, **session, name, {});
   if (!row) return fail(with_node_hint(client, name, row.error()));
-  return print_node_operation(cli, *row, name + " accepts no new calls, " + calls_text(calls_of(*row)));
+  std::string moved;
+  for (const Value& copy : copies_in(*row, "moved"))
+    moved += fmt::format("{} is now on {}\n", cell_text(copy["service"]), cell_text(copy["nodes"]));
+  print_node_operation(cli, *row, moved + name + " accepts no new calls, " + calls_text(calls_of(*row)));
+  const Array stuck = copies_in(*row, "stuck");
+  for (const Value& copy : stuck)
+    cli.terminal.err(fmt::format(
+        "warning: the copy of {} cannot move: {}; it gets no calls until it moves or you resume {}\n",
+        cell_text(copy["service"]), cell_text(copy["reason"]), name));
+  return stuck.empty() ? 0 : exit_partial;
 }
 
 Result<int> resume_node(const Invocation& args, CliContext& cli) {
@@ -163,7 +201,9 @@ Command drain_command() {
           .options = {{.names = "--wait", .purpose = "wait until the node's running calls have finished"}},
           .option_sets = request_options | confirmation_options,
           .examples = {"p2p_admin drain web-1 --wait --timeout 5m"},
-          .description = "The node stays drained until you run `resume` or restart it."};
+          .description =
+              "The node stays drained until you run `resume` or restart it. Services that were deployed with "
+              "--copies N move to other nodes first. Exits with status 7 if a copy cannot move."};
 }
 
 Command resume_command() {

@@ -170,7 +170,12 @@ std::string lines_by_text(const BroadcastResults& results, std::string_view labe
     nodes += (nodes.empty() ? "" : ", ") + cell_text(results.row(at)["node_id"]);
   }
   std::string lines;
-  for (const auto& [text, nodes] : nodes_of) lines += fmt::format("{}{}: {}\n", label, nodes, text);
+  for (const auto& [text, nodes] : nodes_of) {
+    std::string line = text, selector = nodes;
+    std::erase(selector, ' ');
+    if (line.ends_with("--node NODE")) line.replace(line.rfind(' ') + 1, line.npos, selector);
+    lines += fmt::format("{}{}: {}\n", label, nodes, line);
+  }
   return lines;
 }
 

@@ -1,5 +1,6 @@
 // deploy: brings a service to many nodes and shows the steps; deploy ls | watch | rollback | rm.
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -37,7 +38,8 @@ Error with_deployment_hint(P2PClient& client, const std::string& name, Error err
 
 // ---------------------------------------------------------------- the plan
 
-constexpr int dry_run_level = 2, same_nodes_level = 9;  // the protocol levels that have added these members
+constexpr int dry_run_level = 2, same_nodes_level = 9,
+              copies_level = 10;  // the protocol levels that have added these members
 
 /// Whether the node that makes changes may be below this protocol level. Such a node refuses the unknown member.
 bool is_refused_as_unknown(P2PClient& client, const Error& error, int level = dry_run_level) {
@@ -59,6 +61,10 @@ Error too_old_for(std::string_view option) {
 /// Programs get only the document of the result, so removals go to stderr for them, also with --quiet.
 DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& plan) {
   DeploymentLines lines;
+  for (const std::string& warning : listed_names(plan["warnings"]))
+    cli.terminal.err("warning: " + warning + '\n');
+  if (const Value& shortfall = plan["copies"]["shortfall"]; shortfall.is_string())
+    cli.terminal.err("warning: " + cell_text(shortfall) + '\n');
   if (!is_machine_readable(cli.output))
     cli.terminal.out(lines.plan(plan) + (args.has("dry-run") ? "dry run: nothing was changed\n" : ""));
   else if (args.has("dry-run"))
@@ -167,6 +173,10 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   const auto healthy = args.duration("healthy-for", std::chrono::seconds(10));
   if (!healthy) return fail(healthy.error());
   body.set("healthy_for_ms", healthy->count());
+  if (args.has("copies")) body.set("copies", parse_amount(args.text("copies")));
+  const auto replace_after = args.duration("replace-after", std::chrono::seconds(30));
+  if (!replace_after) return fail(replace_after.error());
+  if (args.has("replace-after")) body.set("replace_after_ms", replace_after->count());
   if (args.has("no-rollback")) body.set("rollback", false);
   if (args.has("replace")) body.set("replace", true);
   if (args.has("canary")) body.set("canary", true);
@@ -214,6 +224,11 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
 
 Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
   Result<Value> plan = post_deployment(args, cli, client, body, true);
+  const bool needs_copies =
+      args.has("copies") || args.has("replace-after") ||
+      std::ranges::count(listed_names(std::as_const(body)["settings"]), exclusive_setting) > 0;
+  if (!plan && needs_copies && is_refused_as_unknown(client, plan.error(), copies_level))
+    return fail(too_old_for("--copies"));
   if (!plan && args.has("same-nodes") && is_refused_as_unknown(client, plan.error(), same_nodes_level))
     return fail(too_old_for("--same-nodes"));
   if (!plan && body.find("settings") != nullptr &&
@@ -270,7 +285,7 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
         fmt::format("warning: --status deselects machines that are off, so the service will be removed from "
                     "{} when they return; to update them instead, omit --status\n",
                     fmt::join(off, ", ")));
-  else if (!removed_nodes(*plan).empty())
+  else if (!removed_nodes(*plan).empty() && std::as_const(*plan)["copies"].is_null())
     cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
   Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
   if (!risk) return fail(risk.error());
@@ -471,6 +486,10 @@ Command deploy_command() {
           {{.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
            {.names = "--same-nodes",
             .purpose = "keep the selection of nodes that the service is deployed to"},
+           {"--copies", "N|all",
+            "keep N copies on the selected nodes, or one on every node that matches now or later"},
+           {"--replace-after", "DUR",
+            "with --copies N: replace a copy whose node has been gone for this long", "30s"},
            {"--batch", "N|N%", "update this many nodes at a time", "25%"},
            {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
            {"--healthy-for", "DUR",
@@ -486,6 +505,7 @@ Command deploy_command() {
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin deploy services/web_check --role worker --batch 25%",
                    "p2p_admin deploy services/web_check --same-nodes",
+                   "p2p_admin deploy services/alerts --copies 1 --label env=prod",
                    "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",
                    "p2p_admin deploy rollback web_check"},
       .subcommands = {ls, watch, rollback, rm},
@@ -494,6 +514,7 @@ Command deploy_command() {
           "you pass --canary. Unless you select nodes, the service is installed on all nodes; if that widens "
           "an existing deployment, deploy warns, and asks on a terminal. Nodes that are "
           "off or join later are updated when they connect. Ctrl-C leaves the rollout running.\n"
+          "Later deployments of a service keep its --copies.\n"
           "Exits with status 7 if a node failed."};
 }
 

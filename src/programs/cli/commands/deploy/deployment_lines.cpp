@@ -95,6 +95,8 @@ std::string plan_text(const Value& deployment) {
                        quantity(static_cast<std::size_t>(number_at(rollout, "total_count")), "node"),
                        quantity(steps, "step"), rollout["canary"] == Value(true) ? ", as a canary" : "",
                        before_text(deployment));
+  if (const Value& copies = deployment["copies"]; copies.is_object())
+    text += "copies: " + cell_text(copies["wanted"]) + '\n';
   text += batches_text(deployment);
   const auto edited = nodes_where(
       deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });
@@ -259,7 +261,8 @@ std::vector<std::string> pending_removals(const Value& deployment) {
 }
 
 bool is_incomplete(const Value& deployment) {
-  return !pending_nodes(deployment).empty() || std::ranges::any_of(nodes_in(deployment), &is_left_out);
+  return deployment["copies"]["shortfall"].is_string() || !pending_nodes(deployment).empty() ||
+         std::ranges::any_of(nodes_in(deployment), &is_left_out);
 }
 
 bool has_returned(const Value& deployment) {

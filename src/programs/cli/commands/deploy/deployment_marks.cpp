@@ -53,6 +53,8 @@ std::string deployment_notes(const Value& deployment) {
   std::string text;
   if (const Value& stalled = deployment["rollout"]["stalled"]; stalled.is_string())
     text = fmt::format("{}: {}\n", service, cell_text(stalled));
+  if (const Value& shortfall = deployment["copies"]["shortfall"]; shortfall.is_string())
+    text += fmt::format("{}: {}\n", service, cell_text(shortfall));
   for (const auto& [note, nodes] : notes)
     text += fmt::format("{} on {}: {}\n", service, fmt::join(nodes, ", "), note);
   return text + uncovered_note(deployment);
@@ -79,6 +81,9 @@ Value deployment_list_row(Value deployment) {
   deployment.set("state", rollout_word(page, has_failed_nodes, running == wanted));
   deployment.set("version", short_version(page["package"])).set("before", short_version(page["previous"]));
   deployment.set("runs_on", fmt::format("{} of {}", running, quantity(wanted, "node")));
+  if (const Value count = page["copies"]["wanted"]; count.kind() == Value::Kind::integer)
+    deployment.set("runs_on", fmt::format("{} of {} {}", cell_text(page["copies"]["running"]), count.as_int(),
+                                          count == Value(1) ? "copy" : "copies"));
   return deployment;
 }
 

@@ -66,6 +66,12 @@ constexpr Recipe recipes[] = {
   p2p_admin cache invalidate prices.get item=tea            make the next call run the method
   p2p_admin services -o name | xargs -n 1 p2p_admin services
 )"},
+    {"var", R"(Set variables and secrets
+  p2p_admin var set DB_HOST=db-1 --node '*' --for shop
+  p2p_admin var set DB_PASSWORD --node web-3 --for shop     prompt for a secret, or read stdin
+  p2p_admin var import .env --label env=prod --for shop
+  p2p_admin var ls --node web-3                             show which entries apply there
+)"},
     {"contexts", R"(Save clusters under a name
   p2p_admin context add prod --coord 10.0.0.5:8001 --token-file ~/.prod-token --protected
   p2p_admin nodes --context prod
@@ -114,7 +120,7 @@ Command cheat_command() {
           {{.name = "TOPIC",
             .purpose =
                 "the topic: start, look (inspect the cluster), run, call, broadcast, logs, nodes, services, "
-                "contexts, access or scripts"}},
+                "var, contexts, access or scripts"}},
       .examples = {"p2p_admin cheat run"}};
 }
 

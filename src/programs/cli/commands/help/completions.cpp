@@ -8,6 +8,7 @@
 #include "cli/command_line/completion.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/parser.hpp"
+#include "cli/commands/vars/var_output.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
@@ -64,6 +65,7 @@ class LiveNames {
     if (kind == ValueKind::service) return column(**client, service_list, "/services");
     if (kind == ValueKind::method) return column(**client, method_list, "/methods");
     if (kind == ValueKind::token) return column(**client, token_list, "/admin/join-tokens");
+    if (kind == ValueKind::variable) return column(**client, var_list, "/vars");
     if (kind == ValueKind::user) return column(**client, user_list, "/admin/users");
     return kind == ValueKind::parameter ? parameters(**client, of) : std::vector<std::string>();
   }

@@ -273,6 +273,12 @@ Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const
   if (!wants_raw_view(args)) return {};
   if (args.has("group") || is_machine_readable(cli.output))
     return fail(Errc::invalid_params, "--raw: cannot be combined with --group, or with JSON or YAML output");
+  // Only a plan tells which of the variables are secrets.
+  if (const Value& names = job[job["secrets"].is_null() ? "vars" : "secrets"]; names.size() > 0)
+    return fail(
+        Errc::invalid_params,
+        "--raw: the job uses " + cell_text(names) + ", and masking secrets can alter the bytes of its output",
+        Value{{"hint", "let the command write a file, and fetch it with p2p_admin cp"}});
   if (const std::size_t count = job["nodes"].size(); count != 1)
     return fail(Errc::invalid_params, fmt::format("--raw: needs exactly one node, not {}", count),
                 Value{{"hint", "p2p_admin run --node NAME --raw -- COMMAND"}});

@@ -167,10 +167,12 @@ bool is_unknown_member(const Error& error) {
 }
 
 Result<Value> submit_to_older_node(P2PClient& client, const Value& body) {
-  if (!body["patch"].is_null())
-    return fail(Errc::invalid_request,
-                "patch: the node that you are connected to runs an earlier release, which lacks patch jobs",
-                Value{{"hint", "nothing was started; upgrade the cluster first with p2p_admin upgrade"}});
+  for (const std::string kind : {"patch", "config"})
+    if (!body[kind].is_null())
+      return fail(Errc::invalid_request,
+                  kind + ": the node that you are connected to runs an earlier release, which lacks " + kind +
+                      " jobs",
+                  Value{{"hint", "nothing was started; upgrade the cluster first with p2p_admin upgrade"}});
   client.set_timeout(time_for_request);
   if (!body["upgrade"].is_null() || !body["reboot"].is_null()) return submit_older_restart(client, body);
   if (!body["unit"].is_null() && body["dry_run"] == Value(true)) return plan_older_unit(body);

@@ -398,6 +398,7 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   Result<Value> env = env_member(args.all("env"));
   if (!env) return env;
   if (env->size() > 0) body->set("env", *std::move(env));
+  if (args.has("var")) body->set("vars", Array(args.all("var").begin(), args.all("var").end()));
   if (args.has("dir")) body->set("working_dir", args.text("dir"));
   if (auto added = add_job_durations(args, *body); !added) return fail(added.error());
   if (!args.has("wait-offline")) return body;
@@ -471,38 +472,42 @@ Command run_command() {
       .arguments = {{.name = "COMMAND",
                      .purpose = "the command that each node's shell runs; put -- before it",
                      .takes_rest = true}},
-      .options = {as_option,
-                  {.names = "--stdin", .purpose = "send standard input to the command on every node"},
-                  {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
-                  {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
-                  {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
-                  plan_job_option,
-                  {.names = "--exec",
-                   .purpose = "pass the arguments exactly as given, without shell interpretation"},
-                  group_option,
-                  raw_option,
-                  {"--timeout", "DUR", "time limit on each node, such as 10m or 2h", "none"},
-                  {"--wait-offline", "DUR",
-                   "run the command on machines that are off when they return within this time, such as 7d"},
-                  detach_job_option,
-                  {.names = "--script",
-                   .value = "FILE|-",
-                   .purpose =
-                       "run this local script with the interpreter in its #! line; the words of COMMAND "
+      .options =
+          {as_option,
+           {.names = "--stdin", .purpose = "send standard input to the command on every node"},
+           {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
+           {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
+           {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
+           plan_job_option,
+           {.names = "--exec",
+            .purpose = "pass the arguments exactly as given, without shell interpretation"},
+           group_option,
+           raw_option,
+           {"--timeout", "DUR", "time limit on each node, such as 10m or 2h", "none"},
+           {"--wait-offline", "DUR",
+            "run the command on machines that are off when they return within this time, such as 7d"},
+           detach_job_option,
+           {.names = "--script",
+            .value = "FILE|-",
+            .purpose = "run this local script with the interpreter in its #! line; the words of COMMAND "
                        "become the script's arguments",
-                   .value_kind = ValueKind::file},
-                  {.names = "--line-endings",
-                   .value = "auto|lf|keep",
-                   .purpose = "the script's line endings: auto converts CRLF to LF and rejects CR or mixed "
-                              "endings, lf converts all to LF, and keep sends the exact bytes",
-                   .default_value = "auto",
-                   .choices = "auto|lf|keep"},
-                  {.names = "--env",
-                   .value = "NAME",
-                   .purpose =
-                       "pass this environment variable to the command; its value is not stored with the job",
-                   .repeatable = true},
-                  {"--dir", "PATH", "the working directory on each node", "/"}},
+            .value_kind = ValueKind::file},
+           {.names = "--line-endings",
+            .value = "auto|lf|keep",
+            .purpose = "the script's line endings: auto converts CRLF to LF and rejects CR or mixed "
+                       "endings, lf converts all to LF, and keep sends the exact bytes",
+            .default_value = "auto",
+            .choices = "auto|lf|keep"},
+           {.names = "--env",
+            .value = "NAME",
+            .purpose = "pass this environment variable to the command; its value is not stored with the job",
+            .repeatable = true},
+           {.names = "--var",
+            .value = "NAME",
+            .purpose =
+                "pass each machine's value of this variable from `var set`; secrets are masked in the output",
+            .repeatable = true},
+           {"--dir", "PATH", "the working directory on each node", "/"}},
       .option_sets = fleet_change_options,
       .examples =
           {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
@@ -511,6 +516,7 @@ Command run_command() {
            "p2p_admin run --group -- uname -r", "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
            "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
            "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
+           "p2p_admin run --label env=prod --var DB_PASSWORD --script dump.sh",
            "p2p_admin run --node 'edge-*' --wait-offline 7d --script rotate.sh",
            "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
       .description =

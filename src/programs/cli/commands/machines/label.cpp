@@ -10,6 +10,7 @@
 #include "bridge/node_selector.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/connection/node_selection.hpp"
+#include "cli/connection/removal_plan.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "fleet/broadcast.hpp"
@@ -107,6 +108,7 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
   int status = 0;
   for (const Value& row : (*changed)["nodes"].as_array()) {
     if (row["warning"].is_string()) cli.terminal.err("warning: " + cell_text(row["warning"]) + '\n');
+    warn_of_secrets(cli, row, cell_text(row["node_id"]));
     if (row["confirmed"] == Value(true)) continue;
     cli.terminal.err(fmt::format("warning: {} has not confirmed its labels: {}\n", cell_text(row["node_id"]),
                                  cell_text(row["reason"])));

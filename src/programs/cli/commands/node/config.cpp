@@ -1,5 +1,5 @@
 // config show | check | init | path: the settings that a node started here would use. They need no running
-// node; GET /config shows the settings of one.
+// node; remote_config.hpp has the commands that do.
 #include <filesystem>
 #include <system_error>
 
@@ -9,6 +9,9 @@
 #include "base/staged_file.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/doctor/package.hpp"
+#include "cli/commands/node/managed_file.hpp"
+#include "cli/commands/node/remote_config.hpp"
+#include "cli/connection/node_selection.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/settings/config_sources.hpp"
@@ -16,7 +19,6 @@
 #include "config/guarded_file.hpp"
 #include "hosting/folder_check.hpp"
 #include "node/p2p_admin_system.hpp"
-#include "pki/public_certificate.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {
@@ -28,6 +30,10 @@ ConfigSources sources_of(const Invocation& args) {
   ConfigSources sources;
   sources.environment = Environment::capture();
   sources.files = ConfigSources::default_files(sources.environment, args.text("config"));
+  if (const auto unit = find_packaged_unit(sources.environment))
+    sources.managed_file = packaged_managed_file(unit->role);
+  else if (const Result<Config> config = sources.read())
+    sources.managed_file = own_managed_file(config->state_dir, config->port.value_or(default_port));
   return sources;
 }
 
@@ -98,22 +104,6 @@ Result<Config> read_file_alone(const std::string& path, const Environment& envir
   return reader.finish();
 }
 
-/// The files of tls.cert and tls.key, read as a node does.
-Result<void> check_certificate(const Config& config, WallTime now) {
-  if (config.tls_cert.empty()) return {};
-  const auto content_of = [](const std::string& path, Guard guard) -> Result<PemFile> {
-    Result<GuardedFile> file = read_guarded(path, guard, max_pem_bytes);
-    if (!file) return fail(Errc::invalid_params, path + ": " + file.error().message());
-    return PemFile{path, Secret(std::move(file->text))};
-  };
-  const Result<PemFile> chain = content_of(config.tls_cert, Guard::readable);
-  if (!chain) return fail(chain.error());
-  const Result<PemFile> key = content_of(config.tls_key, Guard::secret);
-  if (!key) return fail(key.error());
-  const Result<PublicCertificate> certificate = read_public_certificate(*chain, *key, now);
-  return certificate ? Result<void>() : fail(certificate.error());
-}
-
 bool exists(const std::string& path) {
   std::error_code ignored;
   return std::filesystem::exists(path, ignored);
@@ -135,6 +125,8 @@ Result<void> write_template(const std::string& path, bool replace) {
 Result<int> config_show(const Invocation& args, CliContext& cli) {
   const auto keys = find_keys(args.text("KEY"));
   if (!keys) return fail(keys.error());
+  if (selectors_of(args).size() > 0 || args.has("coord") || args.has("context"))
+    return show_remote_config(args, cli, *keys);
   const Result<Config> config = sources_of(args).read();
   if (!config) return fail(config.error());
   for (const std::string& note : config->warnings) cli.terminal.note(note + '\n');
@@ -217,7 +209,10 @@ Result<int> config_init(const Invocation& args, CliContext& cli) {
 }
 
 Result<int> config_path(const Invocation& args, CliContext& cli) {
-  const std::vector<ConfigSources::File> files = sources_of(args).files;
+  const ConfigSources sources = sources_of(args);
+  const std::vector<ConfigSources::File>& files = sources.files;
+  if (exists(sources.managed_file))
+    cli.terminal.note("values of `config set` override these: " + sources.managed_file + '\n');
   for (auto file = files.rbegin(); file != files.rend(); ++file)
     if (exists(file->path))
       cli.terminal.out(file->path + '\n');
@@ -237,15 +232,18 @@ constexpr Option config_file{
 Command config_command() {
   const Command show{
       .name = "show",
-      .purpose = "print the settings that a node started here would use",
+      .purpose = "print the settings of this machine, or compare those of running nodes",
       .run = &config_show,
       .arguments = {{.name = "KEY",
                      .purpose = "a setting or a section; for a single setting, only the value is printed",
                      .value_kind = ValueKind::setting}},
       .options = {{.names = "--origin", .purpose = "show where each value comes from"}, config_file},
-      .option_sets = message_options | output_options,
+      .option_sets = request_options | selector_options,
       .examples = {"p2p_admin config show --origin", "p2p_admin config show http",
-                   "p2p_admin config show node.port"},
+                   "p2p_admin config show node.port", "p2p_admin config show system --label role=web"},
+      .description =
+          "With selectors, it shows what those running nodes use, with their differences last and passwords "
+          "masked. That requires the admin role, and exits with status 7 if a node could not be read.",
       .prints_list = true};
   const Command check{
       .name = "check",
@@ -272,10 +270,11 @@ Command config_command() {
                      .run = &config_path,
                      .options = {config_file},
                      .examples = {"p2p_admin config path"}};
-  return {.name = "config",
-          .purpose = "manage a node's settings (show, check, init, path)",
-          .examples = {"p2p_admin config show --origin"},
-          .subcommands = {show, check, init, path}};
+  return {
+      .name = "config",
+      .purpose = "manage a node's settings (show, set, unset, check, init, path)",
+      .examples = {"p2p_admin config show --origin"},
+      .subcommands = {show, config_change_command(true), config_change_command(false), check, init, path}};
 }
 
 }  // namespace p2p

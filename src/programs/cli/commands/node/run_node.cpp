@@ -11,6 +11,7 @@
 #include "base/process_limits.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/node/late_address.hpp"
+#include "cli/commands/node/managed_file.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
@@ -60,16 +61,6 @@ int print_refusal(CliContext& cli, const Error& error) {
   return exit_refused;
 }
 
-/// The settings, with those that network mode adds.
-Result<Config> read_config(const ConfigSources& sources) {
-  Result<Config> config = sources.read();
-  if (!config) return config;
-  if (auto checked = P2PAdminSystem::check(*config); !checked)  // before a folder is created
-    return fail(std::move(checked.error()));
-  if (auto added = add_network_defaults(*config); !added) return fail(std::move(added.error()));
-  return config;
-}
-
 /// Shows how other machines join. Without a terminal the text would end up in a log, so it goes to a private file.
 void introduce(const std::string& text, const std::string& state_dir, CliContext& cli) {
   if (text.empty()) return;
@@ -80,50 +71,75 @@ void introduce(const std::string& text, const std::string& state_dir, CliContext
   cli.terminal.err("instructions for joining other machines: " + path + '\n');
 }
 
-Result<int> run_node(const Invocation& args, CliContext& cli) {
-  keep_memory_private();
+/// One start of the node. With `undone`, it uses those values of `config set`, and saves them if the start succeeds.
+Result<int> start_node(const Invocation& args, CliContext& cli, ManagedFile& managed,
+                       const Secret& join_token, const std::optional<ManagedSettings>& undone,
+                       bool& has_run) {
   std::vector<std::string> warnings;
   if (auto enough = check_limits(warnings); !enough) return print_refusal(cli, enough.error());
-  Environment environment = Environment::capture();
-  Result<Secret> join_token = read_join_token(args, environment);
-  if (!join_token) return fail(join_token.error());
-  Result<ConfigSources> sources = node_sources(args, std::move(environment));
-  if (!sources) return fail(sources.error());
-  Result<Config> config = read_config(*sources);
+  Result<Config> config = undone ? managed.read(undone->values) : managed.read();
+  if (auto added = config ? add_network_defaults(*config) : Result<void>(); !added)
+    config = fail(added.error());
   if (!config && config.error().detail()["usage"] == Value(true)) return fail(config.error());
   if (!config) return print_refusal(cli, config.error());
-  if (config->role == "coordinator" && args.has("coord") && join_token->empty() &&
+  if (config->role == "coordinator" && args.has("coord") && join_token.empty() &&
       !std::filesystem::exists(std::filesystem::path(config->state_dir) / joined_coordinator_file))
     return fail(
         Errc::invalid_params, "--coord: a coordinator needs --join-token to join an existing cluster",
         Value{{"hint", "create the token on the first coordinator: p2p_admin token join --coordinator"}});
-  if (auto there = await_own_address(*config, !join_token->empty(), cli.clock, cli.terminal); !there) {
+  if (auto there = await_own_address(*config, !join_token.empty(), cli.clock, cli.terminal); !there) {
     print_error(cli.terminal, cli.output, there.error());
     return exit_try_again;
   }
   if (auto fits = check_dial_out_options(*config); !fits) return fail(fits.error());
-  if (auto joined = join_if_ordered(*std::move(join_token), *config, cli); !joined)
+  if (auto joined = join_if_ordered(Secret(std::string(join_token.reveal())), *config, cli); !joined)
     return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
                                                              : fail(joined.error());
   std::ranges::move(warnings, std::back_inserter(config->warnings));
   const std::string state_dir = config->state_dir;
-  const auto reload_sources = std::make_shared<const ConfigSources>(*std::move(sources));
-  const auto read_again = [reload_sources, network = NetworkSettings(*config)]() -> Result<Config> {
-    Result<Config> changed = reload_sources->read();
-    if (!changed) return changed;
-    if (auto checked = P2PAdminSystem::check(*changed); !checked)  // as the next start would
-      return fail(std::move(checked.error()));
-    network.complete(*changed);
+  if (has_run) config->ready_fd = -1;  // it is closed
+  const auto read_again = [&managed, network = NetworkSettings(*config)] {
+    Result<Config> changed = managed.read();
+    if (changed) network.complete(*changed);
     return changed;
   };
-  P2PAdminSystem system(*std::move(config), read_again);
+  P2PAdminSystem system(*std::move(config), read_again, &managed.store);
   if (auto started = system.start(); !started) {
     if (started.error().code() == Errc::conflict) return fail(started.error());
     return print_refusal(cli, started.error());
   }
+  if (auto saved = undone ? managed.store.save(*undone) : Result<void>(); !saved)
+    cli.terminal.err(saved.error().message() + '\n');
+  has_run = true;
   introduce(system.introduction(), state_dir, cli);
   system.print_warnings([&cli](const std::string& line) { cli.terminal.err(line + '\n'); });
   return system.run();
+}
+
+/// Starts the node again if new values of `config set` have failed. Their starts are counted, since they may also crash it.
+Result<int> run_node(const Invocation& args, CliContext& cli) {
+  constexpr int max_trial_starts = 3, exit_not_joined = 3;
+  keep_memory_private();
+  Environment environment = Environment::capture();
+  const bool has_systemd = !environment.get("NOTIFY_SOCKET").empty();
+  const Result<Secret> join_token = read_join_token(args, environment);
+  if (!join_token) return fail(join_token.error());
+  Result<ConfigSources> sources = node_sources(args, std::move(environment));
+  if (!sources) return fail(sources.error());
+  ManagedFile managed(*std::move(sources), cli);
+  bool has_run = false;
+  const auto start = [&](const std::optional<ManagedSettings>& undone) {
+    return start_node(args, cli, managed, *join_token, undone, has_run);
+  };
+  const ManagedSettings trial = managed.store.load().value_or(ManagedSettings());
+  if (trial.is_on_trial() && trial.starts >= max_trial_starts)
+    return start(trial.undone("the node stopped three times before it reached the cluster"));
+  Result<int> status = start({});
+  if (managed.store.needs_restart && status == 0) return has_systemd ? exit_try_again : start({});
+  if (!trial.is_on_trial() || (has_run && status != exit_not_joined)) return status;
+  if (!status) print_error(cli.terminal, cli.output, status.error());
+  cli.terminal.err("trying again without the latest values of `config set`\n");
+  return start(trial.undone(has_run ? "the node did not reach the cluster" : "the node failed to start"));
 }
 
 std::vector<Option> node_options() {

@@ -73,7 +73,7 @@ std::string text_of_arguments(const Value& parameters) {
 /// A job, or its command on one node. The node that keeps the job has the command in the record of its start. The
 /// arguments come before the script, since long lines are cut at their end.
 std::string text_of_job(const Value& parameters, const std::string& job) {
-  for (const char* kind : {"reboot", "patch"})
+  for (const char* kind : {"reboot", "patch", "config"})
     if (parameters[kind].is_object()) return kind + parameter_text(parameters[kind]);
   if (const Value& unit = parameters["unit"]; unit.is_object())
     return fmt::format("unit {} {}", cell_text(unit["action"]), cell_text(unit["name"]));

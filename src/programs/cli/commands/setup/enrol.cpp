@@ -14,6 +14,7 @@
 #include "cli/commands/node/network_start.hpp"
 #include "cli/settings/config_edit.hpp"
 #include "config/dial_out.hpp"
+#include "config/managed_settings.hpp"
 #include "node/p2p_admin_system.hpp"
 #include "state/network_files.hpp"
 #include "state/saved_start.hpp"
@@ -30,6 +31,7 @@ struct Assignment {
 struct EnrolPlan {
   std::vector<Assignment> assignments;
   EnrolResult result;
+  ManagedSettings inherited;
 };
 
 enum class Membership { none, worker, coordinator };
@@ -183,6 +185,18 @@ Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config
   return plan.result.has_changed ? Result<void>() : check_changes_of_member(state, config, order, cli.clock);
 }
 
+/// A worker that becomes a coordinator keeps its values of `config set`, except those that the order replaces.
+Result<ManagedSettings> settings_of_promoted(const EnrolOrder& order) {
+  Result<ManagedSettings> own = ManagedSettings::read(packaged_managed_file("worker"));
+  if (!own) return own;
+  for (ManagedSettings::Texts* texts : {&own->values, &own->proven})
+    std::erase_if(*texts, [&](const auto& entry) {
+      return entry.first.starts_with("join.") ||
+             std::ranges::count(order.settings, entry.first, &FlagSetting::key) > 0;
+    });
+  return own;
+}
+
 Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliContext& cli) {
   const ActingAsNode acting;
   if (!acting.status()) return fail(acting.status().error());
@@ -195,6 +209,13 @@ Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliC
   const Result<StateDir> state = StateDir::open(config->state_dir);
   if (!state) return fail(state.error());
   EnrolPlan plan;
+  if (unit.role == "coordinator" && membership_of(*state) == Membership::worker) {
+    const Result<ManagedSettings> own = settings_of_promoted(order);
+    if (!own) return fail(own.error());
+    plan.inherited = *own;
+    sources.managed_values = own->values;
+    if (config = sources.read(); !config) return fail(config.error());
+  }
   plan.result.state_dir = std::filesystem::absolute(config->state_dir);
   for (const FlagSetting& setting : order.settings)
     plan.assignments.push_back({setting.key, setting.key == "join.proxy"
@@ -261,6 +282,13 @@ Result<EnrolResult> enrol_packaged_node(const PackagedUnit& unit, EnrolOrder ord
   if (auto made = backup::prepare_packaged_state_dir(packaged_state_dir); !made) return fail(made.error());
   Result<EnrolPlan> plan = plan_as_node(unit, order, cli);
   if (!plan) return fail(plan.error());
+  if (!plan->inherited.values.empty()) {
+    if (auto kept =
+            write_atomically(packaged_managed_file(unit.role), plan->inherited.text(), {.mode = 0644});
+        !kept)
+      return fail(kept.error());
+    cli.terminal.note("the coordinator keeps the worker's values of `config set`, except join.*\n");
+  }
   const Result<bool> is_written = write_assignments(plan->assignments, cli);
   if (!is_written) return fail(is_written.error());
   plan->result.has_changed |= *is_written;

@@ -77,6 +77,7 @@ PackagedUnit PackagedUnit::read(const std::string& role) {
 ConfigSources PackagedUnit::sources() const {
   ConfigSources sources;
   sources.role = role;
+  sources.managed_file = packaged_managed_file(role);
   for (const std::string& variable : environment)
     if (const auto equals = variable.find('='); equals != variable.npos)
       sources.environment.set(variable.substr(0, equals), variable.substr(equals + 1));

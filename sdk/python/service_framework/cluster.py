@@ -1,0 +1,94 @@
+"""What outlives a copy of a service, and what services announce to each other: the store, the epoch and events.
+
+    from service_framework import cluster
+
+    entry = await cluster.store_get(self, "count")
+    await cluster.store_put(self, "count", (entry.value or 0) + 1, entry.version)
+    await cluster.emit(self, "counted", {"by": 1}, require=["alerts"])
+
+They run under the service's own identity, whoever has called its method.
+
+Errors: they raise RpcError. `unavailable` with `data["reason"] == "outcome_unknown"`, and `timeout`, mean that a write
+may have been applied. Threads: only the service's event loop, not `run_blocking`.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Iterable, NamedTuple
+
+from .base_service import BaseService
+from .call_context import current
+from .codec import to_send
+from .facts import facts_of
+from .rpc_error import Errc, RpcError
+
+
+class Entry(NamedTuple):
+    value: Any  # None if the key is absent
+    version: str  # "" if the key is absent
+
+    def _sent_members(self) -> dict[str, Any]:
+        return self._asdict()
+
+
+class Delivery(NamedTuple):
+    """The outcome of an event for one subscriber."""
+
+    service: str
+    error: RpcError | None  # None: the handler has succeeded
+    node: str = ""  # of the copy that was called; "" if unknown
+
+    def _sent_members(self) -> dict[str, Any]:
+        error = self.error and {"code": self.error.code, "message": self.error.message, "data": self.error.data}
+        return {**self._asdict(), "error": error}
+
+
+async def store_get(service: BaseService, key: str) -> Entry:
+    entry = await _call(service, "store_get", key=key)
+    return Entry(entry["value"], entry["version"])
+
+
+async def store_put(service: BaseService, key: str, value: Any, version: str | None = None) -> str:
+    """Returns the new version. With a `version`, raises `conflict` unless the key has it; "" means absent."""
+    return str(await _call(service, "store_put", key=key, value=value, version=version))
+
+
+async def store_delete(service: BaseService, key: str, version: str | None = None) -> None:
+    """With a `version`, raises `conflict` unless the key has it."""
+    await _call(service, "store_delete", key=key, version=version)
+
+
+async def store_keys(service: BaseService, prefix: str = "") -> list[str]:
+    """The keys that begin with `prefix`, sorted."""
+    return list(await _call(service, "store_keys", prefix=prefix))
+
+
+async def epoch(service: BaseService) -> int:
+    """A number that is higher for the copy that replaces this one; 0 unless deployed with a number of copies."""
+    return int(await _call(service, "epoch"))
+
+
+async def emit(service: BaseService, name: str, data: Any = None, require: Iterable[str] = ()) -> list[Delivery]:
+    """Calls one copy of each service that subscribes to "SERVICE.name", and waits for them. Nothing is queued.
+
+    Raises `unavailable` unless all services in `require` have succeeded.
+    """
+    if isinstance(require, str):
+        raise TypeError(f"emit(): require must be a list of services, such as [{require!r}]")
+    rows = await _call(service, "emit", name=name, data=data, require=list(require))
+    return [Delivery(row["service"], row["error"] and RpcError.read(row["error"]), row["node"]) for row in rows]
+
+
+async def _call(service: BaseService, method: str, **arguments: Any) -> Any:
+    proxy = facts_of(service).proxy  # `service.proxy` may be an attribute of the service's own
+    if proxy is None:
+        raise RuntimeError(f"cluster.{method}: the service runs neither on a node nor in the test kit")
+    params = {"service": "_node", "method": method, "args": to_send(arguments)}
+    if (parent := current.get().parent) is not None:
+        params["parent"] = parent
+    try:
+        return await proxy._node.request("call", params)  # without the objects of a proxy's call: events are frequent
+    except RpcError as error:
+        if error.code != Errc.method_not_found:
+            raise
+        raise RpcError(Errc.unavailable, f"cluster.{method}: p2p_admin on this node is too old; upgrade it") from None

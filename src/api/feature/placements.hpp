@@ -1,0 +1,50 @@
+// Placements: which nodes a service is deployed to, by this node's table of deployments. Only the writer's is always current.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace p2p {
+
+class Placements {
+ public:
+  /// The protocol level of nodes that know copies, stores, leases and events.
+  static constexpr int first_level = 10;
+
+  /// Of the service of this folder on `node`; later placements have higher ones. 0 if it was deployed without a number of
+  /// copies. None if it is not deployed there, or that copy has been replaced.
+  [[nodiscard]] virtual std::optional<std::uint64_t> epoch(std::string_view folder,
+                                                           std::string_view node) const = 0;
+
+  /// Whether it is deployed with a number of copies.
+  [[nodiscard]] virtual bool has_number(std::string_view /*folder*/) const { return false; }
+  /// The result tells whether a folder may have had an epoch at any time before this call.
+  [[nodiscard]] virtual std::function<bool(const std::string&)> placed_so_far() const {
+    return [](const std::string&) { return true; };
+  }
+
+  /// A copy that this node has held during its current drain.
+  struct Move {
+    std::string service;
+    std::vector<std::string> nodes;  ///< that hold the service now
+    std::string obstacle{};          ///< why it cannot move
+    bool is_moving = false;
+    bool is_needed = false;  ///< its replacement does not answer calls yet
+  };
+  /// Drains this node as soon as none of its copies is needed. NodeContext::set_drained(false) cancels that.
+  virtual void drain_after_moves() {}
+  [[nodiscard]] virtual std::vector<Move> moves() const { return {}; }
+  [[nodiscard]] bool is_moving() const { return std::ranges::any_of(moves(), &Move::is_moving); }
+
+ protected:
+  ~Placements() = default;
+};
+
+}  // namespace p2p

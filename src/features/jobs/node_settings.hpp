@@ -1,0 +1,26 @@
+// A machine's side of `config set`, and the route that compares the settings of nodes.
+//
+// A new value is on trial until another node has reached this one while it was in effect: at once for a live setting, and
+// after the next start for the others. If that fails, the node restores the old value.
+//
+// Threads: the main loop.
+#pragma once
+
+#include "config/managed_settings.hpp"
+#include "feature/feature.hpp"
+
+namespace p2p {
+
+inline constexpr int settings_level = 10;
+
+/// Takes {actor, job, config}. Responds with {lines}, or with {error, code} if nothing has changed or the change was undone.
+inline constexpr PeerRoute change_settings_route{.verb = "POST",
+                                                 .pattern = "/peer/config/change",
+                                                 .scope = "admin:nodes",
+                                                 .timeout = std::chrono::minutes(1)};
+
+/// `store` outlives the feature. Without one, the node refuses changes.
+[[nodiscard]] std::unique_ptr<Feature> install_node_settings(NodeContext& node, ManagedStore* store);
+void add_settings_comparison(NodeContext& node);
+
+}  // namespace p2p

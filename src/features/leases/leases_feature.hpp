@@ -1,0 +1,11 @@
+// The feature `leases`: a service with `exclusive = true` runs only while its node holds a file lock and, in network mode, a
+// lease from the writer. Install it after `deploy`.
+#pragma once
+
+#include "feature/feature.hpp"
+
+namespace p2p {
+
+[[nodiscard]] Installed install_leases(NodeContext& node);
+
+}  // namespace p2p

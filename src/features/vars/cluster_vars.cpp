@@ -1,0 +1,257 @@
+#include "vars/cluster_vars.hpp"
+
+#include <algorithm>
+
+#include "model/value_text.hpp"
+#include "model/var_name.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr TableSpec var_table_spec{
+    .format = {.name = "variables", .prefix = "variables\n", .max_bytes = VarTable::max_bytes},
+    .path = "/peer/vars",
+    .tag = {},
+    .logger = "Vars",
+    .is_for_coordinators = true};
+
+}  // namespace
+
+ClusterVars::ClusterVars(NodeContext& node, MachineVars& own)
+    : node_(node),
+      own_(own),
+      table_(node.peers, node.leadership, node.log, node.state, var_table_spec, "vars") {
+  node.resolve_var = std::bind_front(&ClusterVars::resolve, this);
+  node.secrets_of = std::bind_front(&ClusterVars::secrets_of, this);
+  node.peers.handle(own_vars_route, [this](const PeerCall& call, NodeDone reply) {
+    // In local mode no certificate proves a node's name, and every node reads the file.
+    reply(node_.leadership.is_networked() ? serve(call.from.subject, call.body)
+                                          : fail(Errc::not_found, "not in local mode"));
+  });
+}
+
+void ClusterVars::tick() {
+  table_.tick();
+  drive();
+}
+
+std::vector<FeatureProblem> ClusterVars::problems() const {
+  std::vector<FeatureProblem> all;
+  if (std::string text = stalled_.empty() ? table_.problem() : stalled_; !text.empty())
+    all.push_back({"variable", std::move(text)});
+  if (!node_.leadership.is_networked() || !node_.leadership.is_leader()) return all;
+  const ClusterViewPtr view = node_.peers.machines();
+  for (const VarEntry& entry : table_.snapshot().entries)
+    for (const std::string& id : entry.selection.nodes)
+      if (entry.is_secret && id != "*" && !id.starts_with('!') &&
+          (view->find(id) == nullptr || view->find(id)->is_dropped))
+        all.push_back({"variable", "a new machine named " + id +
+                                       " would receive a secret; remove it with `p2p_admin var rm " +
+                                       entry.key() + '`'});
+  return all;
+}
+
+std::vector<RuleMachine> ClusterVars::machines() const {
+  const ClusterViewPtr view = node_.peers.machines();
+  std::vector<RuleMachine> all;
+  for (const ClusterMember& member : view->members())
+    if (member.is_node() && !member.is_dropped && (member.is_living() || member.is_missing()))
+      all.push_back(
+          {member.id, member.labels, !member.is_self && member.is_living() && member.level() < vars_level});
+  return all;
+}
+
+// ---------------------------------------------------------------- values
+
+/// The labels in the request grant nothing. They keep a restored writer from taking values away before it has learnt them.
+Result<Value> ClusterVars::serve(const std::string& machine, const Value& request) {
+  if (auto writes = node_.leadership.check_may_write(); !writes) return fail(writes.error());
+  if (auto readable = table_.read(); !readable) return fail(readable.error());
+  const ClusterViewPtr view = node_.peers.machines();
+  const ClusterMember* const member = view->find(machine);
+  if (member == nullptr || request["labels"] != var_labels_of(*member))
+    return fail(Errc::conflict, "the machine and the coordinator do not agree on its labels yet");
+  note_lost(machine, request["stamps"]);
+  const VarTable& table = table_.snapshot();
+  const VarChange* const change = table.running();
+  const bool is_trial = change != nullptr && change->is_tried_on(machine);
+  if (is_trial && request["instance"] !=
+                      Value(std::ranges::find(change->machines, machine, &VarChange::Machine::id)->instance))
+    return fail(Errc::conflict, "the value that is being tried may have crashed the machine's node");
+  return Value{
+      {"version", table.version},
+      {"change_id", table.changes.empty() ? 0 : table.changes.back().id},
+      {"trial", is_trial},
+      {"changing", change != nullptr && change->phase == VarChange::Phase::trying},
+      {"vars", stored_vars(vars_for_services(table.entries_on({machine, member->labels}), machine))}};
+}
+
+void ClusterVars::note_lost(const std::string& machine, const Value& stamps) {
+  auto& lost = lost_[machine] = {};
+  if (!stamps.is_object()) return;
+  for (const auto& [key, stamp] : stamps.as_object())
+    if (stamp.kind() == Value::Kind::integer) lost[key] = stamp.as_int();
+  for (const VarEntry& entry : table_.snapshot().entries)
+    if (const auto held = lost.find(entry.key()); held != lost.end() && held->second <= entry.stamp)
+      lost.erase(held);
+}
+
+/// Whether a restore has taken a newer value from the table. Another machine counts only for entries that select it too.
+bool ClusterVars::is_lost(const std::string& name, const std::string& machine, const VarEntries& own) const {
+  const ClusterViewPtr view = node_.peers.machines();
+  for (const auto& [id, stamps] : lost_)
+    for (const auto& [key, stamp] : stamps) {
+      const ClusterMember* const holder = view->find(id);
+      if (!key.starts_with(name + ' ') || holder == nullptr || holder->is_dropped) continue;
+      const auto entry = std::ranges::find(own, key, &VarEntry::key);
+      if (entry == own.end() ? id == machine
+                             : entry->stamp < stamp && entry->selection.selects({id, holder->labels}))
+        return true;
+    }
+  return false;
+}
+
+Result<ResolvedVar> ClusterVars::resolve(const std::string& machine, const std::string& name) {
+  const Result<const VarTable*> table = table_.read();
+  if (!table)
+    return fail(table.error().code(), "the variable " + name + " cannot be read: " + table.error().message());
+  const ClusterViewPtr view = node_.peers.machines();
+  const ClusterMember* const member = view->find(machine);
+  VarEntries own;  // without those on trial, since a job cannot be undone
+  for (const VarEntry& entry : (*table)->entries)
+    if (member != nullptr && entry.selection.selects({machine, member->labels})) own.push_back(entry);
+  if (is_lost(name, machine, own))
+    return fail(Errc::conflict, "the coordinator has lost a change of the variable " + name +
+                                    ", as after a restore; set or remove it again");
+  const auto chosen = choose_var(own, machine, name, {});
+  if (!chosen) return fail(chosen.error());
+  return ResolvedVar{name, (*chosen)->value, (*chosen)->is_secret};
+}
+
+/// A coordinator holds all of them. A new machine can take the name of one that has been removed.
+std::vector<std::string> ClusterVars::secrets_of(const RuleMachine& machine) const {
+  const ClusterViewPtr view = node_.peers.machines();
+  const bool has_all = machine.id == node_.facts.node_id ||
+                       std::ranges::count(node_.leadership.coordinators(), machine.id) > 0;
+  std::set<std::string> names;
+  VarEntries entries = table_.snapshot().entries;
+  if (const VarChange* const change = table_.snapshot().running())
+    entries.insert(entries.end(), change->entries.begin(), change->entries.end());
+  for (const VarEntry& entry : entries) {
+    const auto can_be_chosen = [&](const std::string& id) {
+      const ClusterMember* const known = view->find(id);
+      return machine.id.empty() && (known == nullptr || known->is_dropped) && !id.starts_with('!') &&
+             entry.selection.selects({id, machine.labels});
+    };
+    if (entry.is_secret && (has_all || entry.selection.selects(machine) ||
+                            std::ranges::any_of(entry.selection.nodes, can_be_chosen)))
+      names.insert(entry.key());  // with its selectors: two labels may give one name different values
+  }
+  return {names.begin(), names.end()};
+}
+
+// ---------------------------------------------------------------- requests of administrators
+
+void ClusterVars::ask(std::vector<std::string> ids, const Value& request, Reported done) {
+  constexpr std::chrono::seconds time_for_checks{40};
+  const ClusterViewPtr view = node_.peers.members();
+  std::erase_if(
+      ids, [&](const std::string& id) { return view->find(id) == nullptr || !view->find(id)->is_living(); });
+  fan_out(
+      node_.loop, std::move(ids), Peers::request_rules,
+      [this, request, limit = request.size() == 0 ? var_report_route.timeout : time_for_checks](
+          std::size_t, const std::string& id, NodeDone reply) {
+        if (id == node_.facts.node_id) return own_.report(request, std::move(reply));
+        node_.peers.request(var_report_route, {.node = id, .body = request, .timeout = limit},
+                            std::move(reply));
+      },
+      [done = std::move(done)](const std::vector<FanOutRow>& rows) mutable {
+        VarReports reports;
+        for (const FanOutRow& row : rows)
+          reports.emplace(row.node, row.error ? fail(*row.error) : VarReport::read(row.result));
+        done(std::move(reports));
+      });
+}
+
+void ClusterVars::list(const std::string& machine, const std::string& service, NodeDone done) {
+  if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
+  std::vector<RuleMachine> chosen = machines();
+  std::erase_if(chosen, [&](const RuleMachine& other) { return !machine.empty() && other.id != machine; });
+  if (chosen.empty()) return done(fail(Errc::node_not_found, "no machine is named " + machine.substr(0, 64)));
+  std::vector<std::string> ids;
+  for (const RuleMachine& each : chosen)
+    if (!each.is_older) ids.push_back(each.id);
+  ask(std::move(ids), Value::object(),
+      [this, chosen, service, explains = !machine.empty(),
+       done = std::move(done)](const VarReports& reports) mutable {
+        done(var_listing(table_.snapshot(), chosen, reports, service, explains));
+      });
+}
+
+void ClusterVars::change(const VarRequest& request, const CallerPtr& by, NodeDone done) {
+  if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
+  std::vector<std::string> ids;
+  for (const RuleMachine& machine : machines())
+    if (!machine.is_older && request.entries.front().selection.selects(machine)) ids.push_back(machine.id);
+  ask(std::move(ids), Value::object(),
+      [this, request, by, done = std::move(done)](VarReports reports) mutable {
+        if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
+        const auto now = std::chrono::floor<std::chrono::milliseconds>(node_.clock.wall()).time_since_epoch();
+        start(request,
+              {machines(), std::move(reports), now.count(), by->subject,
+               by->credential ? by->credential->to_value() : Value()},
+              std::move(done));
+      });
+}
+
+void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cluster, NodeDone done) {
+  if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
+  const auto page = std::make_shared<Value>();
+  const auto edit = [&](VarTable& table) -> Result<void> {
+    const auto warnings = request.plan(table, cluster);
+    if (!warnings) return fail(warnings.error());
+    *page = table.changes.back().describe().set("warnings", Array(warnings->begin(), warnings->end()));
+    return {};
+  };
+  if (request.is_dry_run) {
+    VarTable copy = table_.snapshot();
+    const Result<void> planned = edit(copy);
+    return done(planned ? Result<Value>(page->set("status", "planned")) : fail(planned.error()));
+  }
+  const std::uint64_t before = table_.snapshot().version;
+  table_.propose(edit, [this, page, done = std::move(done)](const Result<Confirmations>& copies) mutable {
+    if (!copies) return done(fail(copies.error()));
+    if (!copies->unreachable.empty() && !node_.leadership.store().is_shared())
+      page->set("warnings", Value((*page)["warnings"])
+                                .push_back("the standby " + names_text(copies->unreachable) +
+                                           " does not have this change yet"));
+    done(*page);
+  });
+  if (table_.snapshot().version != before) record_end();
+  drive();
+}
+
+void ClusterVars::show(const std::string& id, NodeDone done) {
+  node_.leadership.store().catch_up([this, id, done = std::move(done)](bool is_current) mutable {
+    if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
+    const std::string waits = is_current ? stalled_ : "this node reaches no majority of the coordinators";
+    for (const VarChange& change : table_.snapshot().changes)
+      if (std::to_string(change.id) == id) return done(change.describe().set("stalled", waits));
+    done(fail(Errc::not_found, "the change " + id + " is unknown or no longer kept; see `p2p_admin var ls`"));
+  });
+}
+
+void ClusterVars::cancel(const std::string& id, const std::string& user, NodeDone done) {
+  const Result<void> saved = table_.commit([&](VarTable& table) -> Result<void> {
+    const VarChange* const change = table.running();
+    if (change == nullptr || std::to_string(change->id) != id || change->phase != VarChange::Phase::trying)
+      return fail(Errc::conflict,
+                  "the change " + id +
+                      " is not being tried, so it cannot be cancelled; set the earlier value instead");
+    table.decide("cancelled by " + user);
+    return {};
+  });
+  saved ? show(id, std::move(done)) : done(fail(saved.error()));
+}
+
+}  // namespace p2p

@@ -1,0 +1,64 @@
+// ClusterVars: the coordinator's side of variables. It holds the table, gives machines and jobs their values, and drives
+// the running change.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <set>
+
+#include "fleet/coordinator_table.hpp"
+#include "vars/machine_vars.hpp"
+#include "vars/var_request.hpp"
+
+namespace p2p {
+
+class ClusterVars {
+ public:
+  /// Does not use `own` before the first tick.
+  ClusterVars(NodeContext& node, MachineVars& own);
+
+  void tick();
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
+  /// The response of `own_vars_route`.
+  [[nodiscard]] Result<Value> serve(const std::string& machine, const Value& request);
+
+  // The routes of /vars.
+  void list(const std::string& machine, const std::string& service, NodeDone done);
+  void change(const VarRequest& request, const CallerPtr& by, NodeDone done);
+  void show(const std::string& id, NodeDone done);
+  void cancel(const std::string& id, const std::string& user, NodeDone done);
+
+ private:
+  using Reported = std::move_only_function<void(VarReports)>;
+
+  [[nodiscard]] std::vector<RuleMachine> machines() const;
+  [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name);
+  [[nodiscard]] std::vector<std::string> secrets_of(const RuleMachine& machine) const;
+  void note_lost(const std::string& machine, const Value& stamps);
+  [[nodiscard]] bool is_lost(const std::string& name, const std::string& machine,
+                             const VarEntries& own) const;
+  /// Asks those of `ids` that are on.
+  void ask(std::vector<std::string> ids, const Value& request, Reported done);
+  void start(const VarRequest& request, const VarRequest::Cluster& cluster, NodeDone done);
+  void drive();
+  void advance(const VarReports& reports);
+  [[nodiscard]] VarProgress progress_of(const VarReports& reports, const std::string& id) const;
+  void record_end() const;
+
+  NodeContext& node_;
+  MachineVars& own_;
+  CoordinatorTable<VarTable> table_;
+  VarRollout rollout_;
+  std::map<std::string, std::map<std::string, std::int64_t>>
+      lost_;  // by machine and key: stamps above the table's
+  std::string stalled_;
+  const Instant started_ = node_.clock.now();
+  bool is_asking_ = false;
+};
+
+/// The document of GET /vars. `machines` has one member if `explains`.
+[[nodiscard]] Value var_listing(const VarTable& table, const std::vector<RuleMachine>& machines,
+                                const VarReports& reports, const std::string& service, bool explains);
+[[nodiscard]] std::vector<Route> var_routes(ClusterVars& vars);
+
+}  // namespace p2p

@@ -1,0 +1,76 @@
+// ClusterVars: the leader asks the machines of the running change, and saves each step that VarRollout decides.
+#include "audit/node_audit.hpp"
+#include "vars/cluster_vars.hpp"
+
+namespace p2p {
+
+void ClusterVars::drive() {
+  const VarChange* const change = table_.snapshot().running();
+  if (change == nullptr || !node_.leadership.is_leader()) {
+    rollout_ = {};
+    return stalled_.clear();
+  }
+  if (node_.is_stopping || std::exchange(is_asking_, true)) return;
+  const std::uint64_t version = table_.snapshot().version;
+  std::vector<std::string> others;
+  for (const VarChange::Machine& machine : change->machines)
+    if (rollout_.seeks_readers() && machine.state == VarChange::State::waiting) others.push_back(machine.id);
+  ask(VarRollout::watched(*change), {{"version", version}}, [this, version, others](VarReports watched) {
+    ask(others, Value::object(), [this, version, reports = std::move(watched)](VarReports more) mutable {
+      is_asking_ = false;
+      reports.merge(more);
+      if (version == table_.snapshot().version && !node_.is_stopping) advance(reports);
+    });
+  });
+}
+
+/// A coordinator that has just started knows no machine yet.
+VarProgress ClusterVars::progress_of(const VarReports& reports, const std::string& id) const {
+  using Kind = VarProgress::Kind;
+  constexpr std::chrono::seconds time_to_find_machines{15};
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const member = view->find(id);
+  if (member == nullptr || !member->is_living()) {
+    if (member == nullptr && node_.clock.now() - started_ < time_to_find_machines) return {};
+    return {Kind::off, "it is off, and fetches its variables when it returns"};
+  }
+  const std::string instance(member->tag("inst"));
+  const auto found = reports.find(id);
+  if (found == reports.end()) return {.instance = instance};
+  if (!found->second) return {Kind::busy, found->second.error().message(), instance};
+  const VarReport& report = *found->second;
+  const VarTable& table = table_.snapshot();
+  return {std::cmp_equal(report.table_version, table.version) ? report.progress.kind : Kind::busy,
+          report.progress.note, instance, report.may_read(table.changes.back().entries)};
+}
+
+void ClusterVars::advance(const VarReports& reports) {
+  VarTable next = table_.snapshot();
+  const VarChange& change = next.changes.back();
+  const bool is_trying = change.phase == VarChange::Phase::trying;
+  const bool sought_readers = rollout_.seeks_readers();
+  if (is_trying && node_.peers.revocations().is_revoked(TokenOrigin::read(change.credential)))
+    next.decide("the access of " + change.by + " was revoked");
+  else if (!rollout_.advance(next, std::bind_front(&ClusterVars::progress_of, this, std::cref(reports)),
+                             node_.clock.now()))
+    return rollout_.seeks_readers() && !sought_readers ? drive() : void();
+  const Result<void> saved = table_.commit([&](VarTable& table) {
+    if (table.version == next.version) table = next;  // in local mode, another node may have cancelled it
+    return Result<void>();
+  });
+  stalled_ = saved ? "" : "a change of variables waits: " + saved.error().message();
+  if (!saved) return;
+  record_end();
+  drive();
+}
+
+void ClusterVars::record_end() const {
+  if (table_.snapshot().running() != nullptr) return;
+  const VarChange& change = table_.snapshot().changes.back();
+  const std::string status = change.describe()["status"].as_string();
+  node_.log.info("Vars", "{}: {}{}{}", change.title(), status, change.error.empty() ? "" : "; ",
+                 change.error);
+  node_.audit.record_own("var.end", change.title(), status == "done" ? "ok" : status);
+}
+
+}  // namespace p2p

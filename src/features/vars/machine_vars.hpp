@@ -1,0 +1,54 @@
+// MachineVars: this machine's copy of its variables. It fetches them from the writer, and saves them so that services
+// start without one. It keeps values that are newer than the writer's, whose table was then restored from a backup.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <set>
+
+#include "vars/service_vars.hpp"
+
+namespace p2p {
+
+inline constexpr PeerRoute own_vars_route{
+    .verb = "POST", .pattern = "/peer/vars/own", .max_response = VarTable::max_bytes};
+inline constexpr PeerRoute var_report_route{
+    .verb = "POST", .pattern = "/peer/vars/report", .scope = "admin:nodes", .keeps_connection = true};
+
+/// The machine's labels, by which it and the writer check that they agree.
+[[nodiscard]] Value var_labels_of(const ClusterMember& machine);
+
+class MachineVars {
+ public:
+  /// Answers `own_vars_route` where this node is the writer itself.
+  using Serve = std::function<Result<Value>(const std::string& machine, const Value& request)>;
+  MachineVars(NodeContext& node, Serve serve);
+
+  /// Call it once a second.
+  void tick();
+  /// A VarReport. With the `version` of a table it first fetches that, and checks the services.
+  void report(const Value& request, NodeDone done);
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
+
+ private:
+  void load();
+  void fetch(Job done);
+  [[nodiscard]] Result<void> take(const Value& response, const RuleMachine& self);
+  void keep_newer(VarEntries& entries, const RuleMachine& self);
+  void save();
+  [[nodiscard]] Value report_with(VarProgress progress) const;
+
+  NodeContext& node_;
+  const Serve serve_;
+  const std::string file_;
+  ServiceVars services_;
+  VarEntries settled_;  // without those on trial
+  std::string saved_ = "[]", save_error_, fetch_error_;
+  std::set<std::string> newer_;  // the keys of entries that the writer has lost
+  std::string situation_;        // differs when this machine may have missed a change
+  std::int64_t table_version_ = 0;
+  Instant fetch_at_{};
+  std::vector<Job> waiting_;  // for the running fetch
+};
+
+}  // namespace p2p

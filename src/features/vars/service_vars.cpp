@@ -1,0 +1,208 @@
+#include "vars/service_vars.hpp"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/known_secrets.hpp"
+#include "framework/health_checker.hpp"
+#include "hosting/services_folder.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+
+ServiceVars::ServiceVars(NodeContext& node) : node_(node) {
+  node.services.add_vars = [this](const std::string& folder, const std::string& service,
+                                  ServiceSettings& settings) -> std::optional<FailureReason> {
+    if (settings.vars.empty() && !readers_.contains(folder)) return std::nullopt;
+    Reader& reader = readers_.try_emplace(folder, Reader{.touched_by = change_}).first->second;
+    reader.service = service;
+    reader.vars = settings.vars;
+    reader.loaded_with = mark_of(folder);
+    std::optional<FailureReason> missing = fill(folder, settings);
+    hide_secrets(folder, settings);
+    reader.lacks_value = missing.has_value();
+    return missing;
+  };
+}
+
+/// Users know a service by its own name and by that of its folder.
+Result<const VarEntry*> ServiceVars::entry_for(const std::string& folder, const std::string& name) const {
+  auto chosen = choose_var(entries_, node_.facts.node_id, name, readers_.at(folder).service);
+  if (chosen || chosen.error().code() != Errc::not_found) return chosen;
+  return choose_var(entries_, node_.facts.node_id, name, folder);
+}
+
+/// Differs when a variable of the running or the offered version has been set.
+std::string ServiceVars::mark_of(const std::string& folder) const {
+  std::set<std::string> names;
+  for (const auto& [key, name] : readers_.at(folder).vars) names.insert(name);
+  if (const ServiceSlot* const slot = node_.services.find_folder(folder);
+      slot != nullptr && slot->running != nullptr)
+    for (const auto& [key, name] : slot->running->settings().vars) names.insert(name);
+  std::string mark;
+  for (const std::string& name : names) {
+    const auto entry = entry_for(folder, name);
+    mark += entry ? fmt::format("{} {}\n", (*entry)->key(), (*entry)->stamp) : entry.error().message();
+  }
+  return mark;
+}
+
+std::optional<FailureReason> ServiceVars::fill(const std::string& folder, ServiceSettings& settings) const {
+  std::string missing;
+  for (const auto& [key, name] : settings.vars) {
+    if (const auto entry = entry_for(folder, name))
+      settings.config.set(key, (*entry)->value);
+    else
+      missing += missing.empty() ? entry.error().message() : "; it also needs " + name;
+  }
+  if (missing.empty()) return std::nullopt;
+  return FailureReason{"vars", missing, settings.file, 0, 0, {}};
+}
+
+void ServiceVars::hide_secrets(const std::string& folder, const ServiceSettings& settings) const {
+  for (const auto& [key, name] : settings.vars)
+    if (const auto entry = entry_for(folder, name); entry && (*entry)->is_secret) {
+      node_.log.hide_secret((*entry)->value);
+      add_service_secret(readers_.at(folder).service, (*entry)->value);
+    }
+}
+
+void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
+  std::map<std::string, std::string> marks;
+  for (const auto& [folder, reader] : readers_) marks[folder] = mark_of(folder);
+  entries_ = std::move(entries);
+  if (std::exchange(change_, change) != change) stopped_.clear();
+  is_trial_ = is_trial;
+  for (auto& [folder, reader] : readers_) {
+    const ServiceSlot* const slot = node_.services.find_folder(folder);
+    if (slot == nullptr || marks[folder] == mark_of(folder)) continue;
+    reader.touched_by = change;
+    reader.was_working =
+        slot->running == nullptr ? !slot->reason : node_.health.health_of(slot->service) <= Health::healthy;
+    reader.is_on_trial = is_trial;
+  }
+  update();
+}
+
+bool ServiceVars::is_busy(const std::string& folder) const {
+  const ServiceSlot* const slot = node_.services.find_folder(folder);
+  return node_.services_folder.is_busy(folder) ||
+         (slot != nullptr && !slot->is_idle() && slot->activity != ServiceSlot::Activity::waiting);
+}
+
+void ServiceVars::update() {
+  std::erase_if(readers_, [&](const auto& reader) {
+    const ServiceSlot* const slot = node_.services.find_folder(reader.first);
+    const bool has_left = slot == nullptr || slot->order != ServiceSlot::Order::run;
+    if (has_left && reader.second.is_on_trial && reader.second.was_working &&
+        reader.second.touched_by == change_)
+      stopped_ = reader.first;
+    return has_left;
+  });
+  for (auto& [folder, reader] : readers_)
+    if (!node_.is_stopping && !is_busy(folder)) update(*node_.services.find_folder(folder), reader);
+}
+
+void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
+  const std::string mark = mark_of(slot.folder);
+  if ((slot.running == nullptr || reader.lacks_value || !slot.is_idle()) &&
+      std::exchange(reader.loaded_with, mark) != mark)
+    return node_.services.request_reload(slot.folder);
+  if (slot.running == nullptr) return;
+  const ServiceSettings& running = slot.running->settings();
+  for (const auto& [key, name] : running.vars)
+    if (const auto entry = entry_for(slot.folder, name);
+        entry && running.config[key] == Value((*entry)->value))
+      reader.versions[key] = (*entry)->version;
+  ServiceSettings wanted = running;
+  if (const auto missing = fill(slot.folder, wanted); missing || wanted.config == running.config) {
+    reader.refusal = missing ? missing->message : "";
+    return reader.tried.clear();
+  }
+  const std::string attempt = mark + std::to_string(slot.running->number());
+  if (std::exchange(reader.tried, attempt) == attempt) return;
+  reader.refusal = "it has not taken the new value yet";
+  node_.log.info("Vars", "{}: applying changed variables", slot.service);
+  hide_secrets(slot.folder, wanted);
+  node_.services.change_config(slot.folder, std::move(wanted.config),
+                               [this, folder = slot.folder](const FailureReason& reason) {
+                                 node_.log.error("Vars", "{}: {}", folder, reason.message);
+                                 if (const auto found = readers_.find(folder); found != readers_.end())
+                                   found->second.refusal = first_line(node_.log.masked(reason.message));
+                               });
+}
+
+std::vector<VarReport::Use> ServiceVars::uses() const {
+  std::vector<VarReport::Use> all;
+  for (const auto& [folder, reader] : readers_) {
+    const ServiceSlot* const slot = node_.services.find_folder(folder);
+    const bool runs = slot != nullptr && slot->running != nullptr;
+    for (const auto& [key, name] : runs ? slot->running->settings().vars : reader.vars) {
+      const auto entry = entry_for(folder, name);
+      VarReport::Use& use =
+          all.emplace_back(entry && !(*entry)->is_for(reader.service) ? folder : reader.service, name);
+      if (runs && reader.versions.contains(key)) use.version = reader.versions.at(key);
+      if (!entry)
+        use.problem = entry.error().message();
+      else if (!runs)
+        use.problem = "it is not running";
+      else if (slot->running->settings().config[key] == Value((*entry)->value))
+        use.version = (*entry)->version;
+      else if (!is_busy(folder))
+        use.problem = reader.refusal;
+    }
+  }
+  return all;
+}
+
+/// `done` gets a remark or null, or an error if the service counts against the change.
+void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
+  const Reader& reader = readers_.at(folder);
+  const ServiceSlot& slot = *node_.services.find_folder(folder);
+  if (slot.running != nullptr && !reader.refusal.empty())
+    return done(fail(Errc::conflict, folder + ": " + reader.refusal));
+  if (slot.running == nullptr && !slot.is_idle())
+    return done(Value(folder + " has not started: it must " + slot.step));
+  auto conclude = [this, folder, was_working = reader.was_working,
+                   is_excused = is_trial_ || reader.lacks_value,
+                   done = std::move(done)](const Result<void>& works) mutable {
+    if (works) return done(Value());
+    const std::string text = folder + (was_working ? " no longer works: " : " still does not work: ") +
+                             first_line(node_.log.masked(works.error().message()));
+    done(was_working || !is_excused ? fail(Errc::conflict, text) : Result<Value>(text));
+  };
+  if (slot.running == nullptr)
+    return conclude(fail(Errc::unavailable, slot.reason ? slot.reason->message : "it is not running"));
+  node_.health.check(slot.service, std::move(conclude));
+}
+
+void ServiceVars::judge(std::function<void(VarProgress)> done) {
+  using Kind = VarProgress::Kind;
+  update();
+  if (!node_.services_folder.first_scan_done() || node_.is_stopping)
+    return done({Kind::busy, "the node is starting or stopping"});
+  if (is_trial_ && !stopped_.empty())
+    return done({Kind::failed, stopped_ + " was stopped or moved while it tried the value"});
+  std::vector<std::string> touched;
+  for (const auto& [folder, reader] : readers_)
+    if (reader.touched_by == change_) touched.push_back(folder);
+  std::vector<std::string> awaited = touched;  // also those whose settings have not been read yet
+  for (const VarEntry& entry : entries_)
+    if (entry.version == change_) awaited.insert(awaited.end(), entry.services.begin(), entry.services.end());
+  for (const std::string& folder : awaited)
+    if (is_busy(folder)) return done({Kind::busy, folder + " is loading or applying the value"});
+  fan_out(
+      node_.loop, std::move(touched), {.batch = {100, true}},
+      [this](std::size_t, const std::string& folder, NodeDone reply) { judge_one(folder, std::move(reply)); },
+      [done = std::move(done)](const std::vector<FanOutRow>& rows) {
+        std::vector<std::string> remarks;
+        for (const FanOutRow& row : rows) {
+          if (row.error) return done({Kind::failed, row.error->message()});
+          if (row.result.is_string()) remarks.push_back(row.result.as_string());
+        }
+        done({Kind::fine, names_text(remarks)});
+      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,56 @@
+// ServiceVars: keeps the `config` of this node's services in step with the machine's variables, and judges the result.
+//
+// A service counts against a change if it refuses the value, or if it worked before and does not now. One that was already
+// broken does not undo it, since it may need several changes, but leaves it incomplete.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <map>
+
+#include "feature/feature.hpp"
+#include "framework/service_registry.hpp"
+#include "vars/var_report.hpp"
+
+namespace p2p {
+
+class ServiceVars {
+ public:
+  explicit ServiceVars(NodeContext& node);
+
+  /// `change`: the id of the cluster's latest one.
+  void use(VarEntries entries, std::int64_t change, bool is_trial = false);
+  /// Call it once a second.
+  void update();
+  [[nodiscard]] std::vector<VarReport::Use> uses() const;
+  /// Checks the services that the latest change has touched. `done` may run inside the call.
+  void judge(std::function<void(VarProgress)> done);
+
+ private:
+  struct Reader {
+    std::string service{};
+    std::map<std::string, std::string> vars{};       // of the version that was offered last
+    std::map<std::string, std::int64_t> versions{};  // in use, by key of `config`
+    std::string loaded_with{}, tried{};  // the `mark_of` its last load, and of its last config_changed()
+    std::string refusal{};               // why it runs with other values than the current ones
+    std::int64_t touched_by = 0;         // a change
+    bool was_working = true, lacks_value = false, is_on_trial = false;
+  };
+
+  [[nodiscard]] Result<const VarEntry*> entry_for(const std::string& folder, const std::string& name) const;
+  [[nodiscard]] std::string mark_of(const std::string& folder) const;
+  [[nodiscard]] std::optional<FailureReason> fill(const std::string& folder, ServiceSettings& settings) const;
+  void hide_secrets(const std::string& folder, const ServiceSettings& settings) const;
+  void update(const ServiceSlot& slot, Reader& reader);
+  [[nodiscard]] bool is_busy(const std::string& folder) const;
+  void judge_one(const std::string& folder, NodeDone done);
+
+  NodeContext& node_;
+  VarEntries entries_;
+  std::int64_t change_ = 0;
+  bool is_trial_ = false;
+  std::string stopped_;                    // the folder of a reader that has left during the trial
+  std::map<std::string, Reader> readers_;  // by folder
+};
+
+}  // namespace p2p

@@ -1,0 +1,57 @@
+// VarEntry: the value of one variable on the machines that it selects, and the rule that chooses among entries.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "model/rule.hpp"
+
+namespace p2p {
+
+struct VarEntry {
+  static constexpr std::size_t max_value = std::size_t{64} << 10;
+
+  std::string name{};
+  Rule selection{};                     ///< only its sorted `nodes` and `labels`
+  std::vector<std::string> services{};  ///< that may read it; jobs may read any entry
+  std::string value{};
+  bool is_secret = false;
+  /// It stays without its value, so that machines can tell a removal from an old backup.
+  bool is_removed = false;
+  std::int64_t version = 0;  ///< the id of the change that set it
+  /// Its time in ms, raised above all earlier ones. Unlike `version`, a restore does not reset it.
+  std::int64_t stamp = 0;
+  std::string set_by{};
+  bool is_withheld = false;  ///< a machine has it without its value, which no service there reads
+
+  /// Identifies the entry: "DB_HOST --label env=prod".
+  [[nodiscard]] std::string key() const { return name + ' ' + selection.selection_text(); }
+  /// An empty name stands for jobs.
+  [[nodiscard]] bool is_for(std::string_view service) const;
+  /// On a machine that it selects: 3 by its exact name, 2 by labels or globs, 1 by `*`.
+  [[nodiscard]] int rank_on(const std::string& machine) const;
+
+  /// For users: without the value of a secret.
+  [[nodiscard]] Value describe() const;
+};
+using VarEntries = std::vector<VarEntry>;
+
+/// With all values, for files and other nodes. Reading throws Error for other documents.
+[[nodiscard]] Value stored_vars(const VarEntries& entries);
+[[nodiscard]] VarEntries read_stored_vars(const Value& stored);
+
+/// For entries with one selection: "DB_HOST,DB_USER --label env=prod".
+[[nodiscard]] std::string var_names_text(const VarEntries& entries);
+[[nodiscard]] const VarEntry* find_var(const VarEntries& entries, const VarEntry& like);
+/// Adds the entry, or replaces the one with its key.
+void put_var(VarEntries& entries, VarEntry entry);
+
+/// Of entries that all select `machine`, the one of the highest rank. not_found; conflict when two have it.
+[[nodiscard]] Result<const VarEntry*> choose_var(const VarEntries& entries, const std::string& machine,
+                                                 const std::string& name, const std::string& service);
+/// What the machine is sent of such entries: only those that a service will read keep their values.
+[[nodiscard]] VarEntries vars_for_services(const VarEntries& entries, const std::string& machine);
+
+}  // namespace p2p

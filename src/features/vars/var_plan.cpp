@@ -1,0 +1,174 @@
+// VarRequest::plan: checks a request against the table and the machines.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/json.hpp"
+#include "base/secret_mask.hpp"
+#include "model/value_text.hpp"
+#include "vars/var_request.hpp"
+
+namespace p2p {
+namespace {
+
+/// A joining machine chooses its own name.
+Result<void> check_secret_names(const VarEntry& entry, const std::vector<RuleMachine>& machines) {
+  for (const std::string& term : entry.selection.nodes)
+    if (term != "*" && !term.starts_with('!') && std::ranges::count(machines, term, &RuleMachine::id) == 0)
+      return fail(
+          Errc::invalid_params,
+          fmt::format("{}: '{}' is not the name of a known machine, so any machine that joins could choose a "
+                      "name that receives the secret; use exact names or --label",
+                      entry.name, term));
+  return {};
+}
+
+/// Whether a machine has a version of the entry that a restore has taken from the table.
+bool is_lost_var(const VarEntry& entry, const VarReports& reports) {
+  return std::ranges::any_of(reports, [key = entry.key()](const auto& report) {
+    return report.second && std::ranges::count(report.second->newer, key) > 0;
+  });
+}
+
+Result<void> check_var_replacement(const VarEntry& entry, const VarEntries& all, bool is_lost) {
+  const VarEntry* const old = find_var(all, entry);
+  const bool exists = old != nullptr && !old->is_removed;
+  if (entry.is_removed && !exists && !is_lost)
+    return fail(Errc::not_found,
+                "there is no entry " + entry.key() + "; give the selectors that `p2p_admin var ls` shows");
+  if (exists && old->is_secret && !entry.is_removed && !entry.is_secret)
+    return fail(
+        Errc::conflict,
+        entry.name +
+            " is a secret, and a plain value cannot replace it; set it as a secret, or remove it first");
+  return {};
+}
+
+/// An entry has one value, so setting it for another service would destroy that of the first.
+Result<void> check_var_services(const VarEntry& entry, const VarEntry& old) {
+  for (const std::string& service : old.services)
+    if (!old.is_removed && !entry.is_removed && !entry.is_for(service))
+      return fail(Errc::conflict, fmt::format("{0} is set for {1}, which would lose its value; use another "
+                                              "name, add {1} to --for to share the new value, or add --force",
+                                              entry.key(), service));
+  return {};
+}
+
+/// A machine without a report is asked again before the change is accepted.
+bool may_read_vars(const std::string& machine, const VarEntries& entries, const VarReports& reports) {
+  const auto found = reports.find(machine);
+  return found != reports.end() && found->second && found->second->may_read(entries);
+}
+
+bool is_var_in_use(const VarEntry& entry, const VarReports& reports) {
+  return std::ranges::any_of(reports, [&](const auto& report) {
+    return report.second && std::ranges::any_of(report.second->uses, [&](const VarReport::Use& use) {
+             return use.name == entry.name && entry.is_for(use.service);
+           });
+  });
+}
+
+bool is_like_common_word(std::string_view value) {
+  constexpr std::size_t longest_word = 10;
+  return value.size() >= SecretMask::min_size && value.size() <= longest_word &&
+         (value.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == value.npos ||
+          value.find_first_not_of("0123456789") == value.npos);
+}
+
+std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable& after,
+                                      const VarRequest::Cluster& cluster) {
+  std::map<std::string, std::vector<std::string>> machines;  // by finding
+  bool selects_any = false;
+  for (const RuleMachine& machine : cluster.machines) {
+    if (!changed.front().selection.selects(machine)) continue;
+    selects_any = true;
+    if (machine.is_older) machines["an earlier release cannot use variables"].push_back(machine.id);
+    const VarEntries own = after.entries_on(machine);
+    for (const VarEntry& entry : changed) {
+      const auto chosen =
+          choose_var(own, machine.id, entry.name, entry.services.empty() ? "" : entry.services.front());
+      if (!chosen && chosen.error().code() == Errc::conflict)
+        machines[entry.name + " is ambiguous"].push_back(machine.id);
+      if (!chosen && entry.is_removed && may_read_vars(machine.id, {entry}, cluster.reports))
+        machines["a service still needs " + entry.name].push_back(machine.id);
+      if (chosen && !entry.is_removed && (*chosen)->version != entry.version)
+        machines[(*chosen)->key() + " takes precedence"].push_back(machine.id);
+      if (!entry.is_removed && entry.services.empty() && may_read_vars(machine.id, {entry}, cluster.reports))
+        machines["without --for, this " + entry.name + " does not reach the services"].push_back(machine.id);
+    }
+  }
+  std::vector<std::string> warnings;
+  for (const VarEntry& entry : changed)
+    if (entry.is_secret && !entry.is_removed && !SecretMask().add(entry.value))
+      warnings.push_back(fmt::format(
+          "{} or one of its lines is too short to mask (under {} bytes), so output and logs may show it",
+          entry.name, SecretMask::min_size));
+  std::vector<std::string> words, unread;
+  for (const VarEntry& entry : changed) {
+    if (entry.is_secret && is_like_common_word(entry.value)) words.push_back(entry.name);
+    if (!entry.is_removed && !entry.services.empty() && !is_var_in_use(entry, cluster.reports))
+      unread.push_back(entry.name);
+  }
+  if (!words.empty())
+    warnings.push_back(names_text(words) +
+                       ": a short word or number is masked wherever it occurs in logs; use --plain for "
+                       "values that are not secret");
+  if (!unread.empty())
+    warnings.push_back("no running service in --for reads " + names_text(unread) +
+                       ", so no copy tries the value");
+  if (!selects_any) warnings.emplace_back("no machine matches the selectors at present");
+  for (const auto& [finding, ids] : machines) warnings.push_back(finding + " on " + names_text(ids));
+  return warnings;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster& cluster) const {
+  if (const VarChange* const other = table.running())
+    return fail(Errc::conflict,
+                fmt::format("{} is still changing {}; wait for that, or undo it with `p2p_admin var cancel`",
+                            other->by, other->title()),
+                Value{{"change_id", other->id}});
+  VarChange change{.id = table.changes.empty() ? 1 : table.changes.back().id + 1,
+                   .by = cluster.user,
+                   .credential = cluster.credential,
+                   .healthy_for = healthy_for};
+  std::int64_t stamp = cluster.now_ms;
+  for (const auto& [id, report] : cluster.reports)
+    stamp = std::max(stamp, report ? report->newest_stamp + 1 : 0);
+  VarTable after{.entries = table.entries};
+  bool is_for_services = false;
+  for (VarEntry entry : entries) {
+    const VarEntry* const found = find_var(table.entries, entry);
+    const VarEntry old = found == nullptr ? VarEntry() : *found;
+    const bool is_lost = is_lost_var(entry, cluster.reports);
+    if (auto valid = check_var_replacement(entry, table.entries, is_lost); !valid) return fail(valid.error());
+    if (auto valid = entry.is_secret ? check_secret_names(entry, cluster.machines) : Result<void>(); !valid)
+      return fail(valid.error());
+    if (keeps_services && !old.is_removed) entry.services = old.services;
+    if (auto valid = check_var_services(entry, old); !valid && !is_forced) return fail(valid.error());
+    is_for_services =
+        is_for_services || is_lost || !entry.services.empty() || (!old.is_removed && !old.services.empty());
+    entry.version = change.id;
+    entry.stamp = std::max(stamp, old.stamp + 1);
+    entry.set_by = cluster.user;
+    put_var(after.entries, entry);
+    change.entries.push_back(std::move(entry));
+  }
+  if (!entries.front().is_removed &&
+      json::dump(stored_vars(after.entries)).size() > VarTable::max_entry_bytes)
+    return fail(Errc::too_large,
+                "all variables together would exceed 1 MiB; remove those that you no longer need");
+  for (const RuleMachine& machine : cluster.machines)
+    if (is_for_services && !machine.is_older && entries.front().selection.selects(machine))
+      change.machines.push_back({machine.id, may_read_vars(machine.id, entries, cluster.reports)});
+  const auto readers = std::ranges::count(change.machines, true, &VarChange::Machine::is_reader);
+  change.batch = batch.resolve(static_cast<std::size_t>(readers), 1);
+  std::vector<std::string> warnings = var_warnings(change.entries, after, cluster);
+  if (table.changes.size() >= VarTable::kept_changes) table.changes.erase(table.changes.begin());
+  table.changes.push_back(std::move(change));
+  if (is_forced || !is_for_services) table.decide({});
+  return warnings;
+}
+
+}  // namespace p2p

@@ -1,0 +1,114 @@
+#include "vars/var_rollout.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace p2p {
+namespace {
+
+using VarState = VarChange::State;
+
+std::string late_var_note(const VarProgress& progress) {
+  return "not confirmed within " + rounded_text(VarRollout::time_to_apply) +
+         (progress.note.empty() ? "" : ": " + progress.note);
+}
+
+/// The value may have crashed a node that vanishes with it.
+VarProgress var_trial_progress(const VarChange::Machine& machine, VarProgress progress) {
+  if (progress.kind == VarProgress::Kind::off)
+    return {VarProgress::Kind::failed, "it became unreachable while it tried the value"};
+  if (!progress.instance.empty() && progress.instance != machine.instance)
+    return {VarProgress::Kind::failed, "its node restarted while it tried the value"};
+  return progress;
+}
+
+}  // namespace
+
+std::vector<std::string> VarRollout::watched(const VarChange& change) {
+  std::vector<std::string> ids;
+  for (const VarChange::Machine& machine : change.machines)
+    if (machine.state == VarState::trying || machine.state == VarState::settling) ids.push_back(machine.id);
+  return ids;
+}
+
+bool VarRollout::advance(VarTable& table, const Look& look, Instant now) {
+  if (std::exchange(version_, table.version) != table.version) {
+    began_ = now;
+    fine_since_.clear();
+    seeks_since_.reset();
+  }
+  VarChange& change = table.changes.back();
+  return change.phase == VarChange::Phase::trying ? try_batch(table, look, now) : settle(change, look, now);
+}
+
+bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
+  using Kind = VarProgress::Kind;
+  const VarChange& change = table.changes.back();
+  bool has_passed = true;
+  for (const VarChange::Machine& machine : change.machines) {
+    if (machine.state != VarState::trying) continue;
+    const std::string& id = machine.id;
+    const VarProgress progress = var_trial_progress(machine, look(id));
+    const bool is_late = progress.kind == Kind::busy && now - began_ >= time_to_apply + change.healthy_for;
+    if (is_late || progress.kind == Kind::failed) {
+      table.decide(id + ": " + (is_late ? late_var_note(progress) : progress.note));
+      return true;
+    }
+    if (progress.kind != Kind::fine) fine_since_.erase(id);
+    if (progress.kind == Kind::busy ||
+        (progress.kind == Kind::fine &&
+         now - fine_since_.emplace(id, now).first->second < change.healthy_for))
+      has_passed = false;
+  }
+  return has_passed && start_batch(table, look, now);
+}
+
+/// The earlier batches are watched again with the last one, since a value can take a while to do harm.
+bool VarRollout::start_batch(VarTable& table, const Look& look, Instant now) {
+  VarChange& change = table.changes.back();
+  std::vector<VarChange::Machine*> next;
+  std::string unanswered;
+  for (VarChange::Machine& machine : change.machines) {
+    if (machine.state != VarState::waiting) continue;
+    const VarProgress progress = look(machine.id);
+    if (progress.kind == VarProgress::Kind::off) continue;
+    machine.is_reader = progress.may_read.value_or(machine.is_reader);
+    if (machine.is_reader && !progress.instance.empty()) next.push_back(&machine);
+    if (!progress.may_read) unanswered = machine.id + ": " + late_var_note(progress);
+  }
+  if (next.empty()) {
+    if (!seeks_since_) seeks_since_ = now;
+    if (!unanswered.empty() && now - *seeks_since_ < time_to_apply) return false;
+    table.decide(unanswered);
+    return true;
+  }
+  for (VarChange::Machine& machine : change.machines)
+    if (machine.state != VarState::waiting)
+      machine.state = next.size() <= change.batch ? VarState::trying : VarState::passed;
+  next.resize(std::min(next.size(), change.batch));
+  for (VarChange::Machine* machine : next) {
+    machine->state = VarState::trying;
+    machine->instance = look(machine->id).instance;
+  }
+  return true;
+}
+
+bool VarRollout::settle(VarChange& change, const Look& look, Instant now) const {
+  using Kind = VarProgress::Kind;
+  bool has_changed = false;
+  for (VarChange::Machine& machine : change.machines) {
+    if (machine.state != VarState::settling) continue;
+    const VarProgress progress = look(machine.id);
+    if (progress.kind == Kind::busy && now - began_ < time_to_apply) continue;
+    const VarState success = change.error.empty() ? VarState::applied : VarState::restored;
+    machine.state = progress.kind == Kind::fine  ? success
+                    : progress.kind == Kind::off ? VarState::offline
+                                                 : VarState::failed;
+    machine.note = progress.kind == Kind::busy ? late_var_note(progress) : progress.note;
+    has_changed = true;
+  }
+  if (watched(change).empty()) change.phase = VarChange::Phase::ended;
+  return has_changed || change.phase == VarChange::Phase::ended;
+}
+
+}  // namespace p2p

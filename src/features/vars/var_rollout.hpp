@@ -1,0 +1,46 @@
+// VarRollout: decides the next step of the running change from what its machines report. It remembers only times, so a new
+// writer continues with a new object, and watches the current batch afresh.
+//
+// Pure. Threads: one.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "vars/var_table.hpp"
+
+namespace p2p {
+
+struct VarProgress {
+  enum class Kind { off, busy, fine, failed };
+  Kind kind = Kind::busy;
+  std::string note{};
+  std::string instance{};          ///< of its node, if known
+  std::optional<bool> may_read{};  ///< a changed variable; unknown without a report
+};
+
+class VarRollout {
+ public:
+  static constexpr std::chrono::seconds time_to_apply{120};
+  using Look = std::function<VarProgress(const std::string& machine)>;
+
+  /// Whose reports `advance` needs. Of the others it asks only whether they are off.
+  [[nodiscard]] static std::vector<std::string> watched(const VarChange& change);
+  /// All batches have passed, and `advance` needs the waiting machines' reports, since a copy may have moved there.
+  [[nodiscard]] bool seeks_readers() const { return seeks_since_.has_value(); }
+  /// Returns whether it has changed the table, which must have a running change.
+  [[nodiscard]] bool advance(VarTable& table, const Look& look, Instant now);
+
+ private:
+  [[nodiscard]] bool try_batch(VarTable& table, const Look& look, Instant now);
+  [[nodiscard]] bool start_batch(VarTable& table, const Look& look, Instant now);
+  [[nodiscard]] bool settle(VarChange& change, const Look& look, Instant now) const;
+
+  std::uint64_t version_ = 0;  // of the table whose step is being watched
+  Instant began_{};
+  std::optional<Instant> seeks_since_;
+  std::map<std::string, Instant> fine_since_;
+};
+
+}  // namespace p2p

@@ -1,0 +1,166 @@
+#include "vars/var_rollout.hpp"
+
+#include <random>
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "vars/var_request.hpp"
+
+namespace p2p {
+namespace {
+
+struct VarWorld {
+  VarTable table;
+  VarRequest::Cluster cluster;
+
+  explicit VarWorld(int count = 2) {
+    for (int i = 0; i < count; ++i) {
+      cluster.machines.push_back({"web-" + std::to_string(i), {{"env", "prod"}}});
+      cluster.reports.emplace(cluster.machines.back().id, VarReport{.uses = {{"shop", "KEY"}}});
+    }
+  }
+  Result<std::vector<std::string>> set(const std::string& value, const char* options,
+                                       bool is_secret = false) {
+    const auto request = VarRequest::read(Value::from_json(options).set(
+        "set", Value::array({{{"name", "KEY"}, {"value", value}, {"secret", is_secret}}})));
+    ++table.version;
+    return request ? request->plan(table, cluster) : fail(request.error());
+  }
+  [[nodiscard]] std::string value_on(const RuleMachine& machine) const {
+    const VarEntries own = table.entries_on(machine);
+    const auto chosen = choose_var(own, machine.id, "KEY", {});
+    return chosen ? (*chosen)->value : std::string(errc_name(chosen.error().code()));
+  }
+};
+
+TEST(Vars, a_name_beats_labels_and_globs_which_beat_the_star_and_equal_ranks_are_an_error) {
+  VarWorld world;
+  const RuleMachine machine = world.cluster.machines[0];
+  EXPECT_EQ(world.value_on(machine), "not_found");
+  for (const auto& [expected, selection] : {std::pair("all", R"({"nodes": ["*"]})"),
+                                            {"label", R"({"labels": ["env=prod"]})"},
+                                            {"conflict", R"({"nodes": ["web-*"]})"},
+                                            {"own", R"({"nodes": ["web-0"]})"}}) {
+    ASSERT_TRUE(world.set(expected == std::string("conflict") ? "glob" : expected, selection));
+    EXPECT_EQ(world.value_on(machine), expected);
+  }
+  for (VarEntry& entry : world.table.entries) entry.services = {"shop"};
+  std::string sent;
+  for (const VarEntry& entry : vars_for_services(world.table.entries_on(machine), machine.id))
+    sent += entry.value;
+  EXPECT_EQ(sent, "own");
+}
+
+TEST(Vars, a_secret_needs_text_and_known_names_and_stays_a_secret) {
+  VarWorld world;
+  const char* const own = R"({"nodes": ["web-0"]})";
+  ASSERT_TRUE(world.set("hunter2", own, true));
+  EXPECT_FALSE(world.set("plain", own));
+  for (const std::string& value :
+       {std::string(), std::string("a\0b", 3), std::string("\xff"), std::string(65537, 'x')})
+    EXPECT_FALSE(world.set(value, own, true));
+  for (const char* selection :
+       {R"({"nodes": ["web-*"]})", R"({"nodes": ["web-9"]})", "{}", R"({"tags": ["a=b"]})"})
+    EXPECT_FALSE(world.set("hunter3", selection, true));
+  EXPECT_EQ(world.value_on(world.cluster.machines[0]), "hunter2");
+  EXPECT_FALSE((world.table.entries[0].describe().to_json() + world.table.changes[0].describe().to_json())
+                   .contains("hunter"));
+}
+
+TEST(Vars, a_value_for_another_service_does_not_replace_that_of_the_first) {
+  VarWorld world(0);
+  ASSERT_TRUE(world.set("one", R"({"nodes": ["*"], "for": ["shop"], "force": true})"));
+  EXPECT_FALSE(world.set("two", R"({"nodes": ["*"], "for": ["billing"]})"));
+  EXPECT_EQ(world.table.entries[0].value, "one");
+  EXPECT_TRUE(world.set("two", R"({"nodes": ["*"], "for": ["billing"], "force": true})"));
+  EXPECT_TRUE(world.set("both", R"({"nodes": ["*"], "for": ["billing", "shop"]})"));
+}
+
+TEST(Vars, unread_values_and_secret_words_get_a_warning) {
+  EXPECT_TRUE(VarWorld().set("hunter2", R"({"nodes": ["*"], "for": ["shop"]})", true)->empty());
+  EXPECT_TRUE(VarWorld().set("x", R"({"nodes": ["*"], "for": ["shpo"]})")->at(0).contains("no running"));
+  EXPECT_TRUE(VarWorld().set("true", R"({"nodes": ["*"]})", true)->at(0).contains("--plain"));
+  EXPECT_FALSE(VarWorld().set("x", R"({"nodes": ["*"], "remove": ["OTHER"]})"));
+}
+
+TEST(Vars, a_service_that_lacks_or_would_lose_a_value_is_explained) {
+  VarWorld world;
+  ASSERT_TRUE(world.set("x", R"({"nodes": ["*"]})"));
+  EXPECT_TRUE(choose_var(world.table.entries, "web-0", "KEY", "shop")
+                  .error()
+                  .message()
+                  .contains("add shop to --for"));
+  const auto removal = VarRequest::read(Value::from_json(R"({"nodes": ["*"], "remove": ["KEY"]})"));
+  EXPECT_TRUE(removal->plan(world.table, world.cluster)->at(0).contains("still needs KEY"));
+}
+
+/// A step by a writer that knows only the stored table.
+bool advance_as_new_writer(VarTable& table, const VarProgress& progress) {
+  table = *VarTable::parse(table.serialise());
+  return VarRollout().advance(table, [&](const std::string&) { return progress; }, {});
+}
+
+TEST(VarRollout, the_next_writer_undoes_a_value_whose_node_has_vanished_or_restarted) {
+  using Kind = VarProgress::Kind;
+  for (const VarProgress& later : {VarProgress{Kind::off}, VarProgress{Kind::fine, "", "second"}}) {
+    VarWorld world(1);
+    ASSERT_TRUE(world.set("deadly", R"({"nodes": ["*"], "for": ["shop"], "healthy_for_ms": 0})"));
+    ASSERT_TRUE(advance_as_new_writer(world.table, {.instance = "first"}));
+    ASSERT_TRUE(advance_as_new_writer(world.table, later));
+    EXPECT_EQ(world.value_on(world.cluster.machines[0]), "not_found");
+  }
+}
+
+TEST(VarRollout, a_copy_that_is_placed_after_the_plan_tries_the_value) {
+  VarWorld world(1);
+  world.cluster.reports.at("web-0") = VarReport{.progress = {VarProgress::Kind::fine}};
+  ASSERT_TRUE(world.set("new", R"({"nodes": ["*"], "for": ["shop"]})"));
+  EXPECT_FALSE(advance_as_new_writer(world.table, {.instance = "first"}));
+  ASSERT_TRUE(advance_as_new_writer(world.table, {.instance = "first", .may_read = true}));
+  EXPECT_TRUE(world.table.changes.back().is_tried_on("web-0"));
+}
+
+TEST(VarRollout, whatever_happens_a_refusal_stops_at_its_batch_and_all_machines_end_with_one_value) {
+  using Kind = VarProgress::Kind;
+  for (unsigned seed = 0; seed < 60; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    VarWorld world(20);
+    ASSERT_TRUE(world.set("old", R"({"labels": ["env=prod"]})"));
+    ASSERT_TRUE(
+        world.set("candidate", R"({"labels": ["env=prod"], "for": ["shop"], "healthy_for_ms": 1000})"));
+    const std::size_t off = random() % 40, first_refusing = seed % 2 == 0 ? 99 : random() % 18;
+    std::set<std::size_t> refused;
+    const auto look = [&](const std::string& id) -> VarProgress {
+      const std::size_t at = std::stoul(id.substr(4));
+      if (at == off) return {Kind::off};
+      return {random() % 40 == 0                                                            ? Kind::busy
+              : at >= first_refusing && world.value_on(world.cluster.machines[at]) != "old" ? Kind::failed
+                                                                                            : Kind::fine,
+              "", "first", true};
+    };
+    VarRollout rollout;
+    for (int second = 0; second < 500 && world.table.running() != nullptr; ++second) {
+      if (random() % 20 == 0) rollout = {};  // another writer
+      VarTable next = world.table;
+      if (!rollout.advance(next, look, Instant() + std::chrono::seconds(second)) || random() % 10 == 0)
+        continue;
+      ++next.version;
+      world.table = *VarTable::parse(next.serialise());
+      for (std::size_t at = first_refusing; at < 20; ++at)
+        if (world.value_on(world.cluster.machines[at]) != "old") refused.insert(at);
+    }
+    EXPECT_LE(refused.size(), 5U);
+    const bool is_undone = first_refusing < 20;
+    EXPECT_EQ(world.table.changes.back().describe()["status"], Value(is_undone  ? "undone"
+                                                                     : off < 20 ? "incomplete"
+                                                                                : "done"));
+    for (const RuleMachine& machine : world.cluster.machines)
+      EXPECT_EQ(world.value_on(machine), is_undone ? "old" : "candidate");
+    EXPECT_NE(world.table.serialise().contains("candidate"), is_undone);
+  }
+}
+
+}  // namespace
+}  // namespace p2p

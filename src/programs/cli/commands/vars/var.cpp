@@ -1,0 +1,188 @@
+// var set | import | rm | ls | cancel: variables and secrets for services and jobs.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/utf8.hpp"
+#include "cli/command_line/confirmation.hpp"
+#include "cli/commands/vars/env_file.hpp"
+#include "cli/commands/vars/var_input.hpp"
+#include "cli/commands/vars/var_output.hpp"
+#include "cli/connection/node_selection.hpp"
+#include "cli/connection/secret_file.hpp"
+#include "cli/output/cells.hpp"
+#include "model/var_name.hpp"
+
+namespace p2p {
+namespace {
+
+Result<Value> vars_to_set(const Invocation& args, CliContext& cli) {
+  const std::vector<std::string>& words = args.all("NAME[=VALUE]");
+  // In `var set NAME VALUE` the second word is a secret, so it must not be shown or taken as a name.
+  if (std::ranges::count_if(words, [](const std::string& word) { return !word.contains('='); }) > 1)
+    return fail(Errc::invalid_params,
+                "var set: only one value can be read from standard input; write NAME for a secret, or "
+                "NAME=VALUE for a plain value");
+  Value all = Value::array();
+  for (const std::string& word : words) {
+    const std::string name = word.substr(0, word.find('='));
+    if (!is_var_name(name))
+      return fail(Errc::invalid_params, fmt::format("var set: expected a name of {}", var_name_rule));
+    const Result<std::string> value =
+        name == word ? read_var_input(cli.terminal, name) : word.substr(name.size() + 1);
+    if (!value) return fail(value.error());
+    if (!is_utf8(*value))  // JSON cannot carry it to the node
+      return fail(Errc::invalid_params,
+                  name + ": the value is not UTF-8 text; encode binary data with base64");
+    all.push_back({{"name", name}, {"value", *value}, {"secret", name == word && !args.has("plain")}});
+  }
+  return Value::object().set("set", std::move(all));
+}
+
+Result<Value> vars_to_import(const Invocation& args, CliContext& cli) {
+  const std::string path = args.text("FILE"), shown = path == "-" ? "standard input" : path;
+  const Result<std::string> bytes = read_file_or_stdin(path, EnvFile::max_bytes);
+  if (!bytes) return fail(bytes.error());
+  Result<EnvFile> file = EnvFile::parse(*bytes);
+  if (!file || file->values.empty())
+    return fail(Errc::invalid_params,
+                shown + ": " + (file ? "has no NAME=VALUE line" : file.error().message()));
+  Value all = Value::array();
+  for (const auto& [name, value] : file->values) {
+    if (value.empty() && !args.has("plain"))
+      file->warnings.push_back(name + " is empty, so it is not a secret");
+    all.push_back({{"name", name}, {"value", value}, {"secret", !value.empty() && !args.has("plain")}});
+  }
+  for (const std::string& warning : file->warnings)
+    cli.terminal.err(fmt::format("warning: {}: {}\n", shown, warning));
+  return Value::object().set("set", std::move(all));
+}
+
+Result<Value> vars_to_remove(const Invocation& args, CliContext& /*cli*/) {
+  return Value::object().set("remove", Array(args.all("NAME").begin(), args.all("NAME").end()));
+}
+
+Result<int> submit_vars(const Invocation& args, CliContext& cli,
+                        Result<Value> (*read)(const Invocation&, CliContext&)) {
+  if (!args.has("node") && !args.has("label"))  // before anyone types a password
+    return fail(Errc::invalid_params,
+                "no machines are selected; add --node or --label, or --node '*' for all machines");
+  const auto healthy_for = args.duration("healthy-for", {});
+  Result<Value> body = healthy_for ? read(args, cli) : fail(healthy_for.error());
+  if (!body) return fail(body.error());
+  for (const auto& [option, member] : {std::pair{"node", "nodes"}, {"label", "labels"}, {"for", "for"}})
+    if (const auto terms = args.values_of(option); !terms.empty())
+      body->set(member, Array(terms.begin(), terms.end()));
+  if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
+  if (args.has("healthy-for")) body->set("healthy_for_ms", healthy_for->count());
+  body->set("force", args.has("force")).set("dry_run", args.has("dry-run"));
+  const auto opened = NodeSession::open(args, cli);
+  if (!opened) return fail(opened.error());
+  NodeSession& session = **opened;
+  if (!args.has("dry-run"))
+    if (auto agreed = confirm(args, cli, session, full_name(*args.command)); !agreed)
+      return fail(agreed.error());
+  if (!session.deadline()) session.client().set_timeout(session.timeout());
+  const Result<Value> change = session.client().post("/vars", *body);
+  if (!change) return fail(change.error());
+  return follow_var_change(cli, session, *change, args.has("dry-run") ? "planned" : "done");
+}
+
+Result<int> show_vars(const Invocation& args, CliContext& cli, NodeSession& session) {
+  if (args.all("node").size() > 1) return fail(Errc::invalid_params, "--node: give the name of one machine");
+  QueryBuilder query("/vars");
+  if (args.has("node")) query.add("node", args.text("node"));
+  if (args.has("for")) query.add("service", args.text("for"));
+  const Result<Value> document = fetch_list(session.client(), query, var_list);
+  if (!document) return fail(document.error());
+  print_vars(cli, *document, args.has("node"));
+  return 0;
+}
+
+Result<int> cancel_vars(const Invocation& args, CliContext& cli, NodeSession& session) {
+  if (auto agreed = confirm(args, cli, session, "var cancel"); !agreed) return fail(agreed.error());
+  const Result<Value> document = session.client().get("/vars");
+  if (!document) return fail(document.error());
+  const Value& latest = (*document)["change"];
+  if (latest["status"] != Value("running"))
+    return fail(Errc::conflict, "no change of variables is running; to go back, set the earlier value");
+  const Result<Value> change =
+      session.client().remove("/vars/changes/" + percent_encoded(cell_text(latest["change_id"])));
+  return change ? follow_var_change(cli, session, *change, "undone") : fail(change.error());
+}
+
+/// Completes a command whose entries come from `Read`.
+template <auto Read>
+Command var_change_command(Command command) {
+  command.run = [](const Invocation& args, CliContext& cli) { return submit_vars(args, cli, Read); };
+  command.option_sets = request_options | confirmation_options;
+  command.options.insert(
+      command.options.end(),
+      {{"--node", "GLOB", "select machines by name, or '*' for all", {}, ValueKind::node, {}, true},
+       {"--label", "KEY=VALUE", "select machines by label; repeatable", {}, ValueKind::label, {}, true},
+       {"--batch", "N|N%", "how many machines try the change at a time", "25%"},
+       {"--healthy-for", "DUR", "how long each batch must stay healthy", "5s"},
+       {"--force", {}, "change all machines at once, and never undo it"},
+       {"--dry-run", {}, "check the change and show its machines, but change nothing"}});
+  return command;
+}
+
+}  // namespace
+
+Command var_command() {
+  const std::vector<Option> value_options{
+      {"--for",
+       "SERVICE,...",
+       "the services that receive it",
+       "unchanged",
+       ValueKind::service,
+       {},
+       true,
+       true},
+      {"--plain", {}, "store the input as a plain value, which `var ls` shows"}};
+  const Command set{.name = "set",
+                    .purpose = "set variables or a secret on the selected machines",
+                    .arguments = {{"NAME[=VALUE]", "a plain value, or the name of a secret", true, true,
+                                   ValueKind::variable}},
+                    .options = value_options,
+                    .examples = {"p2p_admin var set DB_HOST=db-1 --label env=prod --for shop",
+                                 "p2p_admin var set DB_PASSWORD --label env=prod --for shop"},
+                    .description =
+                        "For a secret, it prompts or reads standard input. Services receive the change in "
+                        "batches, and it is "
+                        "undone if one rejects it or becomes unhealthy. The exit status is 7 if the change "
+                        "was undone or has not reached every machine."};
+  const Command load{
+      .name = "import",
+      .purpose = "set the variables of a .env file, as secrets",
+      .arguments = {{"FILE", "NAME=VALUE lines, or - for standard input", true, false, ValueKind::file}},
+      .options = value_options,
+      .examples = {"p2p_admin var import prod.env --label env=prod --for shop"}};
+  const Command remove{.name = "rm",
+                       .purpose = "remove variables that were set with these selectors",
+                       .arguments = {{"NAME", "the variables to remove", true, true, ValueKind::variable}},
+                       .examples = {"p2p_admin var rm DB_HOST --node web-3"}};
+  const Command list{
+      .name = "ls",
+      .purpose = "list variables, and services that have not applied theirs",
+      .run = &connected<show_vars>,
+      .options =
+          {{"--node", "NAME", "explain which entries and versions this machine uses", {}, ValueKind::node},
+           {"--for", "SERVICE", "list only the variables of this service", {}, ValueKind::service}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin var ls --node web-3"},
+      .prints_list = true};
+  const Command cancel{.name = "cancel",
+                       .purpose = "undo the change that is being tried",
+                       .run = &connected<cancel_vars>,
+                       .option_sets = request_options | confirmation_options,
+                       .examples = {"p2p_admin var cancel"}};
+  return {
+      .name = "var",
+      .purpose = "give settings and secrets to services and jobs",
+      .examples = {set.examples.back(), list.examples.front()},
+      .subcommands = {var_change_command<vars_to_set>(set), list, var_change_command<vars_to_remove>(remove),
+                      var_change_command<vars_to_import>(load), cancel}};
+}
+
+}  // namespace p2p

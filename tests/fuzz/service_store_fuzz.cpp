@@ -1,0 +1,18 @@
+// A store's document, and on the next line a request of another node: what is written can be read again.
+#include <cstdint>
+#include <cstdlib>
+
+#include "base/json.hpp"
+#include "service_store/store_document.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string_view input(reinterpret_cast<const char*>(data), size),
+      text = input.substr(0, input.find('\n'));
+  auto request =
+      p2p::StoreRequest::read_message(p2p::json::parse(input.substr(text.size())).value_or(p2p::Value()))
+          .value_or(p2p::StoreRequest{.verb = p2p::StoreRequest::Verb::show});
+  request.new_version = "new";
+  const p2p::StoreRound round = p2p::apply_to_store(text, std::span(&request, 1), 0);
+  if (round.text && !p2p::count_store_keys(*round.text)) std::abort();
+  return 0;
+}
