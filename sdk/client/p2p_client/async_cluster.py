@@ -9,7 +9,7 @@ import time
 from collections.abc import AsyncGenerator, Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
-from . import calls, copying, jobs, selection
+from . import calls, copying, jobs, selection, variables
 from .proxy import Proxy
 from .session import Client, Session
 from .waiting import NEVER, READ, WRITE, Steps, Wait, Work
@@ -113,6 +113,10 @@ class AsyncCluster(Client):
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)
     facts = _method(selection.facts)
+    vars = _method(variables.list_vars)
+    set_vars = _method(variables.set_vars)
+    remove_vars = _method(variables.remove_vars)
+    cancel_var_change = _method(variables.cancel_var_change)
 
     @property
     def proxy(self) -> Proxy[Coroutine[Any, Any, Any]]:

@@ -21,7 +21,7 @@ class JobMachine:
 class Job:
     """A job at the time of the request."""
     id: str
-    kind: str | None  # command, patch, reboot, unit or upgrade; None from a node of release 1.2.0
+    kind: str | None  # command, config, patch, reboot, unit or upgrade; None from a node of release 1.2.0
     title: str
     state: str  # running, done, failed, cancelled or interrupted
     by: str

@@ -17,9 +17,10 @@ from .errors import (ClusterWarning, ConfigError, Conflict, ConnectionLost, Forb
                      MethodNotFound, NodeNotFound, NotFound, OutcomeUnknown, P2PError, PartialFailure, ProtectedContext,
                      ProtocolError, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable, UntrustedServer)
 from .job_documents import Job, JobMachine, PackageRow, Plan
-from .job_kinds import Command, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Unit, Upgrade
+from .job_kinds import Command, Configure, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Unit, Upgrade
 from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
+from .variables import VarChange, Variable
 
 if TYPE_CHECKING:
     from .async_cluster import AsyncCluster
@@ -33,8 +34,9 @@ else:
 
 __version__ = "1.1.0"
 __all__ = [
-    "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Conflict",
+    "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Configure", "Conflict",
     "ConnectionLost", "CopiedEntry", "CopyResult", "Facts", "FinishUpgrade", "Forbidden", "Frame", "InvalidParams", "Job",
     "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError",
     "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot", "Results", "Rollback",
-    "RunResult", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade"]
+    "RunResult", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade",
+    "VarChange", "Variable"]

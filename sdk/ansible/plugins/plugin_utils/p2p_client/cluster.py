@@ -7,7 +7,7 @@ import functools
 from collections.abc import Callable, Generator
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from . import calls, channel, copying, jobs, selection
+from . import calls, channel, copying, jobs, selection, variables
 from .proxy import Proxy
 from .session import Client, Session
 from .waiting import Steps, run_blocking
@@ -60,6 +60,10 @@ class Cluster(Client):
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)
     facts = _method(selection.facts)
+    vars = _method(variables.list_vars)
+    set_vars = _method(variables.set_vars)
+    remove_vars = _method(variables.remove_vars)
+    cancel_var_change = _method(variables.cancel_var_change)
     open_channel = _method(channel.open_channel)
 
     @property

@@ -60,6 +60,7 @@ class Command(JobSpec):
     user: str | None = None
     stdin: bool = False
     env: Mapping[str, Word] | None = field(default=None, repr=False)
+    vars: str | Sequence[str] = ()
     cwd: Word | None = None
     wait_offline: float | None = None
 
@@ -67,7 +68,7 @@ class Command(JobSpec):
         # `stdin` is always sent: the releases that reject it would also alter the output, and leave out machines that are off.
         return super().members() | self._what_runs() | without_none(
             stdin=input_flag(self.stdin), env=variables(self.env), wait_offline_ms=milliseconds(self.wait_offline),
-            working_dir=None if self.cwd is None else _text("cwd", self.cwd))
+            working_dir=None if self.cwd is None else _text("cwd", self.cwd), vars=texts("vars", self.vars) or None)
 
     def _what_runs(self) -> Document:
         command, script, args = self.command, self.script, self.args
@@ -118,6 +119,15 @@ class Reboot(_Restarting):
 
     def members(self) -> Document:
         return super().members() | {"reboot": without_none(check=self.check, if_needed=self.if_needed or None)}
+
+
+@dataclass(frozen=True)
+class Configure(JobSpec):
+    """Changes settings of the nodes: Configure({"log.level": "debug"}). None unsets a key."""
+    settings: Mapping[str, str | None]
+
+    def members(self) -> Document:
+        return super().members() | {"config": dict(self.settings)}
 
 
 @dataclass(frozen=True)

@@ -63,7 +63,7 @@ async def _start(session: Session, request: Steps[Document], selection: Selectio
 async def _request(session: Session, spec: JobSpec, selection: Selection) -> tuple[Document, list[Package]]:
     """The body of POST /jobs, and the packages that the node needs for it."""
     if not isinstance(spec, JobSpec):
-        raise InvalidParams("expected a Command, Patch, Reboot, Unit, Upgrade, Rollback or FinishUpgrade, "
+        raise InvalidParams("expected a Command, Configure, Patch, Reboot, Unit, Upgrade, Rollback or FinishUpgrade, "
                             f"not {type(spec).__name__}")
     body = spec.members() | without_none(select=selection.select() or None)
     needed: list[Package] = []
@@ -137,19 +137,21 @@ async def run(session: Session, /, command: Word | Sequence[Word] | None = None,
               env: Mapping[str, Word] | None = None, cwd: Word | None = None, timeout: float | None = None,
               batch: int | str | None = None, batch_wait: float | None = None, max_failures: int | str | None = None,
               wait_offline: float | None = None, max_output: int = MAX_OUTPUT_BYTES, on_output: OnOutput | None = None,
-              name: str | None = None, key: str | None = None, **selectors: Selector) -> Results[RunResult]:
+              vars: str | Sequence[str] = (), name: str | None = None, key: str | None = None,
+              **selectors: Selector) -> Results[RunResult]:
     """Runs a command or a script on the selected machines, or on all, and returns a result for each, also for one that is off.
 
     A text is a shell command line; the words of a list reach the program unchanged. `timeout` is for each machine. `batch`
     implies max_failures=0. `max_output` is the number of bytes that are kept for each machine. `on_output(node, stream, data)`
     gets all output as it arrives. With `wait_offline`, it waits so many seconds for machines that are off. An interrupt, or the
-    cancellation of the task, cancels the job, unless an earlier request with the same `key` has started it."""
+    cancellation of the task, cancels the job, unless an earlier request with the same `key` has started it.
+    `vars` names stored variables for the command's environment; secrets among them are masked in the output."""
     session.check_unprotected("run")
     if isinstance(command, JobSpec):
         raise InvalidParams(f"run: expected a command line, not {type(command).__name__}", "use start() and attach()")
     selection, output = Selection(selectors), JobOutput(max_output, on_output)
     spec = Command(command, script=script, args=args, user=user, stdin=stdin is not None, env=env, cwd=cwd, timeout=timeout,
-                   batch=batch, batch_wait=batch_wait, max_failures=max_failures, wait_offline=wait_offline, name=name)
+                   batch=batch, batch_wait=batch_wait, max_failures=max_failures, wait_offline=wait_offline, name=name, vars=vars)
     data = _input(stdin)
     started = await _submit(session, spec, key, selection)
     return await follow(session, started, output, data, selection, owns_job=not started.get("repeated"))
