@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { checkLook, close, open, row } from './page.mjs';
+import { button, checkLook, close, open, row } from './page.mjs';
 
 const { P2P_WORKER: worker } = process.env;
 
@@ -44,4 +44,37 @@ test('an unhealthy copy shows its reason with its failing timers and methods', a
     await checkLook(page, `copies-${colorScheme}`);
     await close(page);
   }
+});
+
+test('variables are added, edited and removed, and a secret is never shown', async () => {
+  const page = await open('services/greeter');
+  const table = page.getByRole('region', { name: 'Variables' });
+  const stored = () => page.evaluate(async () => (await (await fetch('/vars')).json()).vars);
+  const confirm = async (title, name) => {
+    await button(page.getByRole('dialog'), title).waitFor();
+    assert.doesNotMatch(await page.content(), /hunter2/);
+    await button(page.getByRole('dialog'), title).click();
+    await page.getByText(`The change of ${name} was applied`).waitFor();
+  };
+  const field = (name) => page.locator('form').getByRole('textbox', { name });
+  await button(page, 'Add a variable').click();
+  await field('Name').fill('PASSWORD');
+  await field('Nodes').fill(worker);
+  await field('Value').fill('hunter2-hunter2');
+  await button(page, 'Review').click();
+  await confirm('Save', 'PASSWORD');
+  await row(table, 'PASSWORD').getByText('(secret)').waitFor();
+
+  await button(row(table, 'HOST'), 'Edit').click();
+  assert.equal(await field('Value').inputValue(), 'db-1');
+  await field('Value').fill('<b>db-2</b>');
+  await checkLook(page, 'variables');
+  await button(page, 'Review').click();
+  await confirm('Save', 'HOST');
+  await table.getByText('<b>db-2</b>').waitFor();
+
+  await button(row(table, 'PASSWORD'), 'Remove').click();
+  await confirm('Remove', 'PASSWORD');
+  assert.deepEqual((await stored()).map((entry) => [entry.value, entry.for]), [['<b>db-2</b>', ['greeter', 'shop']]]);
+  await close(page);
 });

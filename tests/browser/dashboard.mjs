@@ -120,7 +120,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     '/cluster/nodes': { nodes: [] },
     '/services': { services: [] },
     '/admin/rules': { rules: [] },
-    '/admin/removal-plan': { hub_loss: { message: 'web2 is the only hub of edge1' }, records: [] },
+    '/admin/removal-plan': { hub_loss: { message: 'web2 is the only hub of edge1' }, records: [], secrets_to_replace: ['KEY --label env=prod'] },
     '/cluster/facts': { machines: [] },
     '/cluster/status': { cluster_id: 'c' },
   };
@@ -151,6 +151,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     await page.getByLabel('ID or name').fill(name);
     await page.locator('form').filter({ hasText: 'What to revoke' }).getByRole('button').click();
     if (what === 'machine') await page.getByRole('dialog').getByText('only hub of edge1').waitFor();
+    if (what === 'machine') await page.getByRole('dialog').getByText('KEY --label env=prod').waitFor();
     await answer(effect);
   }
   assert.deepEqual(orders, [

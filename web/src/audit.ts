@@ -41,8 +41,9 @@ export function whoDid({ action, actor, params }: AuditEntry): string {
 /** A job, or its command on one node. The node that keeps the job has the command in the record of its start. */
 function textOfJob(params: NonNullable<AuditEntry['params']>, job: string): string {
   const { command, script } = params;
-  const { unit, reboot, patch } = params as Record<string, Record<string, Json> | undefined>;
+  const { unit, reboot, patch, config } = params as Record<string, Record<string, Json> | undefined>;
   if (unit) return `${String(unit['action'])} the unit ${String(unit['name'])}: job ${job}`;
+  if (config) return `${['config', ...commandWords(config)].join(' ')}: job ${job}`;
   if (patch) return `${['patch', ...commandWords(patch)].join(' ')}: job ${job}`;
   if (reboot) return `${['reboot', ...commandWords(reboot)].join(' ')}: job ${job}`;
   const words = params['args'] ?? params['arguments'];

@@ -15,6 +15,7 @@ export interface Deployment {
   previous: string | null;
   select: { [kind: string]: string[] };
   canaries?: { [node: string]: string };
+  copies?: { wanted: number | 'all'; running: number; select: Deployment['select']; shortfall: string | null } | null;
   can_roll_back: boolean;
   by: string;
   at: string;

@@ -33,7 +33,7 @@ export interface Job {
   as?: string;
   stdin?: boolean;
   /** Nodes of release 1.2.0 send neither `kind` nor `title`. */
-  kind?: 'command' | 'patch' | 'reboot' | 'unit' | 'upgrade';
+  kind?: 'command' | 'config' | 'patch' | 'reboot' | 'unit' | 'upgrade';
   patch?: { reboot?: boolean; preview?: boolean };
   title?: string;
   name?: string;

@@ -20,7 +20,7 @@ const t = texts({
     rollout: 'Rollout', by: 'User', at: 'Time', all: 'All deployments', about: 'Version {version}, deployed by {by} on {at}', removed: 'Removed by {by} on {at}', where: 'Target nodes', everywhere: 'all', before: 'Previous version', back: 'Roll back', remove: 'Remove',
     backEffect: 'These nodes will return from version {version} to version {before}.', stopEffect: 'The rollout will stop, and these nodes will return to their previous state.', removeEffect: 'The service {service} will be stopped and its folder removed from these nodes. Calls to it will fail.',
     noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
-    other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back',
+    other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
     edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}', loses: 'This rollout removes the service from {nodes}.',
   },
   ru: {
@@ -28,7 +28,7 @@ const t = texts({
     rollout: 'Раскатка', by: 'Кто', at: 'Когда', all: 'Все развёртывания', about: '{version}, развёрнуто пользователем {by}, {at}', removed: 'Удалено пользователем {by}, {at}', where: 'На узлах', everywhere: 'все', before: 'Прежняя версия', back: 'Вернуть прежнюю', remove: 'Удалить',
     backEffect: 'На этих узлах снова заработает {before} вместо {version}.', stopEffect: 'Раскатка остановится, и эти узлы вернутся к тому, что у них было.', removeEffect: 'Сервис {service} остановится, его папка будет удалена с этих узлов. Его вызовы перестанут работать.',
     noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
-    other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней',
+    other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
     edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}', loses: 'Сервис будет удалён с узлов: {nodes}.',
   },
 });
@@ -49,6 +49,7 @@ function Differences({ deployment }: { deployment: Deployment }) {
   const version = (hash: string | null) => (hash ? shortHash(hash) : t('nothing'));
   return (
     <>
+      {deployment.copies?.shortfall && <div class="warn">▲ {deployment.copies.shortfall}</div>}
       {differing(deployment).map((node) => (
         <div key={node.node_id} class="warn">▲ {t('other', { node: node.node_id, has: version(node.running), wanted: version(wantedOn(deployment, node)) })}</div>
       ))}
@@ -68,7 +69,7 @@ function List() {
   const columns: Column<Deployment>[] = [
     { id: 'service', title: t('service'), value: (one) => one.service, cell: (one) => <a href={link(['deployments', one.service])}>{one.service}</a> },
     { id: 'version', title: t('version'), value: (one) => shortHash(one.package), cell: (one) => <code>{shortHash(one.package)}</code> },
-    { id: 'runs', title: t('runs'), value: (one) => runningAsWanted(one), cell: (one) => <>{t('of', { n: runningAsWanted(one), total: one.nodes.length })} <Differences deployment={one} /></> },
+    { id: 'runs', title: t('runs'), value: (one) => runningAsWanted(one), cell: (one) => <>{t('of', typeof one.copies?.wanted === 'number' ? { n: one.copies.running, total: one.copies.wanted } : { n: runningAsWanted(one), total: one.nodes.length })} <Differences deployment={one} /></> },
     { id: 'rollout', title: t('rollout'), value: statusOf, cell: (one) => <Status of={statusOf(one)} /> },
     { id: 'by', title: t('by'), value: (one) => one.by },
     { id: 'at', title: t('at'), value: (one) => one.at, cell: (one) => dateAndTime(one.at) },
@@ -99,10 +100,10 @@ export function DeploymentPage({ service }: { service: string }) {
 }
 
 function Shown({ deployment, reload }: { deployment: Deployment; reload: () => void }) {
-  const { service, rollout, by } = deployment;
+  const { service, rollout, by, copies } = deployment;
   const version = shortHash(deployment.package);
   const at = dateAndTime(deployment.at);
-  const select = Object.entries(deployment.select).map(([kind, words]) => `${kind}: ${words.join(', ')}`).join('; ');
+  const select = Object.entries(copies?.select ?? deployment.select).map(([kind, words]) => `${kind}: ${words.join(', ')}`).join('; ');
   const returns = isRolling(deployment) || rollout.status === 'failed'; // then back to what each node had
   const change = (act: () => Promise<unknown>) => () => act().then(reload);
   const mayChange = mayByRoleOrRule('admin', `deploy:${service}`);
@@ -135,6 +136,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
       {deployment.package && (
         <dl class="facts">
           <div><dt>{t('where')}</dt><dd>{select || t('everywhere')}</dd></div>
+          {copies && <div><dt>{t('copies')}</dt><dd>{copies.wanted === 'all' ? t('onEach') : t('of', { n: copies.running, total: copies.wanted })}</dd></div>}
           <div><dt>{t('before')}</dt><dd><code>{shortHash(deployment.previous)}</code></dd></div>
         </dl>
       )}

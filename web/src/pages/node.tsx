@@ -28,7 +28,7 @@ import { NodeShell } from './shell.tsx';
 
 const t = texts({
   en: {
-    all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it.',
+    all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it. Services with a number of copies move to other nodes first.',
     resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
     traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
     address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', rebootIt: 'Reboot the machine', about: 'About this node',
@@ -37,7 +37,7 @@ const t = texts({
     hostname: 'Host name', 'os.name': 'Operating system', kernel: 'Kernel', arch: 'Architecture', 'cpu.model': 'Processor', 'cpu.count': 'CPUs', 'memory.total': 'Memory', virtualization: 'Virtualisation', boot_time: 'Booted', addresses: 'Addresses',
   },
   ru: {
-    all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут.',
+    all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут. Сначала сервисы с заданным числом копий переедут на другие узлы.',
     resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
     traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
     address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', rebootIt: 'Перезагрузить машину', about: 'Об этом узле',

@@ -15,9 +15,11 @@ import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { link } from '../route.ts';
+import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { duration } from '../units.ts';
 import { type Copies, copiesInterval, CopyTable, OverallHealth, RecentLog, ServiceCharts, type Totals } from './service_copies.tsx';
+import { ServiceVars } from './service_vars.tsx';
 
 const t = texts({
   en: {
@@ -132,6 +134,7 @@ export function ServicePage({ name }: { name: string }) {
       <h2>{t('methods')}</h2>
       {list.error !== null && <ProblemBox error={list.error} />}
       {list.data && <Table label={t('methods')} rows={list.data.methods} columns={columns} id={(method) => method.method} empty={<Empty title={t('noMethods')} />} />}
+      {may('admin') && <ServiceVars key={name} service={name} />}
       {copies && <RecentLog service={copies} />}
     </>
   );

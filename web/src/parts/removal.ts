@@ -4,18 +4,32 @@ import { texts } from '../texts.ts';
 import { type Act, ask } from './dialog.tsx';
 
 const t = texts({
-  en: { unchecked: 'Could not check which hubs and audit records would leave the cluster.' },
-  ru: { unchecked: 'Не удалось проверить, какие хабы и записи аудита покинут кластер.' },
+  en: {
+    unchecked: 'Could not check which hubs and audit records would leave the cluster.',
+    secrets: 'Replace the secrets to which this machine has access:',
+    secretsUnknown: 'A worker cannot list the secrets to replace. Open the dashboard of a coordinator.',
+  },
+  ru: {
+    unchecked: 'Не удалось проверить, какие хабы и записи аудита покинут кластер.',
+    secrets: 'Замените секреты, к которым у этой машины есть доступ:',
+    secretsUnknown: 'Рабочий узел не знает, какие секреты нужно заменить. Откройте панель координатора.',
+  },
 });
 
 interface Plan {
   hub_loss?: { message: string };
   records: { message: string }[];
+  secrets_to_replace?: string[];
+  secrets_unknown?: boolean;
 }
 
 export async function askToRemove(act: Act): Promise<void> {
   const warnings = await post<Plan>('/admin/removal-plan', { nodes: act.nodes }).then(
-    (plan) => [plan.hub_loss, ...plan.records].flatMap((loss) => loss?.message ?? []),
+    (plan) => [
+      ...[plan.hub_loss, ...plan.records].flatMap((loss) => loss?.message ?? []),
+      ...(plan.secrets_to_replace ? [`${t('secrets')} ${plan.secrets_to_replace.join('; ')}`] : []),
+      ...(plan.secrets_unknown ? [t('secretsUnknown')] : []),
+    ],
     () => [t('unchecked')],
   );
   ask({ ...act, warnings });

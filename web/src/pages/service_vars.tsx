@@ -1,0 +1,123 @@
+// The variables of one service, for administrators. The node never sends the value of a secret.
+import { useState } from 'preact/hooks';
+
+import { path, post, send } from '../api.ts';
+import { quoted } from '../parts/copy.tsx';
+import { ask } from '../parts/dialog.tsx';
+import { useDocument, useEvery } from '../parts/loaded.ts';
+import { ProblemBox } from '../parts/problem.tsx';
+import { type Column, Table } from '../parts/table.tsx';
+import { texts } from '../texts.ts';
+import { copiesInterval } from './service_copies.tsx';
+
+const t = texts({
+  en: {
+    vars: 'Variables', name: 'Name', value: 'Value', machines: 'Machines', version: 'Version', secret: 'Secret', hidden: '(secret)', nodes: 'Nodes', labels: 'Labels', actions: 'Actions',
+    add: 'Add a variable', edit: 'Edit', remove: 'Remove', save: 'Save', review: 'Review', close: 'Close', undo: 'Undo the change', none: 'No variables are set for this service.',
+    effect: 'The change will reach {services} in batches. It will be undone if a copy rejects it or becomes unhealthy.', undoEffect: 'All machines will return to the earlier values.',
+    silent: 'No response from {nodes}, so the versions in use there are unknown.', running: 'is being applied', done: 'was applied', incomplete: 'has not reached every machine', undone: 'was undone', change: 'The change of {names} {outcome}.',
+  },
+  ru: {
+    vars: 'Переменные', name: 'Имя', value: 'Значение', machines: 'Машины', version: 'Версия', secret: 'Секрет', hidden: '(секрет)', nodes: 'Узлы', labels: 'Метки', actions: 'Действия',
+    add: 'Добавить переменную', edit: 'Изменить', remove: 'Удалить', save: 'Сохранить', review: 'Проверить', close: 'Закрыть', undo: 'Отменить изменение', none: 'Для этого сервиса нет переменных.',
+    effect: 'Изменение дойдёт до {services} партиями. Оно будет отменено, если копия отклонит его или станет неисправной.', undoEffect: 'Все машины вернутся к прежним значениям.',
+    silent: 'Нет ответа от {nodes}, поэтому версии там неизвестны.', running: 'применяется', done: 'применено', incomplete: 'дошло не до всех машин', undone: 'отменено', change: 'Изменение {names} {outcome}.',
+  },
+});
+
+interface Entry { name: string; value: string | null; secret: boolean; nodes: string[]; labels: string[]; selection: string; for: string[]; version: number }
+interface Change { change_id: number; status: 'running' | 'done' | 'incomplete' | 'undone'; phase: string; error: string; vars: Entry[]; nodes: { node_id: string; state: string }[]; warnings?: string[] }
+interface Listing { vars: Entry[]; uses: { node_id: string; name: string; problem: string }[]; unreachable: string[]; change: Change | null }
+interface Wanted { set?: Pick<Entry, 'name' | 'value' | 'secret'>[]; remove?: string[]; nodes: string[]; labels: string[] }
+
+/** An entry may also be for other services, which keep it. */
+async function review(wanted: Wanted, service: string, onStarted: () => void): Promise<void> {
+  const entry = (await post<Change>('/vars', { ...wanted, dry_run: true })).vars[0]!;
+  const body = { ...wanted, for: [...new Set([...entry.for, service])] };
+  const plan = await post<Change>('/vars', { ...body, dry_run: true });
+  const set = wanted.set?.[0];
+  const words = set ? `set ${quoted(set.secret ? set.name : `${set.name}=${set.value}`)} --for ${body.for.join(',')}` : `rm ${entry.name}`;
+  ask({
+    title: t(set ? 'save' : 'remove'),
+    effect: t('effect', { services: body.for.join(', ') }),
+    warnings: plan.warnings ?? [],
+    nodes: plan.nodes.map((node) => node.node_id),
+    command: `p2p_admin var ${words} ${entry.selection}`,
+    run: () => post('/vars', body).then(onStarted),
+  });
+}
+
+export function ServiceVars({ service }: { service: string }) {
+  const { data, error, reload, refresh } = useDocument<Listing>(path`/vars?service=${service}`);
+  const [edited, setEdited] = useState<Partial<Entry> | null>(null);
+  const [refusal, setRefusal] = useState<unknown>(null);
+  useEvery(data?.change?.status === 'running' ? 1000 : copiesInterval, refresh);
+  const submit = (wanted: Wanted) => review(wanted, service, () => {
+    setEdited(null);
+    reload();
+  }).then(() => setRefusal(null), setRefusal);
+  const actions = (entry: Entry) => (
+    <>
+      <button type="button" onClick={() => setEdited(entry)}>{t('edit')}</button>{' '}
+      <button type="button" onClick={() => submit({ remove: [entry.name], nodes: entry.nodes, labels: entry.labels })}>{t('remove')}</button>
+    </>
+  );
+  const columns: Column<Entry>[] = [
+    { id: 'variable', title: t('name'), value: (entry) => entry.name },
+    { id: 'value', title: t('value'), value: (entry) => entry.value, cell: (entry) => <span class={entry.secret ? 'mute' : 'wrap'}>{entry.value ?? t('hidden')}</span> },
+    { id: 'machines', title: t('machines'), value: (entry) => entry.selection },
+    { id: 'change', title: t('version'), value: (entry) => entry.version, numeric: true },
+    { id: 'actions', title: t('actions'), value: () => '', cell: actions },
+  ];
+  const problems = data?.uses.filter((use) => use.problem).map((use) => `${use.node_id}: ${use.name}: ${use.problem}`) ?? [];
+  if (data?.unreachable.length) problems.push(t('silent', { nodes: data.unreachable.join(', ') }));
+  return (
+    <section>
+      <h2>{t('vars')}</h2>
+      {data && <Table label={t('vars')} rows={data.vars} columns={columns} id={(entry) => entry.name + entry.selection} empty={<p class="mute">{t('none')}</p>} />}
+      {data?.change?.vars.some((entry) => entry.for.includes(service)) && <Progress change={data.change} />}
+      {problems.length > 0 && <p class="note bad lines">{problems.join('\n')}</p>}
+      {edited && <Editor key={`${edited.name} ${edited.selection}`} entry={edited} submit={submit} close={() => setEdited(null)} />}
+      {data && !edited && <p><button type="button" onClick={() => setEdited({})}>{t('add')}</button></p>}
+      {(error ?? refusal) !== null && <ProblemBox error={error ?? refusal} />}
+    </section>
+  );
+}
+
+function Progress({ change }: { change: Change }) {
+  const undo = () => ask({ title: t('undo'), effect: t('undoEffect'), nodes: [], command: 'p2p_admin var cancel', run: () => send('DELETE', `/vars/changes/${change.change_id}`) });
+  return (
+    <p class={`note ${change.status === 'done' ? 'ok' : change.status === 'running' ? '' : 'bad'}`} role="status">
+      {t('change', { names: change.vars.map((entry) => entry.name).join(', '), outcome: t(change.status) })} {change.error}
+      {change.phase === 'trying' && <button type="button" onClick={undo}>{t('undo')}</button>}
+    </p>
+  );
+}
+
+/** The value is in a text area, because a password field would drop the line ends of a pasted key. */
+function Editor({ entry, submit, close }: { entry: Partial<Entry>; submit: (wanted: Wanted) => void; close: () => void }) {
+  const [secret, setSecret] = useState(entry.secret ?? true);
+  const exists = entry.name !== undefined;
+  const read = (event: Event) => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    const terms = (field: string) => String(form.get(field)).match(/(?:\[[^\]]*\]|[^\s,])+/g) ?? [];
+    const value = String(form.get('value')).replace(/^(.*)\n$/, '$1');
+    submit({ set: [{ name: String(form.get('name')).trim(), value, secret }], nodes: entry.nodes ?? terms('nodes'), labels: entry.labels ?? terms('labels') });
+  };
+  return (
+    <form onSubmit={read} autocomplete="off" aria-label={t(exists ? 'edit' : 'add')}>
+      <div class="row">
+        <label>{t('name')} <input name="name" required readOnly={exists} defaultValue={entry.name ?? ''} /></label>
+        <label>{t('nodes')} <input name="nodes" readOnly={exists} defaultValue={entry.nodes?.join(', ') ?? ''} placeholder={exists ? '' : 'web-1, web-2'} /></label>
+        <label>{t('labels')} <input name="labels" readOnly={exists} defaultValue={entry.labels?.join(', ') ?? ''} placeholder={exists ? '' : 'env=prod'} /></label>
+        <label><input type="checkbox" checked={secret} disabled={entry.secret === true} onChange={() => setSecret(!secret)} /> {t('secret')}</label>
+      </div>
+      <label>{t('value')} <textarea name="value" class={secret ? 'concealed' : ''} required={secret} spellcheck={false} autocapitalize="off" defaultValue={entry.value ?? ''} /></label>
+      <div class="row">
+        <button class="primary">{t('review')}</button>
+        <button type="button" onClick={close}>{t('close')}</button>
+      </div>
+    </form>
+  );
+}
