@@ -61,6 +61,10 @@ ROUTES = [
     ("POST", "/peer/facts/report", "node"),
     ("POST", "/peer/facts/copy", "node"),
     ("POST", "/peer/jobs/output", "node"),
+    ("POST", "/cluster/config", "admin"),
+    ("GET", "/peer/config", "node"),
+    ("POST", "/peer/config/change", "node"),
+    ("POST", "/peer/config/probe", "node"),
     ("POST", "/peer/jobs/restart-check", "node"),
     ("POST", "/peer/facts/query", "node"),
     ("POST", "/peer/facts/refresh", "node"),
@@ -91,12 +95,28 @@ ROUTES = [
     ("GET", "/jobs/nothing/packages", "admin"),
     ("POST", "/jobs/nothing/retry", "admin"),
     ("DELETE", "/jobs/nothing", "admin"),
+    ("GET", "/stores", "admin"),
+    ("GET", "/stores/probe", "admin"),
+    ("GET", "/stores/probe/values", "admin"),
+    ("DELETE", "/stores/probe", "admin"),
+    ("POST", "/peer/stores/ticket", "node"),
+    ("POST", "/peer/stores/requests", "node"),
+    ("POST", "/peer/stores/copy", "node"),
     ("GET", "/deployments", "operator"),
     ("POST", "/deployments", "admin"),
     ("GET", "/deployments/nothing", "operator"),
     ("POST", "/deployments/nothing/rollback", "admin"),
     ("DELETE", "/deployments/nothing", "admin"),
+    ("GET", "/vars", "admin"),
+    ("POST", "/vars", "admin"),
+    ("GET", "/vars/changes/0", "admin"),
+    ("DELETE", "/vars/changes/0", "admin"),
+    ("GET", "/peer/vars", "node"),
+    ("POST", "/peer/vars", "node"),
+    ("POST", "/peer/vars/own", "node"),
+    ("POST", "/peer/vars/report", "node"),
     ("GET", "/peer/deployments", "node"),
+    ("POST", "/peer/leases", "node"),
     ("POST", "/peer/deployments", "node"),
     ("GET", "/config", "admin"),
     ("GET", "/peer/catalog/{catalog}", "node"),
@@ -193,6 +213,7 @@ DONE = {  # status for allowed callers, where it is not 200
     "/jobs/nothing/output": 404,
     "/jobs/nothing/packages": 404,
     "/jobs/nothing/retry": 404,
+    "/vars/changes/0": 404,
     "/deployments/nothing": 404,
     "/deployments/nothing/rollback": 404,
     "/traces/0af7651916cd43dd8448eb211c80319c": 404,
@@ -236,7 +257,8 @@ class Matrix(NodeCase):
     @staticmethod
     def wanted(verb, path, least, rank):
         """The status that the table gives this caller."""
-        refused = {"POST /admin/join-tokens": 503, "POST /jobs": 422, "POST /deployments": 422}
+        refused = {"POST /admin/join-tokens": 503, "POST /jobs": 422, "POST /deployments": 422, "POST /vars": 422,
+                   "DELETE /vars/changes/0": 409}
         done = refused.get(f"{verb} {path}", DONE.get(path, 200))
         if least == "open":
             return done

@@ -100,6 +100,39 @@ class Deploy(ClusterCase):
         process.communicate(timeout=180)
         return process.returncode, os.read(ours, 65536).decode()
 
+    def test_a_copy_leaves_a_drained_node_without_a_failed_call_and_outlives_a_dead_one(self):
+        self.deploy("one", "--copies", "1", "--role", "worker", "--replace-after", "1s")
+        self.wait_versions(None, "one", None)
+        self.wait_version(self.first, "one")
+        self.assertEqual(json.loads((self.folders.state / "cluster.json").read_text())["format"], 4)
+        epoch = self.deployment()["nodes"][0]["epoch"]
+        drain = self.start_program("drain", "w1")
+        while drain.poll() is None:
+            self.assertEqual(self.first.call("greeter/version"), "one")
+        self.assertIn("greeter is now on w2\nw1 accepts no new calls", drain.communicate()[0])
+        self.assertFalse(self.installed("w1").exists())
+
+        self.program("drain", "w2", code=7)
+        self.assertIn("greeter: 0 of 1 copy running; too few", self.start_program("status").communicate()[0])
+        self.kill(self.nodes[2])
+        self.program("resume", "w1")
+        self.wait_version(self.first, "one")
+        self.assertGreater(self.deployment()["nodes"][0]["epoch"], epoch)
+        until(lambda: "1 of 1 copy" in self.program("deploy", "ls"), self.first.log)
+
+        (self.folder("") / "service.toml").write_text("exclusive = true\n")
+        self.deploy("two", "--copies", "2", code=2)
+        unread = self.first.post("/deployments", {"service": "greeter", "package": "0" * 64})
+        self.assertIn("no reachable node has it", unread.json["detail"])
+
+    def test_a_number_of_copies_is_interchangeable_and_all_is_not(self):
+        source = SOURCE.replace("public=True", "public=True, idempotent=True")
+        folder = self.folder(source.replace('"{word}"', 'str(1 // ("services-c1" not in __file__))'))
+        for copies, is_retried in (("3", True), ("all", False)):
+            self.program("deploy", folder, "--copies", copies, "--batch", "100%", "--healthy-for", "0s")
+            until(lambda want=is_retried: all((self.first.rpc("greeter/version").status == 200) == want for _ in range(3)),
+                  self.first.log)
+
     def test_removals_are_shown_confirmed_on_a_terminal_and_undone_by_a_rollback(self):
         self.deploy("one")
         narrower = ("deploy", self.folder(SOURCE.format(word="two")), "--node", "w1", "--healthy-for", "100ms")

@@ -3,10 +3,15 @@
 import http.client
 import json
 import pathlib
+import sys
+from typing import Any
 
 import node as harness
 from node import NodeCase
 from wire import LOOP
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "sdk/python"))
+from service_framework.testing import ServiceHarness  # noqa: E402
 
 SERVICES = pathlib.Path(__file__).parents[2] / "services"
 EXAMPLES = SERVICES / "examples"
@@ -63,6 +68,37 @@ class Monitoring(NodeCase):
                          {"local": True, "coordinator": True, "worker": False})
         self.assertTrue(self.node.call("test_monitoring/control_monitoring", {"action": "stop"})["changed"])
         self.assertError(self.node.rpc("test_monitoring/get_recent_metrics", {"limit": 0}), 422, "invalid_params")
+
+
+class Kit(NodeCase):
+    services = {"probe": {"main.py": """from service_framework import BaseService, RpcError, cluster, service_method
+class Run(BaseService):
+    @service_method(public=True)
+    async def ask(self, function: str, arguments: list):
+        try:
+            result = await getattr(cluster, function)(self, *arguments)
+            return len(result) if function == "store_put" else result
+        except RpcError as error:
+            return [error.code, error.data["code"], error.data.get("deliveries")]
+"""}}
+
+    def test_the_store_and_events_of_the_test_kit_answer_like_a_node(self) -> None:
+        values = [*(json.loads("[" * n + "1" + "]" * n) for n in (32, 33)), [0] * 89_999, [0] * 90_000,
+                  "x" * 262_085, "x" * 262_084]
+        steps: list[tuple[Any, ...]] = [
+            *(("store_get", key) for key in ("", "é" * 128, "é" * 129, "a\n", "\x85", 1)),
+            *(("store_put", "n", value) for value in values), ("store_put", "m", 1),
+            *((*write, version) for write in (("store_put", "n", 1), ("store_delete", "n"), ("store_delete", "n"))
+              for version in ("", "stale", 5, None)),
+            ("store_put", "b", None, ""), ("store_put", "a", 1), ("store_keys",), ("store_keys", "b"), ("epoch",),
+            ("emit", "a.b-c"), ("emit", "a b"), ("emit", "probe.a"), ("emit", "probes.a"),
+            *(("emit", "a", 1, [name]) for name in ("absent", "Big", "a-b", "1a", "_a", "a" * 63, "a" * 64, "a" * 65))]
+        self.node.wait_call("probe/ask", {"function": "epoch", "arguments": []})
+        with ServiceHarness(self.node.folders.services / "probe") as kit:
+            for function, *arguments in steps:
+                with self.subTest(f"{function} {arguments}"[:100]):
+                    params = {"function": function, "arguments": arguments}
+                    self.assertEqual(kit.call("ask", **params), self.node.call("probe/ask", params))
 
 
 if __name__ == "__main__":

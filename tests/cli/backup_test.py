@@ -2,11 +2,12 @@
 
 import io
 import os
+import pathlib
 import subprocess
 import tarfile
 import unittest
 
-from session import PROGRAM, CliCase, Folders, Node, environment, main, run
+from session import PROGRAM, CliCase, Folders, Node, environment, main, run, start
 
 
 def files_in(folder):
@@ -81,6 +82,17 @@ class Backup(CliCase):
         subprocess.run(["sh", "-c", '"$0" backup - --state-dir "$1" | "$0" restore - --state-dir "$2"', PROGRAM,
                         self.node.folders.state, self.other.state], env=environment(self.other), capture_output=True, check=True)
         self.assertEqual(*((folder / "cluster.key").read_bytes() for folder in (self.other.state, self.node.folders.state)))
+
+    def test_a_piped_archive_stays_off_the_disk_unless_it_is_very_large(self) -> None:
+        self.back_up()
+        for padding_mib, is_on_disk in ((2, False), (258, True)):
+            with start(self.other, "restore", "-", "--state-dir", self.other.state, stdin=subprocess.PIPE, text=False) as process:
+                process.stdin.writelines([self.repacked(), *[bytes(1 << 20)] * padding_mib])  # more than a pipe holds
+                held = [os.readlink(fd) for fd in pathlib.Path(f"/proc/{process.pid}/fd").iterdir()
+                        if fd.stat().st_size > 1 << 19]
+                _, err = process.communicate(timeout=120)
+            self.assertEqual([not name.startswith("/memfd:") for name in held], [is_on_disk])
+            self.assertEqual((process.returncode, b"buffered" in err), (0, is_on_disk), err)
 
     def test_archives_of_tar_are_restored_and_the_replaced_state_is_kept(self):
         Node(folders=self.other).stop()

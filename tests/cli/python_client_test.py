@@ -275,6 +275,11 @@ class Run(Case):
         for script in ('echo "$1 $WORD $PWD"', b'echo "$1 $WORD $PWD"\nexit\n\xff'):
             self.assertEqual(run(script=script, args=["x y"], env={"WORD": "ü"}, cwd="/usr"), "x y ü /usr\n")
 
+    def test_a_command_does_not_run_without_its_stored_variables(self):
+        [result] = self.cluster.run("true", node="web-1", vars=["UNSET"])
+        self.assertEqual(result.outcome, "not_run")
+        self.assertIn("UNSET has no value", str(result.error))
+
     def test_every_machine_has_a_result(self):
         results = self.cluster.run("sleep 20", role="worker", batch=1, timeout=0.2)
         self.assertEqual([(each.node, each.outcome, each.status) for each in results],
@@ -402,6 +407,17 @@ class Copy(Case):
                 with self.assertWarnsRegex(UserWarning, "in place of a link"):
                     self.cluster.cp(*paths, **options).check()
             self.assertEqual(describe(place / "down"), describe(place / "up"))
+
+    def test_a_download_does_not_write_different_contents_into_two_hard_links(self):
+        (target := self.place / "target").mkdir()
+        (target / "a").touch()
+        os.link(target / "a", target / "b")
+        for texts in ("one", "two"), ("old", "two"), ("one", "old"), ("one", "one"):
+            (target / "a").write_text("old")
+            sources = [f"web-1:{self.secret(name, text)}" for name, text in zip("ab", texts)]
+            result, = self.cluster.cp(sources, target, in_place=True)
+            self.assertEqual((result.ok, (target / "b").read_text()), (texts[0] == texts[1], texts[0]))
+            self.assertEqual(f"same file as {target}/a" in str(result.entries[-1]), not result.ok)
 
     def test_validation_guards_the_file_behind_a_link_and_stops_later_batches(self):
         source, real, link = self.secret("source", "new"), self.place / "real", self.place / "link"

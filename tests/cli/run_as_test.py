@@ -113,6 +113,12 @@ class As(Tasks):
         self.assertIn("outcome unknown: the process that ran the command is gone", done.err)
         self.assertRegex(self.works("jobs").lines[1], r"interrupted +1 +0 +0 +1 ")
 
+    def test_a_stored_secret_is_masked_under_another_account(self):
+        self.coordinator.post("/vars", {"set": [{"name": "KEY", "value": "zq7-stored", "secret": True}], "nodes": ["*"]})
+        process = self.begin("--node", self.worker.id, "--as", "nobody", "--var", "KEY", "--", "echo $KEY ${#KEY}")
+        self.assertIn("| *** 10\n", process.communicate(timeout=60)[0])
+        self.assertEqual([file.name for file in self.files_with(b"zq7-stored")], ["vars.json"])
+
     def test_values_of_env_reach_no_command_line_and_no_file(self):
         search = 'echo $SECRET; cat /proc/$$/cmdline /proc/$PPID/cmdline | grep -c "$SECRET"'
         process = start(self.folders, "run", "-q", "--raw", "--node", self.worker.id, "--as", "nobody", "--env", "SECRET", "--",

@@ -34,7 +34,8 @@ class Units(CliCase):
         done = self.cli("unit", "stop", "ssh")
         self.assertEqual(done.code, 7, done)
         self.assertIn('services_allow = ["nginx.service", "web-*.service", "ssh.service"]', done.out)
-        self.assertIn(f"hint:  {self.node.id}: in config.toml", done.err)
+        self.assertIn(f"hint:  {self.node.id}: p2p_admin config set system.services_allow="
+                      f"'nginx.service,web-*.service,ssh.service' --node {self.node.id}", done.err)
 
     def test_units_are_listed_with_their_nodes(self):
         done = self.works("unit", "ls")

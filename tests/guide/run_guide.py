@@ -5,7 +5,7 @@
 
 Each page gets a temporary folder, which is also its home directory and contains the link ./p2p_admin. The page starts its
 own nodes: a coordinator first, then any workers. The ports 8001 to 8003 are replaced by free ones. Fenced blocks are
-processed in order, and indented blocks are ignored:
+processed in order, and indented blocks are ignored. $CHECKOUT is the repository.
 
     ```console   Lines that start with `$ ` are commands (a trailing \\ continues one); the others are the expected output.
                  Each command must exit with status 0, so append `; echo $?` to show another status.
@@ -240,6 +240,7 @@ class Guide:
         clean["PATH"] = f"{PROGRAM.parent}:{STAND_INS}:{clean.get('PATH', '/usr/bin:/bin')}"
         clean.update(HOME=str(self.folder), P2P_COORD=f"127.0.0.1:{self.port}", NO_COLOR="1", no_proxy="127.0.0.1")
         clean["ANSIBLE_COLLECTIONS_PATH"] = str(PROGRAM.parent / "share/ansible/collections")
+        clean["CHECKOUT"] = str(ROOT)
         if "p2p_client" in self.page:  # as if it were installed
             clean.update(PYTHONPATH=str(ROOT / "sdk/client"), PYTHONDONTWRITEBYTECODE="1")
         if self.page.count("\n```cpp\n") > MANY:

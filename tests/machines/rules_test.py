@@ -41,6 +41,7 @@ class Rules(MachinesTest):
 
     def test_one_rule_restarts_nginx_on_the_web_servers_and_allows_nothing_else(self):
         eve = self.user("eve", "unit:nginx --label team=shop")
+        self.assertIn("config set system.services_allow", self.ctl.run("p2p_admin can eve unit:nginx --node web-1").err)
         before = self.pids()
         for words in ("unit restart nginx --yes", "unit restart nginx --node web-2", "unit stop billing --node web-1",
                       "run --node web-1 -- id", "run --node web-1 --as shop -- id", "shell web-1 --as root",
@@ -52,6 +53,27 @@ class Rules(MachinesTest):
         self.assertEqual(self.pids(), before)
         self.ctl.run(f"{eve} unit restart nginx --label team=shop")
         self.assertEqual([now != then for now, then in zip(self.pids(), before)], [True, False, False, False])
+
+    def test_config_set_allows_a_unit_only_where_root_is_allowed(self):
+        self.web.put("/etc/systemd/system/cart.service", NGINX)
+        self.other.run("systemctl stop p2p-admin-root.socket")
+        self.addCleanup(self.other.run, "systemctl start p2p-admin-root.socket")
+        written = self.web.run("cat /etc/p2p_admin/config.toml").out
+        hint = re.search("p2p_admin config set system.*", self.refusal("p2p_admin unit restart cart --label team=shop"))[0]
+        self.assertIn("--allow-root", self.refusal(hint + ",web-2"))
+        self.ctl.run("p2p_admin unit restart cart --label team=shop")
+        self.web.run("systemctl is-active cart && p2p_admin config show system.services_allow | grep cart")
+        self.assertEqual(self.web.run("cat /etc/p2p_admin/config.toml").out, written)
+        self.assertRegex(self.ctl.run("p2p_admin config show --role worker").out, r'cart.service"\] +# on web-1\n')
+        self.web.run("runuser -u p2p_admin -- test ! -w /etc/p2p_admin -a ! -w /etc/p2p_admin/managed-worker.json")
+        self.other.run("test ! -e /etc/p2p_admin/managed-worker.json")
+
+    def test_setting_an_address_that_loses_the_cluster_is_undone_after_the_restart(self):
+        done = self.ctl.run(f"p2p_admin config set node.advertise={self.other.address}:9 --node web-2")
+        self.assertIn("restart needed", done.out)
+        self.other.run("systemctl restart p2p-admin@worker")
+        wait_for("the report", lambda: "node.advertise was restored" in self.ctl.run("p2p_admin status", code=None).out, 120)
+        self.ctl.run("p2p_admin config unset node.advertise --node web-2")
 
     def test_an_operator_sees_the_status_of_a_unit_without_its_journal(self):
         line = f"{self.user('olga', role='operator')} unit"

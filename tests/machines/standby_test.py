@@ -11,10 +11,12 @@ class Standby(MachinesTest):
         token = ctl.run("p2p_admin token join --coordinator -q").out.strip()
         joining = f"p2p_admin setup coordinator --coord {ctl.address}:8001 --join-token {token}"
         self.assertIn("disable --now p2p-admin@worker", standby.run(joining, code=1).err)
+        ctl.run("p2p_admin config set call.timeout=17s --node web-1")
         standby.run("systemctl disable --now p2p-admin@worker")
         for _ in range(2):
             self.assertIn("web-1 is running", standby.run(joining).out)
         ctl.run("p2p_admin coordinators")
+        self.assertIn("17s", ctl.run("p2p_admin config show call.timeout --node web-1").out)
 
         ctl.power_off()
         standby.run("p2p_admin run --node web-2 --as root -- touch /root/served")

@@ -23,7 +23,9 @@ OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/acces
                 ("GET", "/peer/traces/0af7651916cd43dd8448eb211c80319c"), ("GET", "/peer/pages/probe/index.html"),
                 ("GET", f"/peer/packages/{'0' * 64}/0"), ("GET", "/peer/deployments"), ("POST", "/peer/deployments"),
                 ("POST", "/peer/facts/report"), ("POST", "/peer/facts/query"), ("POST", "/peer/facts/refresh"),
-                ("POST", "/peer/history"), ("GET", "/peer/coordinators")}
+                ("POST", "/peer/history"), ("POST", "/peer/vars/own"), ("GET", "/peer/coordinators"),
+                ("POST", "/peer/config/probe"), ("POST", "/peer/leases"), ("POST", "/peer/stores/ticket"),
+                ("POST", "/peer/stores/requests")}
 
 
 class Access(NetworkCase):

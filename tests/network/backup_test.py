@@ -22,7 +22,8 @@ class Restoring(NetworkCase):
             def tables():
                 return [path.read_text() for path in sorted(first.state.glob("access.other-*.json"))]
 
-            first.run("restore", "first.tar.gz")
+            restored = first.ran("restore", "first.tar.gz")
+            self.assertIn("p2p_admin coordinators recover", restored.stdout + restored.stderr)
             self.assertEqual(((first.state / "access.json").read_text(), tables()), (at_backup, [newer]))
             first.run("backup", "second.tar.gz")
             first.run("restore", "second.tar.gz")

@@ -45,9 +45,14 @@ class QuorumJobs(QuorumCase):
 
         keeper = self.net[retry["node_id"]]
         other = self.others(keeper)[0]
+        request(self.hub, "POST", "/vars", {"set": [{"name": "KEY", "value": "hunter2", "secret": True}], "nodes": ["*"]})
+        with_secret = request(keeper, "POST", "/jobs", {
+            "command": f"until [ $(hostname) != web -o -e {go} ]; do sleep 0.1; done; echo $KEY ${{#KEY}}", "vars": ["KEY"],
+            "select": {"nodes": ["web", other.name]}, "first": ["web"]}).json["job_id"]
         keeper.stop(signal.SIGKILL)
         go.touch()
         self.ended(other, retry["job_id"])
+        self.assertEqual(other.run("jobs", "attach", self.ended(other, with_secret)).count("| *** 7"), 2)
         self.assertEqual(request(other, "POST", "/jobs", body).json["job_id"], first)
         plan = request(other, "POST", "/jobs", {"reboot": {}, "batch": "100%", "dry_run": True}).json
         self.assertEqual(plan["batches"], [["web"], [self.others(keeper)[1].name], [other.name]])

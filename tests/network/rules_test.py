@@ -216,6 +216,25 @@ class Rules(NetworkCase):
         self.assertEqual(json.loads(self.curl(self.token("deploy"), "/deployments/greeter"))["select"], {"nodes": ["web1"]})
         self.assertEqual(self.ran("deploy", "deploy", "rm", "greeter", "--yes").returncode, 0)
 
+    def test_her_copies_follow_the_selector_only_as_far_as_her_rule(self):
+        self.add_user("cleo")
+        rule = self.allow("cleo", "deploy:probe", "--node", "web1", "--node", "ctl")
+        (self.laptop.home / "probe").mkdir()
+        (self.laptop.home / "probe/main.py").write_text(SERVICE + "# probe\n")
+        self.ctl.run("label", "web1", "probed=yes")
+        self.assert_refused(self.ran("cleo", "deploy", "probe", "--copies", "1"))
+        done = self.ran("cleo", "deploy", "probe", "--copies", "all", "--label", "probed=yes", "--healthy-for", "0s")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.addCleanup(self.ctl.run, "deploy", "rm", "probe", "--yes")
+        self.assertIn("prevents a downgrade", done.stderr)
+        for name in ("db1", "ctl"):
+            self.ctl.run("label", name, "probed=yes")
+        until((self.ctl.home / "services/probe").exists, self.ctl.text)
+        self.assertEqual(json.loads(self.curl(self.token("cleo"), "/deployments/probe"))["select"], {"nodes": ["ctl", "web1"]})
+        self.assertNotIn("no copy can be", self.ctl.ran("status").stdout)
+        self.ctl.run("allow", "rm", rule)
+        until(lambda: "probe: no copy can be added or replaced" in self.ctl.ran("status").stdout, self.ctl.text)
+
     def test_her_rollback_stores_the_checked_machines_and_not_the_earlier_selector(self):
         self.add_user("ria")
         self.allow("ria", "deploy:clock", "--node", "web1")

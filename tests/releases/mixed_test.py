@@ -15,10 +15,23 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import PROGRAM as NEW, Machines, NetworkCase
+from machines import PROGRAM as NEW, Machine, Machines, NetworkCase
 from mixed_cluster import (NAMES, OLD, Cluster, check_programs, http_get, in_background, lines, put, result, rows, versioned,
                            wait_result)
 from wire import until
+
+OWN_NAMES = """#include <p2p/service.hpp>
+using namespace p2p;
+
+struct Entry { int value; };
+class Run : public BaseService {
+ public:
+  SERVICE_METHOD(store, (), public = true);
+  Task<Entry> store() { co_return Entry{emit + epoch}; }
+  int emit = 1, epoch = 2;
+};
+EXPORT_SERVICE(Run)
+"""
 
 
 def setUpModule():
@@ -57,7 +70,9 @@ class Mixed(Cluster):
     def test_the_earlier_release_calls_an_unhealthy_interchangeable_copy_and_shows_its_problem(self):
         new, old = (self.hub, self.web) if self.hub.program == NEW else (self.web, self.hub)
         code = versioned("one")["main.py"] + "\n    async def health_check(self):\n        return False\n"
-        self.addCleanup(shutil.rmtree, put(new, "services/sick", {"main.py": code, "service.toml": "interchangeable = true\n"}))
+        code += "\n    @service_method(public=True)\n    async def take(self, name, data): ...\n"
+        settings = 'interchangeable = true\nevents = { "shop.sold" = "take" }\n'
+        self.addCleanup(shutil.rmtree, put(new, "services/sick", {"main.py": code, "service.toml": settings}))
         until(lambda: "sick: its health check returned false" in old.run("status"), lambda: old.run("status"), 60)
         until(lambda: rows(old)[new.name]["catalog"] == rows(new)[new.name]["catalog"], "it is announced", 60)
         wait_result(old, "sick.version", "one", on="auto")
@@ -318,6 +333,14 @@ class NewCoordinator(Mixed, NetworkCase):
                 self.assertNotEqual(ran.returncode, 0)
                 self.assertRegex(ran.stdout + ran.stderr, "(?i)upgrade")
                 self.assertFalse(mark.exists())
+
+    def test_a_service_with_the_names_of_newer_functions_works_rebuilt_or_not(self) -> None:
+        def check(machine: Machine, name: str, files: object) -> None:
+            self.addCleanup(shutil.rmtree, put(machine, "services/" + name, files))
+            until(lambda: result(machine, name + ".store") == {"value": 3}, machine.text, 300)
+        check(self.web, "released", {"main.cpp": OWN_NAMES})
+        check(self.db, "prebuilt", {"prebuilt.so": next(self.web.state.glob("build/released/*.so")).read_bytes()})
+        check(self.db, "rebuilt", {"main.cpp": OWN_NAMES})
 
     def test_the_inventory_keeps_an_old_worker_that_is_off(self):
         self.web.stop()

@@ -11,7 +11,7 @@ endfunction()
 
 takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
-  network.dial_out_trust)
+  api.exclusive network.dial_out_trust)
 takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial demo
   guide.deploy-services guide.first-steps network.upgrade package.install)
 takes(10 api.host_python api.map api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
@@ -22,20 +22,25 @@ slow(60 network.ending_access)
 slow(150 network.dial_out_faults network.quorum_failover)
 slow(80 network.quorum_etcd)
 slow(40 network.stranded)
+slow(80 network.service_store)
 slow(130 network.seeded)
-slow(120 api.services network.dial_out network.job_faults)
+slow(120 api.services network.dial_out network.job_faults network.vars)
 slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.standby network.wait_offline)
 slow(60 api.health_checks api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
   network.inventory network.moved)
 slow(60 network.lost_connections)
-slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.host_cpp api.host_reload api.threads
+slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
 slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotation api.stop api.stream format load.mixed
   network.certificates network.remove network.restart network.restore network.rules)
+slow(190 network.quorum_exclusive)
+slow(120 network.exclusive)
+slow(30 api.config_set browser.jobs guide.watch-certificates network.masking network.quorum_jobs)
+slow(135 network.exclusive)
 slow(30 browser.jobs network.quorum_jobs)
 slow(20 api.cluster_figures api.events api.examples api.host_crash api.system network.audit network.channels
   network.full_disk)
-slow(15 api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages openapi.tools)
+slow(15 api.vars api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages openapi.tools)
 slow(10 api.host_hostile network.python_failover)
 
 # Estimates, which only decide the order within the part `machines`.

@@ -1,0 +1,341 @@
+"""The stores of services in local mode, on one coordinator, with a standby and in etcd."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import fcntl
+import http.client
+import json
+import os
+import pathlib
+import signal
+import socket
+import ssl
+import sys
+import threading
+import time
+import unittest
+from collections.abc import Iterator
+from typing import Any
+
+sys.dont_write_bytecode = True
+from dial_out import HubCase, hub_cluster
+from machines import Machine, Machines, NetworkCase, network_of
+from quorum import IS_LONG, QuorumCase, etcd_of
+from wire import UnixConnection, exchange, expect_status, until
+
+SOURCE = """import asyncio
+from service_framework import BaseService, Errc, RpcError, cluster, service_method
+
+class Run(BaseService):
+    async def initialize(self):
+        await cluster.store_keys(self)
+
+    async def one(self, name, *arguments):
+        try:
+            result = await getattr(cluster, name)(self, *arguments)
+            return list(result) if isinstance(result, tuple) else result
+        except RpcError as error:
+            return {"error": Errc(error.code).name, "reason": (error.data or {}).get("reason"), "message": error.message}
+
+    @service_method(public=True, role="viewer")
+    async def ask(self, requests: list) -> list:
+        return await asyncio.gather(*(self.one(*each) for each in requests))
+"""
+POOL = concurrent.futures.ThreadPoolExecutor()
+
+
+def ask_all(machine: Machine, requests: list[Any], port: int = 8001) -> Any:
+    with contextlib.closing(UnixConnection(str(machine.state / f"nodes/{port}/run/api.sock"))) as node:
+        token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
+        response = exchange(node, "POST", "/rpc/notes/ask", {"params": {"requests": requests}, "id": "1"}, token)
+    expect_status(response.status == 200, response.json)
+    return response.json["result"]
+
+
+def ask(machine: Machine, *request: Any) -> Any:
+    return ask_all(machine, [request])[0]
+
+
+def deploy(coordinator: Machine, *options: str) -> None:
+    (coordinator.home / "notes").mkdir(exist_ok=True)
+    (coordinator.home / "notes/main.py").write_text(SOURCE)
+    coordinator.run("deploy", coordinator.home / "notes", "--yes", "--healthy-for", "0s", *options)
+
+
+def saved(machine: Machine) -> Any:
+    file = machine.state / "stores/notes.json"
+    return file.exists() and json.loads(file.read_text())["entries"]
+
+
+def outcomes(results: list[Any]) -> list[str]:
+    return sorted(each["error"] if isinstance(each, dict) else "ok" for each in results)
+
+
+@contextlib.contextmanager
+def stalled_disk(machine: Machine) -> Iterator[None]:
+    folder = os.open(machine.state / "stores", os.O_RDONLY)
+    try:
+        fcntl.flock(folder, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(folder)
+
+
+def is_writing(machine: Machine) -> bool:
+    with contextlib.suppress(OSError):
+        return any(fd.readlink().name == "stores" for fd in pathlib.Path(f"/proc/{machine.node.pid}/fd").iterdir())
+    return False
+
+
+def as_node(worker: Machine, writer: Machine, path: str, body: Any) -> Any:
+    context = ssl.create_default_context(cafile=worker.state / "tls/ca.pem")
+    context.check_hostname = False
+    context.load_cert_chain(*(worker.state / f"tls/node-{worker.name}.{kind}" for kind in ("pem", "key")))
+    with network_of(worker), contextlib.closing(http.client.HTTPSConnection(writer.address, 8001, context=context)) as to:
+        to.sock = context.wrap_socket(socket.create_connection((writer.address, 8001), 30),
+                                      server_hostname="node.p2p-admin.internal")
+        return exchange(to, "POST", "/peer/stores/" + path, body)
+
+
+def batch_of(worker: Machine, writer: Machine, store: str, epoch: int) -> Any:
+    request = {"method": "store_put", "store": store, "epoch": epoch, "params": '{"key": "sent", "value": 1}'}
+    ticket = as_node(worker, writer, "ticket", {})
+    expect_status(ticket.status == 200, ticket.json)
+    return ticket.json | {"requests": [request]}
+
+
+class Local(NetworkCase):
+    def test_nodes_share_the_store_of_a_service_that_was_installed_by_hand(self) -> None:
+        own = self.enterContext(Machines("own"))["own"]
+        own.serve("notes", {"main.py": SOURCE})
+        own.start("coordinator")
+        own.beside("worker", "--port", "8002")
+        until(lambda: own.ran("health", "--coord", "127.0.0.1:8002").returncode == 0, own.text)
+        first, second = POOL.map(lambda port: ask_all(own, [("store_put", "a/b", [1], "")] * 10, port), (8001, 8002))
+        self.assertEqual(outcomes(first + second), ["conflict"] * 19 + ["ok"])
+        self.assertEqual((ask(own, "epoch"), ask(own, "store_keys", "a/"), ask(own, "store_get", "b")), (0, ["a/b"], [None, ""]))
+        self.assertIn("256 KiB", ask(own, "store_put", "big", "x" * 262_100)["message"])
+        self.assertEqual(own.run("store", "ls", "-o", "name") + own.run("store", "ls", "notes", "-o", "name"), "notes\na/b\n")
+        self.assertNotEqual(own.ran("store", "rm", "notes", "", "--yes").returncode, 0)
+        self.assertEqual((own.json("store", "get", "notes", "a/b"), own.json("store", "get", "notes")), ([1], {"a/b": [1]}))
+        own.run("store", "rm", "notes", "a/b")
+        self.assertIn("has no key a/b", own.ran("store", "get", "notes", "a/b").stderr)
+        self.assertEqual(own.json("store", "get", "notes"), {})
+        for verb in ("get", "ls"):
+            refused = own.ran("store", verb, "ntoes")
+            self.assertTrue(refused.returncode and "there is no store named ntoes" in refused.stderr, refused)
+        self.assertRegex(own.run("audit"), r"store\.remove +notes a/b")
+
+        limit = ("prlimit", f"--pid={own.node.pid}")
+        own.tool(*limit, "--fsize=200000:")
+        self.assertEqual((ask(own, "store_put", "a", "x" * 250_000)["error"], ask(own, "store_keys")), ("unavailable", []))
+        self.assertIn("cannot be saved", own.ran("status").stdout)
+        own.tool(*limit, "--fsize=unlimited:")
+        (own.state / "stores/notes.json").write_text("")
+        self.assertEqual(ask(own, "store_put", "a", 1, "")["reason"], "store_damaged")
+        until(lambda: "is damaged" in own.ran("status").stdout, own.text)
+        own.run("store", "rm", "notes", "--yes")
+        self.assertEqual(ask(own, "store_keys"), [])
+
+
+class OneCoordinator(HubCase):
+    def test_only_the_placed_copy_writes_also_behind_a_hub(self) -> None:
+        net = self.enterContext(hub_cluster(hubs=(), edges=("edge",), workers=("web",)))
+        ctl, web, edge = net.ctl, net["web"], net.dial("edge")
+        deploy(ctl, "--copies", "1", "--node", "web")
+        epoch, version = ask(web, "epoch"), ask(web, "store_put", "kept", 1)
+        self.assertEqual(saved(ctl), {"kept": [version, 1]})
+        for store, claimed in (("other", epoch), ("notes", epoch + 1)):
+            batch = batch_of(web, ctl, store, claimed)
+            self.assertEqual(as_node(web, ctl, "requests", batch).json["results"][0]["code"], "forbidden")
+        self.assertEqual(as_node(web, ctl, "requests", batch).status, 409, "a batch counts once")
+        self.assertEqual(as_node(web, ctl, "copy", {}).status, 403)
+        batch = batch_of(web, ctl, "notes", epoch)
+        batch["requests"][0]["wait_ms"] = 0
+        self.assertEqual(as_node(web, ctl, "requests", batch).json["results"][0]["detail"]["sent"], False)
+
+        ask(web, "store_put", "spare", 1)
+        with stalled_disk(ctl):
+            removal = POOL.submit(ctl.ran, "store", "rm", "notes", "spare")
+            until(lambda: is_writing(ctl), ctl.text)
+            queued = POOL.submit(as_node, web, ctl, "requests", batch_of(web, ctl, "notes", epoch))
+            ctl.run("deploy", "rm", "notes", "--yes")
+        removal.result()
+        self.assertIn(queued.result().json["results"][0].get("code"), ("forbidden", "unavailable"))
+
+        # The holder continues to gossip, but is replaced without learning of it.
+        deploy(ctl, "--copies", "1", "--node", "web")
+        deploy(ctl, "--node", "web,edge", "--replace-after", "1s")
+        epoch = ask(web, "epoch")
+        with web.output_rule(f"ip daddr {ctl.address} meta l4proto tcp reject with tcp reset"):
+            until(lambda: (edge.home / "services/notes").exists() and ask(edge, "epoch") != epoch, ctl.text)
+            stale = POOL.submit(ask, web, "store_put", "stale", 1)
+            self.assertIn("web", ctl.nodes())
+            self.assertEqual(ask(web, "epoch"), epoch)
+        self.assertEqual(stale.result()["reason"], "not_placed")
+        self.assertGreater(ask(edge, "epoch"), epoch)
+        self.assertEqual(ask(edge, "store_keys"), ["kept"])
+        self.assertEqual(outcomes(ask_all(edge, [("store_put", "kept", 2, version)] * 20)), ["conflict"] * 19 + ["ok"])
+
+        # A copy whose node no longer matches stops before it loses the store.
+        ctl.run("label", "edge", "notes=yes")
+        deploy(ctl, "--label", "notes=yes")
+        ctl.run("label", "web", "notes=yes")
+        ctl.run("label", "edge", "notes-")
+        results: list[Any] = []
+
+        def has_moved() -> bool:
+            results.extend(ctl.ran("call", "notes.ask", 'requests=[["store_keys"]]') for _ in range(2))
+            return not (edge.home / "services/notes").exists()
+        until(has_moved, ctl.text, 60)
+        self.assertEqual([each for each in results if "kept" not in each.stdout], [])
+
+
+class Coordinators(QuorumCase):
+    def setUp(self) -> None:
+        self.start_single("web")
+        self.web = self.workers[0]
+        deploy(self.hub, "--node", "web")
+        self.first = ask(self.web, "store_put", "first", 1)
+
+    def grow(self) -> None:
+        for machine in self.hubs[1:]:
+            self.add(machine)
+        self.wait_for_all()
+
+    def wait_for_copy(self, machine: Machine, writer: Machine) -> None:
+        until(lambda: saved(machine) == saved(writer), machine.text)
+        self.assertEqual(json.loads((machine.state / "cluster.json").read_text())["format"], 4)
+
+    @contextlib.contextmanager
+    def writing(self, prefix: str) -> Iterator[None]:
+        """Creates keys during the block. Afterwards, the store must agree with what each write has reported."""
+        results: dict[str, Any] = {}
+        stop = threading.Event()
+
+        def write() -> None:
+            while not stop.is_set():
+                key = f"{prefix}{len(results)}"
+                results[key] = ask(self.web, "store_put", key, 0, "")
+        writer = POOL.submit(write)
+        try:
+            yield
+            count = len(results)
+            until(lambda: "ok" in outcomes(list(results.values())[count + 1:]), self.logs)
+        finally:
+            stop.set()
+            writer.result()
+        keys = ask(self.web, "store_keys", prefix)
+        self.assertNotIn("conflict", outcomes(list(results.values())), "no write is repeated")
+        for key, result in results.items():
+            if isinstance(result, str) or result["reason"] != "outcome_unknown":
+                self.assertEqual(key in keys, isinstance(result, str), (key, result))
+
+    def stall_etcd(self, writer: Machine) -> None:
+        etcd, = etcd_of(writer)
+        with self.writing("stall"):
+            os.kill(etcd, signal.SIGSTOP)
+            self.addCleanup(lambda: etcd in etcd_of(writer) and os.kill(etcd, signal.SIGCONT) if writer.node else None)
+            for _ in range(10):
+                begun = time.monotonic()
+                writer.run("call", "system.ping", "--target", writer.name)
+                self.assertLess(time.monotonic() - begun, 1.4, "store requests delay no other call")
+        os.kill(etcd, signal.SIGCONT)
+        self.wait_for_all()
+
+    def test_no_confirmed_write_is_lost_while_one_becomes_three_loses_its_writer_and_shrinks(self) -> None:
+        with self.writing("grow"):
+            self.grow()
+        self.assertEqual(outcomes(ask_all(self.web, [("store_put", "one", 1, "")] * 20)), ["conflict"] * 19 + ["ok"])
+        lost = self.writer()
+        for machine in self.hubs:
+            self.wait_for_copy(machine, lost)
+        self.assertEqual(self.others(lost)[0].json("store", "get", "notes", "one"), 1)
+        self.stall_etcd(lost)
+        lost = self.writer()
+        lost.stop(signal.SIGKILL)
+        self.assertIsInstance(ask(self.web, "store_put", "election", 1, ""), str)
+        writer = self.writer(self.others(lost)[0])
+        with self.writing("shrink"):
+            self.assertIn(writer.ran("coordinators", "rm", lost.name, "--yes").returncode, (0, 7))
+        standby, = set(self.hubs) - {lost, writer}
+        self.wait_for_copy(standby, writer)
+        keys = ask(self.web, "store_keys")
+        writer.stop()
+        until(lambda: "recent writes" in standby.ran("coordinators", "recover", "--yes").stderr, standby.text)
+        self.assertEqual((ask(self.web, "store_keys"), ask(self.web, "store_get", "first")), (keys, [1, self.first]))
+
+    def test_a_lost_response_is_reported_and_a_backup_repairs_damage(self) -> None:
+        self.hub.run("backup", "state.tar.gz")
+        forgotten = ask(self.web, "store_put", "first", 2)
+        (self.hub.state / "stores").chmod(0o500)
+        self.assertEqual(ask(self.web, "store_put", "first", 2)["error"], "unavailable")
+        self.assertIn("hub: the store of notes cannot be saved", self.hub.ran("status").stdout)
+        (self.hub.state / "stores").chmod(0o700)
+        until(lambda: "cannot be saved" not in self.hub.ran("status").stdout, self.hub.text)
+        with stalled_disk(self.hub):
+            write = POOL.submit(ask, self.web, "store_put", "lost", 1)
+            until(lambda: is_writing(self.hub), self.hub.text)
+            self.hub.run("call", "system.ping", "--target", "hub")
+            self.assertFalse(write.done())
+            self.hub.stop(signal.SIGKILL)
+        self.assertEqual(write.result()["reason"], "outcome_unknown")
+        (self.hub.state / "stores/notes.json").write_text('{"format":1,')
+        self.hub.start("coordinator")
+        until(lambda: ask(self.web, "store_get", "first")["reason"] == "store_damaged", self.hub.text)
+        self.assertIn("is damaged", self.hub.ran("status").stdout)
+        self.hub.stop()
+        self.hub.run("restore", "state.tar.gz")
+        self.hub.start("coordinator")
+        until(lambda: ask(self.web, "store_keys") == ["first"], self.hub.text)
+        self.assertIsInstance(ask(self.web, "store_put", "first", 2, self.first), str)
+        self.assertEqual(ask(self.web, "store_put", "first", 3, forgotten)["error"], "conflict", "versions never repeat")
+        self.keep_the_only_good_copy()
+
+    def keep_the_only_good_copy(self) -> None:
+        self.add(self.hub2)
+        self.wait_for_copy(self.hub2, self.hub)
+        file = self.hub.state / "stores/notes.json"
+        good = file.read_text()
+        self.hub.stop()
+        file.write_text("{")
+        self.hub.start("coordinator")
+        until(lambda: "cannot join yet: the store of notes" in self.hub.ran("token", "join", "--coordinator").stderr, self.logs)
+        self.hub.stop()
+        file.unlink()
+        self.hub.start("coordinator")
+        until(lambda: saved(self.hub2) == {}, self.logs)
+        self.assertEqual((self.hub2.state / "stores/notes.json.old").read_text(), good)
+
+    if IS_LONG:
+        def test_a_stall_is_reported_etcd_stays_small_and_a_followers_backup_has_the_store(self) -> None:
+            with stalled_disk(self.hub):
+                self.assertEqual(ask(self.web, "store_put", "slow", 1)["reason"], "outcome_unknown")
+                self.assertIn("does not respond in time", self.hub.ran("status").stdout)
+            self.grow()
+            for _ in range(400):
+                self.assertIsInstance(ask(self.web, "store_put", "big", os.urandom(125_000).hex()), str)
+            self.assertEqual(outcomes(ask_all(self.web, [("store_get", "big")] * 12)), ["ok"] * 12)
+            self.assertLess(next(self.hub.state.glob("etcd/**/db")).stat().st_size, 64 << 20)
+            ask(self.web, "store_delete", "big")
+            with self.writing("death"):
+                lost = self.writer()
+                lost.stop(signal.SIGKILL)
+            writer = self.writer(self.others(lost)[0])
+            follower, = set(self.hubs) - {lost, writer}
+            keys = ask(self.web, "store_keys")
+            until(lambda: sorted(saved(follower)) == keys, follower.text)
+            follower.run("backup", "state.tar.gz")
+            writer.stop()
+            follower.forget_state()
+            self.assertEqual(ask(self.web, "store_put", "refused", 1)["reason"], "no_writer")
+            follower.run("restore", "state.tar.gz")
+            follower.start("coordinator", ready=False)
+            until(lambda: follower.ran("coordinators", "recover", "--yes").returncode in (0, 7), follower.text)
+            until(lambda: ask(self.web, "store_keys") == keys, follower.text, 60)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
