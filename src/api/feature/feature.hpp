@@ -45,6 +45,13 @@ struct ResolvedVar {
   bool is_secret = false;
 };
 
+/// Work that has failed, for the receivers of notifications.
+struct FailedWork {
+  std::string id;    ///< the same id is announced once, also if another coordinator repeats it
+  std::string text;  ///< one line for people, without output or secrets
+  Value details{};   ///< an object for programs
+};
+
 /// What the node gives its features.
 struct NodeContext {
   Executor& loop;
@@ -100,6 +107,9 @@ struct NodeContext {
   std::function<std::vector<std::string>(const RuleMachine&)> secrets_of{};
   /// A coordinator has told this machine that it was removed from the cluster.
   std::function<void()> on_removal = [] {};
+
+  /// Set by `notify`. It returns when the event is on disk, or when nobody wants it. After an error, call it again later.
+  std::function<Result<void>(const FailedWork&)> report_failure{};
 
   void add_routes(const std::vector<Route>& routes) const {
     api.routes.insert(api.routes.end(), routes.begin(), routes.end());

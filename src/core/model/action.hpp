@@ -5,7 +5,7 @@
 
 namespace p2p {
 
-enum class Action : std::uint8_t { run, shell, cp, forward, reboot, logs, unit, call, deploy };
+enum class Action : std::uint8_t { run, shell, cp, forward, reboot, logs, unit, call, deploy, runbook };
 
 /// A set of actions, with one bit for each.
 using Actions = std::uint16_t;

@@ -14,7 +14,7 @@ Command run_command(), jobs_command(), deploy_command(), unit_command(), call_co
 Command cp_command(), shell_command(), forward_command(), reboot_command(), patch_command(),
     upgrade_command(), setup_command(), var_command();
 Command facts_command(), history_command(), label_command(), allow_command(), can_command(), ui_command();
-Command store_command();
+Command store_command(), runbook_command(), notify_command();
 Command new_command(), lint_command(), ansible_command(), coordinators_command(), hub_command();
 Command login_command(), logout_command(), whoami_command(), user_command(), keys_command(), ca_command(),
     context_command(), token_command(), config_command(), backup_command(), restore_command(),
@@ -39,7 +39,7 @@ std::vector<Command> make_command_table() {
   add(Group::act,
       {run_command(),   jobs_command(),   cp_command(),      shell_command(),     forward_command(),
        patch_command(), reboot_command(), upgrade_command(), deploy_command(),    var_command(),
-       store_command(), unit_command(),   call_command(),    broadcast_command(), bench_command(),
+       store_command(), runbook_command(), notify_command(), unit_command(),   call_command(),    broadcast_command(), bench_command(),
        drain_command(), resume_command(), label_command(),   forget_command(),    service_command(),
        cache_command(), mcp_command()});
   add(Group::develop, {new_command(), lint_command()});
