@@ -66,7 +66,9 @@ class NodeJobs {
   /// The body of the request that started it.
   [[nodiscard]] virtual p2p::Value request_of(const std::string& job) const = 0;
   [[nodiscard]] virtual std::shared_ptr<JobRows> read(const std::string& job, JobQuery query) = 0;
-  virtual p2p::Value cancel(const std::string& job) = 0;
+  virtual p2p::Value cancel(const p2p::Context& call, const std::string& job) = 0;
+  /// As `request_of`, but for clients.
+  [[nodiscard]] virtual p2p::Value shown_request(const std::string& job) const = 0;
   /// `options`: the body of POST /jobs/{id}/retry.
   virtual void retry(const p2p::Context& call, const std::string& job, const p2p::Value& options,
                      DetachedCommands::Reply reply) = 0;
@@ -81,6 +83,8 @@ class NodeJobs {
   [[nodiscard]] virtual bool is_revocable(const p2p::Context& call) const = 0;
   /// Whether a rule has admitted `call`, and not the role of its caller.
   [[nodiscard]] virtual bool is_by_rule(const p2p::Context& call) const = 0;
+  /// Whether `call` belongs to the job of a runbook, whose account and work an administrator has chosen.
+  [[nodiscard]] virtual bool is_of_runbook(const p2p::Context& call) const = 0;
   /// A call that a rule has admitted sees only the jobs of its user. The first throws not_found for those of others.
   virtual void check_visible(const p2p::Context& call, const std::string& job) const = 0;
   /// Newest first, without their `nodes`. With `node`, only the jobs that selected it, and `nodes` has its row.

@@ -190,7 +190,7 @@ Task<> Run::start_detached(DetachedOrder order) {
   const Context& call = co_await this_call();
   DetachedCommands& detached = detached_for_job(call);
   job_commands_.refuse_if_cancelled(order.job);
-  order.is_by_rule = jobs().is_by_rule(call);
+  order.is_by_rule = jobs().is_by_rule(call) && !jobs().is_of_runbook(call);
   if (order.user.empty())
     order.variables.insert(order.variables.begin(), job_pool_.environment().begin(),
                            job_pool_.environment().end());
@@ -365,7 +365,7 @@ Task<std::vector<Value>> Run::list_jobs(std::string node) {
 
 Task<Value> Run::cancel_job(std::string job) {
   jobs().check_visible(co_await this_call(), job);
-  co_return jobs().cancel(job);
+  co_return jobs().cancel(co_await this_call(), job);
 }
 
 Task<Value> Run::retry_job(std::string job, Value options) {
@@ -377,7 +377,7 @@ Task<Value> Run::retry_job(std::string job, Value options) {
 Task<Value> Run::get_job(std::string job, bool with_request) {
   jobs().check_visible(co_await this_call(), job);
   Value document = jobs().find(job);
-  if (with_request) document.set("request", jobs().request_of(job));
+  if (with_request) document.set("request", jobs().shown_request(job));
   co_return document;
 }
 

@@ -44,10 +44,11 @@ RULES = {
     "unit": ["unit:nginx"],
     "call": ["call:system/get_process_*"],
     "deploy": ["deploy:greeter"],
+    "runbook": ["runbook:vacuum"],
 }
 OWN_JOBS = {"list_jobs", "get_job", "read_job", "cancel_job", "retry_job"}
 METHODS = {"run": OWN_JOBS, "reboot": OWN_JOBS, "logs": {"read_journal"}, "unit": {"service_action", *OWN_JOBS},
-           "call": {"get_process_info"}}
+           "call": {"get_process_info"}, "runbook": OWN_JOBS}
 CHANNELS = {"run": {"input", "exec"}, "shell": {"shell", "recording"}, "cp": {"files"}, "forward": {"forward"}}
 CHANNEL_QUERIES = {
     "exec": {"as": "nobody"},

@@ -408,6 +408,39 @@ class Labels(Cluster, NetworkCase):
         until(lambda: rows(self.hub)["db"]["labels"] == {"env": "prod"}, self.hub.text, 30)
 
 
+class Rules(Cluster, NetworkCase):
+    coordinator_program, other_program = NEW, OLD
+
+    def test_rules_that_expire_or_name_a_runbook_allow_nothing_on_the_release_and_survive_a_downgrade(self):
+        key = self.hub.run("user", "add", "eve", "--role", "viewer", "--api-key", "-q").strip()
+        rule = ("allow", "eve", "call:system/list_processes", "--node", "*", "--expires", "1d")
+        end = self.hub.json(*rule)["rule"]["expires"]
+        self.assertIn("no effect on web", self.hub.ran("allow", "eve", "runbook:mark", "--node", "web").stderr)
+        _, text = self.laptop.tool("curl", "-sk", "-H", f"Authorization: Bearer {key}", "--json", "{}",
+                                   f"https://{self.hub.at}/auth/token")
+        token = json.loads(text)["access_token"]
+
+        def status(node, method, **params):
+            return int(self.laptop.tool("curl", "-sk", "-w", "%{http_code}", "-H", f"Authorization: Bearer {token}", "--json",
+                                        json.dumps({"params": params}), f"https://{node.at}/rpc/system/{method}")[1][-3:])
+
+        self.assertEqual([status(node, "list_processes") for node in self.nodes], [200, 403, 200])
+        self.assertEqual(status(self.web, "start_command", job="x", command="true"), 403)
+        if is_first_release(self):
+            return  # as a coordinator it drops all rules
+        for program in (OLD, NEW):
+            self.hub.stop()
+            self.hub.program = program
+            self.hub.start("coordinator")
+            self.wait_until_whole()
+            self.hub.program = NEW  # only the command line
+            if program == OLD:
+                self.assertIn("no rule was added", self.hub.ran(*rule).stderr)
+                self.hub.run("user", "add", "dan")  # rewrites the table
+                self.assertEqual(status(self.hub, "list_processes"), 403)
+        self.assertEqual([each["expires"] for each in self.hub.json("allow", "ls")["rules"]], [end, None])
+
+
 class Upgrade(Cluster, NetworkCase):
     coordinator_program = other_program = OLD
 

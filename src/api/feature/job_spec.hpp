@@ -60,6 +60,14 @@ struct ConfigJob {
   Value changes{};  ///< an object with a text for each setting, or null to unset it
 };
 
+/// The runbook from which a job is made. A submitter sets only the first two members.
+struct RunbookUse {
+  std::string name{};    ///< empty: none
+  Value params{};        ///< an object of strings
+  std::string digest{};  ///< changes when the runbook's job is edited
+  Value select{};        ///< the runbook's own selection, which JobSpec::select narrows; not saved
+};
+
 /// What is left unset gets the default of the job's kind.
 struct JobSpec {
   std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob, PatchJob, ConfigJob> work{};
@@ -79,6 +87,8 @@ struct JobSpec {
   bool is_forced = false;       ///< overrides each machine's own checks before a restart
   bool waits_for_jobs = false;  ///< a machine restarts only when that ends no other job
   Value spelled_out{};  ///< members of the request with an empty value, which clients expect to read back
+  /// If it has a name, the runbook replaces the work and the pace.
+  RunbookUse runbook{};
 };
 
 /// Who submits a job, and how.
@@ -96,6 +106,19 @@ class JobSubmitter {
   /// `done` gets the document of GET /jobs/{id} once the job is on disk, or the plan of a dry run. After an error this call
   /// has not started the job. `done` may run inside the call.
   virtual void submit(JobSpec spec, JobOrigin origin, NodeDone done) = 0;
+
+  /// Submits a runbook with its defaults in the cluster's own name. `subject` is "schedule:NAME" or "notify:NAME". Each subject
+  /// has its own history, and the failures of the second kind are not reported.
+  virtual void run_runbook(const std::string& name, const std::string& subject, Value env, NodeDone done) = 0;
+  /// Of a job of this node: nothing while it runs, else success or a line without output. not_found if it is not kept here.
+  [[nodiscard]] virtual std::optional<Result<void>> outcome_of_job(const std::string& job) const = 0;
+  /// not_found. With `takes_env` also invalid_params, unless it is a command or script that `run_runbook` can start with `env`.
+  [[nodiscard]] virtual Result<void> check_runbook(const std::string& name, bool takes_env) = 0;
+  /// The runbooks with a schedule that this user has changed last.
+  [[nodiscard]] virtual std::vector<std::string> schedules_of(const std::string& user) const = 0;
+  /// The machines that this node's jobs reboot, patch or upgrade now, until the job gives up on them. While three or more
+  /// coordinators have a majority, also those that the others restart.
+  [[nodiscard]] virtual std::vector<std::string> machines_in_maintenance() = 0;
 
  protected:
   ~JobSubmitter() = default;

@@ -30,6 +30,7 @@ void write_caller(const Caller& caller, const std::string& node, std::string& ou
   if (caller.credential) document.set("credential", caller.credential->to_value());
   if (caller.user_id != 0) document.set("user_id", caller.user_id);
   if (caller.user_id != 0 && !caller.job.empty()) document.set("job", caller.job);
+  if (caller.user_id != 0 && !caller.runbook.empty()) document.set("runbook", caller.runbook);
   json::write(document, out);
 }
 
@@ -83,6 +84,7 @@ Result<void> CallerDecoder::define(std::uint32_t number, std::string_view json) 
     if (max_role_ == Role::admin) {
       caller->user_id = user_id.as_int();
       caller->job = text_of((*document)["job"]);
+      caller->runbook = text_of((*document)["runbook"]);
     } else if (caller->role_hint.empty()) {
       caller->role_hint = node_ +
                           " is a worker, and rules do not apply to the calls that it forwards; if a rule "

@@ -59,6 +59,7 @@ struct Caller {
   std::int64_t user_id = 0;
   std::string job{};                 ///< the job that calls for this user; empty: she calls herself
   std::vector<std::string> rules{};  ///< the ids of the rules by which this node has admitted the request
+  std::string runbook{};             ///< from which a coordinator has made `job`
 
   /// Whether the scopes permit calling `path` on `node`. Always true without scopes.
   [[nodiscard]] bool may_call(const MethodPath& path, std::string_view node) const;

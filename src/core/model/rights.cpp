@@ -39,7 +39,8 @@ Error beyond_rules(const Caller& caller, std::span<const Rule> rules, const Want
 }
 
 Error older_than_rules(const Rights::Nodes& nodes) {
-  return {Errc::forbidden, "rules have no effect on " + some_nodes(nodes) + ", where an earlier release runs",
+  return {Errc::forbidden,
+          "your rules have no effect on " + some_nodes(nodes) + ", where an earlier release runs",
           Value{{"reason", "rule"},
                 {"nodes", Value(Array(nodes.begin(), nodes.end()))},
                 {"hint", "upgrade p2p_admin there, or select other machines"}}};
@@ -100,8 +101,7 @@ Result<CallerPtr> Rights::admit(const CallerPtr& caller, const WantedAction& act
       beyond.push_back(machine.id);
     else
       add_once(deciding, rule->id);
-    // A deployment is signed by the coordinator, so nodes of every release follow it.
-    if (machine.is_older && act.action != Action::deploy) older.push_back(machine.id);
+    if (rule != rules.end() && !rule->has_effect_on(machine)) older.push_back(machine.id);
   }
   if (!beyond.empty()) return fail(beyond_rules(*caller, rules, act, beyond));
   if (!older.empty()) return fail(older_than_rules(older));
@@ -118,6 +118,8 @@ Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& 
       (is("read_command") || is("follow_command") || is("stop_command")))
     return caller;
   if (rules_of(*caller).empty()) return fail(role_too_low(*caller, path, needed));
+  if (!caller->runbook.empty() && (is("start_command") || is("service_action")))
+    return admit(caller, {.action = Action::runbook, .object = caller->runbook}, nodes);
   if (!has_own_action(path)) return admit(caller, {.action = Action::call, .object = path.text()}, nodes);
   if (is("read_journal")) return admit(caller, {.action = Action::logs}, nodes);
   if (is("service_action") && params["service_name"].is_string())
@@ -126,7 +128,7 @@ Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& 
     return admit_job(caller, string_param(params, "user"), params["reboot"], nodes);
   if (is("list_jobs") || is("get_job") || is("read_job") || is("cancel_job") ||
       is("retry_job")) {  // these show only her own jobs
-    for (const Action action : {Action::reboot, Action::run, Action::unit})
+    for (const Action action : {Action::reboot, Action::run, Action::unit, Action::runbook})
       if (Result<CallerPtr> admitted = admit(caller, {.action = action, .is_follow_up = true}, {}))
         return admitted;
     return admit(caller, {.action = Action::run, .is_follow_up = true}, {});

@@ -43,6 +43,8 @@ class Rights {
   /// The actions that the caller may do on some machine by a rule.
   [[nodiscard]] Actions actions_held(const Caller& caller) const;
 
+  [[nodiscard]] const Holders& holders() const noexcept { return holders_; }
+
   /// Admits an administrator, and a user whose rules allow `act` on each of `nodes`. Without nodes, any rule that covers `act`
   /// will do. Otherwise forbidden, with the nodes that are beyond her rights.
   [[nodiscard]] Result<CallerPtr> admit(const CallerPtr& caller, const WantedAction& act,

@@ -60,7 +60,7 @@ TEST(Rights, the_name_of_a_user_is_not_enough) {
 TEST(Rights, a_machine_with_an_earlier_release_is_named) {
   const Rights rights = rights_of_eve({{.id = "a", .action = "logs", .nodes = {"*"}}});
   EXPECT_EQ(rights.admit(eve_as(), {.action = Action::logs}, {"web-1", "old-1"}).error().message(),
-            "rules have no effect on old-1, where an earlier release runs");
+            "your rules have no effect on old-1, where an earlier release runs");
 }
 
 TEST(Rights, only_a_job_starts_reads_and_stops_its_command) {
@@ -119,6 +119,27 @@ TEST(Rights, one_rule_must_match_action_machine_and_account_together) {
     const WantedAction act{.action = WantedAction::parse(action).value().action, .account = account};
     EXPECT_EQ(rights_of_eve(rules).admit(eve_as(), act, selected).has_value(), is_written) << "seed " << seed;
   }
+}
+
+TEST(Rights, a_runbook_rule_admits_only_the_calls_of_that_runbooks_job) {
+  const Rights rights = rights_of_eve({{.id = "a", .action = "runbook:vacuum", .nodes = {"web-1"}},
+                                       {.id = "b", .action = "runbook:reindex", .nodes = {"db-1"}}});
+  for (const std::string runbook : {"", "reindex", "vacuum"}) {
+    const auto eve = eve_as();
+    eve->job = "j";
+    eve->runbook = runbook;
+    const Value params{{"job", "j"}, {"service_name", "nginx"}, {"runbook", "vacuum"}};
+    EXPECT_EQ(may_call_system(rights, eve, "start_command", params), runbook == "vacuum");
+    EXPECT_EQ(may_call_system(rights, eve, "service_action", params), runbook == "vacuum");
+    EXPECT_FALSE(may_call_system(rights, eve, "execute_command", params));
+  }
+}
+
+TEST(Rights, rules_for_runbooks_and_those_that_expire_have_no_effect_on_release_1_2) {
+  const RuleMachine older{.id = "web-1", .lacks_runbooks = true};
+  EXPECT_TRUE(Rule{.action = "logs"}.has_effect_on(older));
+  EXPECT_FALSE(Rule{.action = "runbook:vacuum"}.has_effect_on(older));
+  EXPECT_FALSE((Rule{.action = "logs", .expires = WallTime()}.has_effect_on(older)));
 }
 
 }  // namespace

@@ -14,8 +14,8 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 9> action_words{"run",  "shell", "cp",    "forward", "reboot",
-                                                       "logs", "unit:", "call:", "deploy:"};
+constexpr std::array<std::string_view, 10> action_words{"run",  "shell", "cp",    "forward", "reboot",
+                                                        "logs", "unit:", "call:", "deploy:", "runbook:"};
 constexpr std::string_view packaged_account = "p2p_admin";
 constexpr std::int64_t highest_port = 65535;
 
@@ -133,6 +133,11 @@ bool read_rule_ports(const Value& list, std::vector<std::uint16_t>& ports) {
 
 }  // namespace
 
+bool is_runbook_name(std::string_view name) {
+  constexpr std::size_t max_name = 56;
+  return name.size() <= max_name && is_service_name(name);
+}
+
 bool has_own_action(const MethodPath& path) {
   constexpr std::array<std::string_view, 5> methods{"start_command", "execute_command", "service_action",
                                                     "read_journal", "retry_job"};
@@ -150,8 +155,8 @@ Result<WantedAction> WantedAction::parse(std::string_view text) {
   const std::optional<Action> action = action_in(text);
   if (!action)
     return invalid_rule(fmt::format(
-        "action {}: expected run, shell, cp, forward, reboot, logs, unit:NAME, call:SERVICE/METHOD or "
-        "deploy:SERVICE",
+        "action {}: expected run, shell, cp, forward, reboot, logs, unit:NAME, call:SERVICE/METHOD, "
+        "deploy:SERVICE or runbook:NAME",
         text.substr(0, 64)));
   WantedAction act{.action = *action, .object = object_in(text)};
   if (act.action == Action::unit && !is_made_of(act.object, "@._:\\-*?[]!"))
@@ -160,6 +165,8 @@ Result<WantedAction> WantedAction::parse(std::string_view text) {
     return invalid_rule("call: expected SERVICE/METHOD, as in call:shop/flush_cache or 'call:shop/*'");
   if (act.action == Action::deploy && !is_service_name(act.object))
     return invalid_rule("deploy: expected the name of one service, as in deploy:shop");
+  if (act.action == Action::runbook && !is_runbook_name(act.object))
+    return invalid_rule("runbook: expected the name of one runbook, as in runbook:vacuum");
   return act;
 }
 
@@ -180,6 +187,7 @@ bool Rule::covers(const WantedAction& act) const {
       const Result<MethodPath> path = MethodPath::parse(act.object);
       return path && !has_own_action(*path) && fits_glob(object_in(action), path->text());
     }
+    case Action::runbook:
     case Action::deploy: return act.object == object_in(action);
   }
   return false;
@@ -202,6 +210,12 @@ bool Rule::selects(const RuleMachine& machine) const {
            fits_glob(term.substr(sign + 1), label->second);
   };
   return (has_names ? is_named : !labels.empty()) && std::ranges::all_of(labels, has_label);
+}
+
+/// A deployment is signed by the coordinator, so nodes of every release follow it.
+bool Rule::has_effect_on(const RuleMachine& machine) const {
+  return kind() == Action::deploy ||
+         !(machine.is_older || (machine.lacks_runbooks && (expires || kind() == Action::runbook)));
 }
 
 bool Rule::is_like(const Rule& other) const {

@@ -26,7 +26,7 @@ namespace p2p {
 /// What a user wants to do.
 struct WantedAction {
   Action action = Action::run;
-  std::string object{};   ///< the unit, SERVICE/METHOD, or the service to deploy
+  std::string object{};   ///< the unit, SERVICE/METHOD, the service to deploy, or the runbook
   std::string account{};  ///< empty: the node's own
   std::uint16_t port = 0;
   /// It only returns to the user's own earlier work, such as a shell or a job, so the account does not matter. Whoever sets
@@ -43,7 +43,8 @@ struct WantedAction {
 struct RuleMachine {
   std::string id;
   std::map<std::string, std::string, std::less<>> labels{};
-  bool is_older = false;  ///< it runs a release without rules. This only explains a refusal
+  bool is_older = false;        ///< it runs a release without rules. This only explains a refusal
+  bool lacks_runbooks = false;  ///< the same for runbook rules and rules that expire
 };
 
 struct Rule {
@@ -58,6 +59,7 @@ struct Rule {
   std::vector<std::uint16_t> ports{};
   WallTime created{};
   std::string created_by{};
+  std::optional<WallTime> expires{};  ///< each node then drops it from its Rights
 
   /// None for an action of a later release, which allows nothing here.
   [[nodiscard]] std::optional<Action> kind() const;
@@ -67,6 +69,9 @@ struct Rule {
   /// The two halves of `allows`.
   [[nodiscard]] bool covers(const WantedAction& act) const;
   [[nodiscard]] bool selects(const RuleMachine& machine) const;
+
+  /// False if the machine's release ignores this rule.
+  [[nodiscard]] bool has_effect_on(const RuleMachine& machine) const;
 
   /// Whether both allow the same in the same words.
   [[nodiscard]] bool is_like(const Rule& other) const;
@@ -84,6 +89,9 @@ struct Rule {
   /// Reads these members, and checks only their types and sizes. invalid_params.
   [[nodiscard]] static Result<Rule> read(const Value& document);
 };
+
+/// Up to 56 of a-z, 0-9, '_' and '-', beginning with a letter. With its prefix, that fits the name of an MCP tool.
+[[nodiscard]] bool is_runbook_name(std::string_view name);
 
 /// Whether this method of `system` belongs to an action of its own, so that no `call:` rule allows it.
 [[nodiscard]] bool has_own_action(const MethodPath& path);

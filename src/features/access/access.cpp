@@ -12,6 +12,19 @@ namespace {
 
 constexpr std::chrono::hours first_login_lifetime{1};
 
+std::vector<std::string> expired_rules_in(const AccessTable& table, WallTime now) {
+  std::vector<std::string> ids;
+  for (const User& user : table.users)
+    for (const Rule& rule : user.rules)
+      if (rule.expires && *rule.expires <= now) ids.push_back(rule.id);
+  return ids;
+}
+
+Result<void> remove_rules_from(const std::vector<std::string>& ids, AccessTable& table) {
+  for (const std::string& id : ids) (void)table.remove_rule(id);  // it fails only for one that is gone
+  return {};
+}
+
 }  // namespace
 
 void AccessFeature::activate(const ClusterKeys& keys) {
@@ -55,6 +68,7 @@ void AccessFeature::tick() {
     drop_expired_at_ = now + std::chrono::hours(1);
     control_->drop_expired();
   }
+  expire_rules();
   rotation_->tick();
   renewal_->tick();
   sync_->tick();
@@ -69,6 +83,27 @@ void AccessFeature::tick() {
   ClusterViewPtr machines = has_rules ? node_.peers.machines() : nullptr;
   const std::lock_guard lock(shared_machines_->mutex);
   shared_machines_->view.swap(machines);
+}
+
+/// Each node treats expired rules as removed, so that it needs no coordinator for that.
+void AccessFeature::apply_table() {
+  expired_rules_ = expired_rules_in(*store_->table(), node_.clock.wall());
+  if (expired_rules_.empty()) return hooks_.use_table(store_->table());
+  const auto in_force = std::make_shared<AccessTable>(*store_->table());
+  (void)remove_rules_from(expired_rules_, *in_force);
+  hooks_.use_table(in_force);
+}
+
+/// The writer also removes them, which reaches nodes with a slow clock or an earlier release.
+void AccessFeature::expire_rules() {
+  constexpr std::chrono::seconds retry_interval{10};
+  const std::vector<std::string> expired = expired_rules_in(*store_->table(), node_.clock.wall());
+  if (expired != expired_rules_) apply_table();
+  if (expired.empty() || node_.clock.now() < prune_rules_at_ || !node_.leadership.check_may_write()) return;
+  if (!sync_->table().commit(std::bind_front(&remove_rules_from, expired)))
+    prune_rules_at_ = node_.clock.now() + retry_interval;
+  else
+    for (const std::string& id : expired) node_.audit.record_own("rule.expire", id);
 }
 
 std::shared_ptr<const Rights> AccessFeature::rights(const AccessTable& table) const {

@@ -88,6 +88,8 @@ class AccessFeature final : public Feature {
   [[nodiscard]] Result<void> open_table();
   [[nodiscard]] Result<void> check_own_name() const;
   void make_control();
+  void apply_table();
+  void expire_rules();
   void add_routes();
   void find_addresses(AccessSync::Found found);
   void start_certificate_files();
@@ -123,7 +125,8 @@ class AccessFeature final : public Feature {
   std::optional<CertificateRenewal> renewal_;
   std::optional<ClusterSearch> search_;  // only on a worker that takes part in gossip
   std::optional<CertificateFiles> certificate_files_;
-  Instant drop_expired_at_{};
+  Instant drop_expired_at_{}, prune_rules_at_{};
+  std::vector<std::string> expired_rules_;  // in the table, but not in force
   struct SharedMachines {
     std::mutex mutex;
     ClusterViewPtr view;
@@ -135,7 +138,7 @@ class AccessFeature final : public Feature {
 // The pointers are null in local mode, and `enrolment` also on a worker.
 [[nodiscard]] std::vector<Route> token_routes(AccessControl* access);
 [[nodiscard]] std::vector<Route> session_routes(AccessControl* access);
-[[nodiscard]] std::vector<Route> access_routes(AccessControl* control);
+[[nodiscard]] std::vector<Route> access_routes(const NodeContext& node, AccessControl* control);
 [[nodiscard]] std::vector<Route> removal_routes(const NodeContext& node, AccessControl* control);
 void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory);
 /// The error of a request about users in local mode.

@@ -342,7 +342,7 @@ void AccessControl::add_rule(const User& user, Rule rule, Done done) {
   while (is_new && (rule.id.empty() || std::ranges::any_of(table->users, has_id) ||
                     std::ranges::count(table->removed_rules, rule.id) > 0))
     rule.id = hex(random_key(parts_.random).reveal().substr(0, id_bytes));
-  change([&](AccessTable& next) { return is_new ? next.add_rule(user.name, rule) : Result<void>(); },
+  change([&](AccessTable& next) { return next.add_rule(user.name, rule); },
          [this, user, rule, is_new,
           done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
            if (!confirmations) return (*done)(fail(confirmations.error()));

@@ -75,7 +75,7 @@ Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node,
 
 void AccessFeature::add_routes() {
   AccessControl* const control = control_ ? &*control_ : nullptr;
-  for (const auto& routes : {token_routes(control), session_routes(control), access_routes(control),
+  for (const auto& routes : {token_routes(control), session_routes(control), access_routes(node_, control),
                              rule_routes(node_, control), removal_routes(node_, control)})
     node_.add_routes(routes);
   add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
@@ -247,7 +247,7 @@ void AccessFeature::make_control() {
   AccessSync::Hooks hooks;
   hooks.apply = [this](bool is_foreign) {
     rotation_->follow();
-    hooks_.use_table(store_->table());
+    apply_table();
     if (is_foreign) node_.loop.post([this] { control_->resume(); });
   };
   hooks.merged = [this](const std::string& report) {

@@ -3,6 +3,7 @@
 #include "access/access.hpp"
 #include "access/change_outcome.hpp"
 #include "access/login_guard.hpp"
+#include "feature/job_spec.hpp"
 #include "fleet/hub_loss.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_start.hpp"
@@ -64,11 +65,18 @@ void add_user(AccessControl* control, ApiContext& api, const Request& request, H
          });
 }
 
-void remove_user(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+void remove_user(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+                 HttpExchange& exchange) {
   const std::string name(request.path_params[0].substr(0, 64));
   run_recorded(control, api, request, exchange, "user.remove", name,
                [&](AccessControl& access, NodeDone done) {
-                 access.remove_user(name, request.http.local_peer != nullptr, std::move(done));
+                 access.remove_user(name, request.http.local_peer != nullptr,
+                                    [schedules = node.jobs->schedules_of(name),
+                                     done = std::move(done)](Result<Value> removed) mutable {
+                                      if (removed && !schedules.empty())
+                                        removed->set("schedules", Array(schedules.begin(), schedules.end()));
+                                      done(std::move(removed));
+                                    });
                });
 }
 
@@ -99,7 +107,7 @@ Error no_users() {
           Value{{"hint", "start the coordinator with --listen 0.0.0.0"}}};
 }
 
-std::vector<Route> access_routes(AccessControl* control) {
+std::vector<Route> access_routes(const NodeContext& node, AccessControl* control) {
   // clang-format off
   return {
       {.verb = "POST", .pattern = "/auth/claim", .handler = bound(&claim, control),
@@ -128,7 +136,7 @@ std::vector<Route> access_routes(AccessControl* control) {
                .description = "The claim token or API key is shown only in this response.", .body = "UserRequest",
                .example = R"({"name": "alice", "role": "operator"})", .response = "UserCredential",
                .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
-      {.verb = "DELETE", .pattern = "/admin/users/{name}", .handler = bound(&remove_user, control),
+      {.verb = "DELETE", .pattern = "/admin/users/{name}", .handler = std::bind_front(&remove_user, std::cref(node), control),
        .policy = policies::manage_access, .needs_writer = true,
        .doc = {.id = "deleteUser", .tag = "Access",
                .summary = "Remove a user and revoke their tokens on all nodes",

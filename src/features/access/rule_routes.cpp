@@ -10,6 +10,7 @@
 #include "access/change_outcome.hpp"
 #include "access/rule_texts.hpp"
 #include "bridge/node_selector.hpp"
+#include "feature/job_spec.hpp"
 #include "fleet/broadcast.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_start.hpp"
@@ -60,6 +61,26 @@ Result<Rule> read_new_rule(Value body) {
   return rule;
 }
 
+Result<void> set_expiry(Rule& rule, const Value& ttl, WallTime now) {
+  constexpr std::chrono::seconds longest = std::chrono::days(3650);
+  if (ttl.is_null()) return {};
+  if (ttl.kind() != Value::Kind::integer || ttl.as_int() < 1 || ttl.as_int() > longest.count())
+    return fail(Errc::invalid_params, "ttl_seconds (--expires): expected a time from 1 second to 3650 days");
+  rule.expires = std::chrono::ceil<std::chrono::seconds>(now) + std::chrono::seconds(ttl.as_int());
+  // The table stores the time as part of the action, where it counts for the rule's size.
+  const Result<Rule> stored = Rule::read(rule.to_value().set("action", "until:0000000000:" + rule.action));
+  return stored ? Result<void>() : fail(stored.error());
+}
+
+Value with_new_rule_warnings(const NodeContext& node, Value row) {
+  const Result<WantedAction> act = WantedAction::parse(row["action"].as_string());
+  if (act && act->action == Action::runbook && !node.jobs->check_runbook(act->object, false))
+    row.set("warnings", Value(row["warnings"])
+                            .push_back("there is no runbook " + act->object +
+                                       "; the rule applies as soon as one has this name"));
+  return with_secret_warning(node, std::move(row));
+}
+
 void respond_rules(ApiContext& api, const Request& request, HttpExchange& exchange,
                    std::span<const User> users) {
   const ClusterViewPtr machines = api.node.peers().machines();
@@ -94,6 +115,7 @@ NodeDone recorded_rule_change(ApiContext& api, const Request& request, HttpExcha
     if (done) {
       const Value& rule = (*done)["rule"];
       event.params = Value::object();
+      if (!rule["expires"].is_null()) event.params.set("expires", rule["expires"]);
       for (const char* name : {"id", "user", "action", "nodes", "labels", "as", "ports"})
         event.params.set(name, rule[name]);
     }
@@ -105,8 +127,8 @@ void add_rule(const NodeContext& node, AccessControl* control, ApiContext& api, 
               HttpExchange& exchange) {
   const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
   if (control == nullptr) return refuse(no_users());
-  const Result<Value> body =
-      read_rule_body(api, request, {"user", "action", "nodes", "labels", "as", "ports", "dry_run"});
+  const Result<Value> body = read_rule_body(
+      api, request, {"user", "action", "nodes", "labels", "as", "ports", "dry_run", "ttl_seconds"});
   if (!body) return refuse(body.error());
   const Value& dry_run = (*body)["dry_run"];
   if (!dry_run.is_null() && dry_run.kind() != Value::Kind::boolean)
@@ -118,18 +140,26 @@ void add_rule(const NodeContext& node, AccessControl* control, ApiContext& api, 
   rule->created = api.clock.wall();
   rule->created_by = request.caller->subject;
   const auto same = std::ranges::find_if(user->rules, [&](const Rule& each) { return each.is_like(*rule); });
-  const bool exists = same != user->rules.end();
+  if (same != user->rules.end()) *rule = *same;
+  const std::optional<WallTime> before = std::exchange(rule->expires, std::nullopt);
+  if (auto valid = set_expiry(*rule, (*body)["ttl_seconds"], api.clock.wall()); !valid)
+    return refuse(valid.error());
+  const bool changes_expiry = same != user->rules.end() && before != rule->expires;
   if (dry_run == Value(true)) {
-    Value row = describe_rule(*user, exists ? *same : *rule, *api.node.peers().machines());
+    Value row = describe_rule(*user, *rule, *api.node.peers().machines());
     return respond_json(api, request, exchange,
-                        Value{{"rule", with_secret_warning(node, std::move(row))}, {"added", false}});
+                        Value{{"rule", with_new_rule_warnings(node, std::move(row))},
+                              {"added", false},
+                              {"expiry_changed", changes_expiry}});
   }
   const std::string object = user->name + ' ' + rule->action;
   if (!is_start_recorded(api, request, exchange, "rule.add", object)) return;
   NodeDone done = recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.add", object));
-  control->add_rule(*user, exists ? *same : *rule,
-                    [&node, done = std::move(done)](Result<Value> added) mutable {
-                      if (added) added->set("rule", with_secret_warning(node, (*added)["rule"]));
+  control->add_rule(*user, *rule,
+                    [&node, changes_expiry, done = std::move(done)](Result<Value> added) mutable {
+                      if (added)
+                        added->set("rule", with_new_rule_warnings(node, (*added)["rule"]))
+                            .set("expiry_changed", changes_expiry);
                       done(std::move(added));
                     });
 }
@@ -233,11 +263,12 @@ constexpr std::string_view rule_list_schema = R"({"type": "object", "required": 
     "id": {"type": "string"}, "user": {"type": "string"}, "action": {"type": "string"},
     "nodes": {"type": "array", "items": {"type": "string"}}, "labels": {"type": "array", "items": {"type": "string"}},
     "as": {"type": ["string", "null"]}, "ports": {"type": "array", "items": {"type": "integer"}},
-    "created": {"type": "string"}, "created_by": {"type": "string"},
+    "created": {"type": "string"}, "created_by": {"type": "string"}, "expires": {"type": ["string", "null"]},
     "machines": {"type": "array", "items": {"type": "string"}, "description": "The machines that it selects now"},
     "warnings": {"type": "array", "items": {"type": "string"}}}}}}})";
 constexpr std::string_view rule_change_schema = R"({"type": "object", "required": ["rule"], "properties": {
   "rule": {"type": "object", "description": "As in the list of rules"}, "added": {"type": "boolean"},
+  "expiry_changed": {"type": "boolean"},
   "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})";
 
 }  // namespace
@@ -254,12 +285,13 @@ std::vector<Route> rule_routes(const NodeContext& node, AccessControl* control) 
       {.verb = "POST", .pattern = "/admin/rules", .handler = std::bind_front(&add_rule, std::cref(node), control),
        .policy = policies::manage_access, .needs_writer = true, .accepts_idempotency_key = true,
        .doc = {.id = "addRule", .tag = "Access", .summary = "Allow a user one action on some machines",
-               .description = "`added` is false after a dry run, and when the user has this rule already.",
+               .description = "`added` is false after a dry run, and when the user has this rule already; its expiry is then replaced.",
                .body = R"({"type": "object", "required": ["user", "action"], "properties": {
                  "user": {"type": "string"}, "action": {"type": "string"},
                  "nodes": {"type": "array", "items": {"type": "string"}},
                  "labels": {"type": "array", "items": {"type": "string"}}, "as": {"type": "string"},
-                 "ports": {"type": "array", "items": {"type": "integer"}}, "dry_run": {"type": "boolean"}}})",
+                 "ports": {"type": "array", "items": {"type": "integer"}}, "dry_run": {"type": "boolean"},
+                 "ttl_seconds": {"type": "integer", "description": "Without it, the rule does not expire"}}})",
                .example = R"({"user": "eve", "action": "unit:nginx", "labels": ["team=shop"]})",
                .response = rule_change_schema,
                .errors = {Errc::invalid_params, Errc::not_found, Errc::conflict, Errc::unavailable,

@@ -13,13 +13,15 @@
 namespace p2p {
 namespace {
 
-constexpr int rules_level = 5;  // the protocol level from which nodes know rules
+constexpr int rules_level = 5;           // the protocol level from which nodes know rules
+constexpr int runbook_rules_level = 10;  // and those for runbooks, and those that expire
 
 RuleMachine rule_machine_of(const ClusterMember& member) {
   const std::string_view tag = member.tag("proto_level");
   int level = 1;
   std::from_chars(tag.data(), tag.data() + tag.size(), level);
-  return {member.id, member.labels, !member.is_self && member.is_living() && level < rules_level};
+  const bool is_known = !member.is_self && member.is_living();
+  return {member.id, member.labels, is_known && level < rules_level, is_known && level < runbook_rules_level};
 }
 
 }  // namespace
@@ -36,8 +38,13 @@ std::vector<RuleMachine> rule_machines(const ClusterView* machines, const Rights
 
 Rights::Holders rule_holders(const AccessTable& table) {
   Rights::Holders holders;
-  for (const User& user : table.users)
-    if (!user.rules.empty()) holders.emplace(user.name, Rights::Holder{user.id(), user.rules});
+  for (const User& user : table.users) {
+    // Work ends with the first rule that allows it, so that should be the one that lasts longest.
+    std::multimap<WallTime, const Rule*, std::greater<>> ordered;
+    for (const Rule& rule : user.rules) ordered.emplace(rule.expires.value_or(WallTime::max()), &rule);
+    for (const auto& [end, rule] : ordered)
+      holders.try_emplace(user.name, Rights::Holder{user.id()}).first->second.rules.push_back(*rule);
+  }
   return holders;
 }
 
@@ -48,7 +55,7 @@ Value describe_rule(const User& user, const Rule& rule, const ClusterView& machi
     const RuleMachine machine = rule_machine_of(member);
     if (!rule.selects(machine)) continue;
     selected.push_back(member.id);
-    if (machine.is_older && rule.kind() != Action::deploy) older.push_back(member.id);
+    if (!rule.has_effect_on(machine)) older.push_back(member.id);
     if (member.role() == "coordinator" && rule.amounts_to_root())
       warnings.push_back("it includes the coordinator " + member.id + ", which controls the whole cluster");
   }
@@ -65,6 +72,7 @@ Value describe_rule(const User& user, const Rule& rule, const ClusterView& machi
       .set("user", user.name)
       .set("created", rfc3339(rule.created))
       .set("created_by", rule.created_by)
+      .set("expires", rule.expires ? Value(rfc3339(*rule.expires)) : Value())
       .set("machines", std::move(selected))
       .set("warnings", Value(Array(warnings.begin(), warnings.end())));
 }
@@ -107,12 +115,14 @@ Value describe_decision(const Rights& rights, const CallerPtr& user, const Wante
     return row(
         false, {},
         is_older
-            ? "the machine runs an earlier release, which does not support rules; upgrade p2p_admin there"
+            ? "the machine runs an earlier release, which does not support this rule; upgrade p2p_admin there"
             : fmt::format("{} has the {} role, and no rule allows {} there", user->subject,
                           role_name(user->role), act.text()));
   }
   const Rule& rule = *std::ranges::find(rules, (*admitted)->rules.back(), &Rule::id);
-  return row(true, rule.id, fmt::format("rule {}: {} {}", rule.id, rule.action, rule.selection_text()));
+  return row(true, rule.id,
+             fmt::format("rule {}: {} {}{}", rule.id, rule.action, rule.selection_text(),
+                         rule.expires ? ", until " + rfc3339(*rule.expires) : ""));
 }
 
 }  // namespace p2p

@@ -54,6 +54,13 @@ void read_node(const Value& row, JobNode& node) {
   node.has_dropped_output = row["output_dropped"] == Value(true);
 }
 
+std::string runbook_title(const RunbookUse& runbook) {
+  std::string title = "runbook " + runbook.name;
+  if (runbook.params.is_object())
+    for (const auto& [name, value] : runbook.params.as_object()) title += ' ' + name + '=' + text_in(value);
+  return title;
+}
+
 }  // namespace
 
 std::string_view JobNode::outcome() const noexcept {
@@ -132,9 +139,16 @@ Value JobRecord::to_value(bool with_nodes) const {
   return std::move(document.set("nodes", std::move(rows)));
 }
 
-std::string JobRecord::text() const { return kind_of(spec).text(spec).substr(0, max_shown_command); }
+std::string JobRecord::text() const {
+  return hides_text() ? shortened(runbook_title(spec.runbook), max_shown_command)
+                      : kind_of(spec).text(spec).substr(0, max_shown_command);
+}
+
+Value JobRecord::shown_request() const { return hides_text() ? runbook_request(spec) : saved_request(spec); }
 
 void JobRecord::add_options(Value& document) const {
+  if (!spec.runbook.name.empty())
+    document.set("runbook", spec.runbook.name).set("params", spec.runbook.params);
   if (!spec.first.empty()) document.set("first", string_array(spec.first));
   if (spec.wait_offline) document.set("wait_offline_ms", spec.wait_offline->count());
   if (spec.allows_outage) document.set("allow_outage", true);
@@ -144,12 +158,16 @@ void JobRecord::add_options(Value& document) const {
 
 void JobRecord::describe(Value& document) const {
   const JobKind& kind = kind_of(spec);
-  std::string title = shortened(kind.title(spec), max_title);
+  std::string title =
+      shortened(spec.runbook.name.empty() ? kind.title(spec) : runbook_title(spec.runbook), max_title);
   std::ranges::replace(title, '\n', ' ');
   document.set("kind", kind.name()).set("title", std::move(title));
   if (!spec.name.empty()) document.set("name", spec.name);
   if (spec.is_attached) document.set("attached", true);
   kind.describe(*this, document);
+  for (auto& [member, value] : document.make_object())
+    if (hides_text() && member == kind.name() && value.is_object())
+      std::erase_if(value.make_object(), [](const Member& each) { return each.first == "check"; });
   add_options(document);
 }
 
@@ -192,6 +210,8 @@ Value JobRecord::to_saved() const {
       .set("started_seconds", started_seconds)
       .set("cancelled", is_cancelled)
       .set("log_end", log_end)
+      .set("owes_report", owes_report)
+      .set("runbook_digest", spec.runbook.digest)
       .set("group", group)
       .set("joining", is_joining)
       .set("caller", Value{{"subject", by.subject},
@@ -204,7 +224,7 @@ Value JobRecord::to_saved() const {
 }
 
 Result<JobRecord> JobRecord::from_saved(const Value& saved) {
-  Result<JobSpec> spec = read_job_spec(saved["request"]);
+  Result<JobSpec> spec = read_saved_request(saved["request"]);
   if (!spec) return fail(spec.error());
   JobRecord job;
   job.id = text_in(saved["job_id"]);
@@ -224,6 +244,9 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.spec.allows_outage = saved["allow_outage"] == Value(true);
   job.spec.is_forced = saved["force"] == Value(true);
   job.spec.waits_for_jobs = saved["wait_jobs"] == Value(true);
+  job.spec.runbook.digest = text_in(saved["runbook_digest"]);
+  job.owes_report =
+      saved["owes_report"].is_null() ? job.ended_at.empty() : saved["owes_report"] == Value(true);
   job.attempt = unsigned_in(saved["attempt"]);
   job.is_restored = saved["restored"] == Value(true);
   job.successor = text_in(saved["successor"]);
@@ -237,7 +260,7 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.by.amr = text_in(caller["amr"]);
   job.by.expires = WallTime::max();
   job.by.credential = TokenOrigin::read(caller["credential"]);
-  if (!job.by.credential)  // saved by an earlier release
+  if (!job.by.credential && !job.is_automatic())  // saved by an earlier release
     job.by.credential = {job.by.subject, job.by.jti, WallTime(std::chrono::seconds(job.started_seconds))};
   job.by.user_id = number_of(caller["user_id"]);
   if (job.by.credential) job.by.rules = job.by.credential->rules;

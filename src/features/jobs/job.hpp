@@ -95,12 +95,21 @@ struct JobRecord {
   std::uint64_t attempt = 0;  ///< orders the retries of a job
   bool is_restored = false;   ///< from a backup, which lacks the retries that followed it
   std::string successor;      ///< a later attempt that another coordinator has taken over
+  bool owes_report = true;    ///< NodeContext::report_failure has yet to learn of a failure
 
   [[nodiscard]] Value to_value(bool with_nodes) const;
   /// Adds the members that the document and the plan share.
   void describe(Value& document) const;
   /// For lists: the beginning of the command or script.
   [[nodiscard]] std::string text() const;
+  /// For clients. A user whom a rule lets run a runbook does not get its text.
+  [[nodiscard]] Value shown_request() const;
+  [[nodiscard]] bool hides_text() const { return !spec.runbook.name.empty() && by.role != Role::admin; }
+  /// Whether a schedule or a notification has started it.
+  [[nodiscard]] bool is_automatic() const {
+    return !spec.runbook.name.empty() && by.jti.empty() &&
+           (by.subject.starts_with("schedule:") || by.subject.starts_with("notify:"));
+  }
   [[nodiscard]] Value audit_params() const;
   /// What is saved, and read again after a restart.
   [[nodiscard]] Value to_saved() const;

@@ -10,6 +10,7 @@
 #include "base/json.hpp"
 #include "base/unique_fd.hpp"
 #include "model/byte_rows.hpp"
+#include "state/restore_mark.hpp"
 
 namespace p2p {
 namespace {
@@ -140,6 +141,10 @@ bool JobFiles::is_restored() const {
 
 Result<void> JobFiles::stop_restored_jobs(std::vector<Loaded>& all, Log& log) const {
   Result<void> result;
+  // `restore` has done this itself, but an archive may be unpacked by hand.
+  if (const auto origin = state_->read(folder_ + "/origin"); origin && origin->reveal() != "restored\n")
+    if (auto marked = mark_schedules_as_restored(*state_, identity_of_file(path_ / "anchor")); !marked)
+      result = fail(marked.error());
   for (Loaded& each : all) {
     each.job.is_restored = true;
     if (give_up_waiting_nodes(each.job))

@@ -40,7 +40,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     if (const auto [busy, is_first] = intake_.busy_keys_.try_emplace(key); !is_first)
       return busy->second.push_back([self = shared_from_this()] { self->begin(); });
     key_ = key;
-    request_hash_ = short_hash(saved_request(spec_));
+    request_hash_ = short_hash(spec_.runbook.name.empty() ? saved_request(spec_) : runbook_request(spec_));
     intake_.keys_.find(key_, then([this](const auto& claim) { claim ? repeat(*claim) : select(); }));
   }
 
@@ -136,7 +136,11 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void select() {
-    if (std::as_const(spec_.select)["labels"].size() == 0 || !parts_.refresh_labels) return select_by_facts();
+    const auto has_labels = [](const Value& each) {
+      return each["labels"].is_string() || each["labels"].size() > 0;
+    };
+    if (!(has_labels(spec_.select) || has_labels(spec_.runbook.select)) || !parts_.refresh_labels)
+      return select_by_facts();
     parts_.refresh_labels(then([this](bool is_current) {
       if (!is_current)
         warnings_.emplace_back(
@@ -146,12 +150,13 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void select_by_facts() {
-    if (std::as_const(spec_.select)["where"].is_null()) return plan();
-    parts_.resolve_where(*origin_.by, spec_.select, then([this](const Value& resolved) {
-      spec_.select = resolved["select"];
-      remarks_.set("lacking", resolved["lacking"]).set("stale_facts", resolved["stale_facts"]);
-      if (const Value* doubts = resolved.find("where_warnings")) remarks_.set("where_warnings", *doubts);
-      plan();
+    Value& selection = std::as_const(spec_.select)["where"].is_null() ? spec_.runbook.select : spec_.select;
+    if (std::as_const(selection)["where"].is_null()) return plan();
+    parts_.resolve_where(*origin_.by, selection, then([this, &selection](const Value& resolved) {
+      selection = resolved["select"];
+      for (const auto& [member, remark] : resolved.as_object())
+        if (member != "select" && std::as_const(remarks_)[member].size() == 0) remarks_.set(member, remark);
+      select_by_facts();
     }));
   }
 
@@ -183,6 +188,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   [[nodiscard]] Result<JobRecord> authorised_plan() {
     const Value rows = jobs_.read_machines();
     Result<std::vector<std::string>> selected = nodes_.empty() ? select_job_nodes(spec_, rows) : nodes_;
+    if (selected && !spec_.runbook.select.is_null()) selected = within_runbook(spec_, *selected, rows);
     if (!selected) return fail(selected.error());
     nodes_ = *std::move(selected);
     const Result<CallerPtr> by = kind_of(spec_).admit(spec_, parts_.peers.rights(), origin_.by, nodes_);
@@ -336,8 +342,23 @@ void JobIntake::submit(JobSpec spec, JobOrigin origin, NodeDone done) {
   start(std::move(spec), {}, std::move(origin), std::move(done));
 }
 
+/// The rule is checked first, so that errors tell nothing about the runbooks of others.
+Result<JobSpec> JobIntake::from_runbook(const JobSpec& request, const CallerPtr& by) const {
+  if (auto admitted = parts_.peers.rights().admit(by, traits_of(request).right, {}); !admitted)
+    return fail(admitted.error());
+  if (by->role != Role::admin && (request.is_forced || request.allows_outage))
+    return fail(Errc::forbidden, "force, allow_outage: overriding a runbook requires the admin role",
+                Value{{"reason", "role"}});
+  Result<JobSpec> spec = parts_.expand_runbook(request);
+  // The first attempt may have changed the facts by which the machines were selected.
+  if (spec && by->role == Role::admin && !spec->retry_of.empty()) spec->runbook.select = {};
+  return spec;
+}
+
 void JobIntake::start(JobSpec spec, std::vector<std::string> nodes, JobOrigin origin, NodeDone done) {
-  std::make_shared<Submission>(*this, std::move(spec), std::move(nodes), std::move(origin), std::move(done))
+  Result<JobSpec> whole = spec.runbook.name.empty() ? std::move(spec) : from_runbook(spec, origin.by);
+  if (!whole) return done(fail(whole.error()));
+  std::make_shared<Submission>(*this, *std::move(whole), std::move(nodes), std::move(origin), std::move(done))
       ->begin();
 }
 

@@ -1,6 +1,6 @@
 // JobIntake: the one way to start a job, for HTTP, MCP and other features.
 //
-//   key ─▶ select ─▶ plan and authorise ─▶ prepare ─▶ reserve ─▶ audit ─▶ save ─▶ JobRun
+//   runbook ─▶ key ─▶ select ─▶ plan and authorise ─▶ prepare ─▶ reserve ─▶ audit ─▶ save ─▶ JobRun
 //
 // A job is reserved before it waits for anything that follows, so a simultaneous retry or upgrade sees it.
 //
@@ -29,7 +29,7 @@ struct JobRetryOptions {
   [[nodiscard]] static Result<JobRetryOptions> read(const Value& body);
 };
 
-class JobIntake final : public JobSubmitter {
+class JobIntake {
  public:
   using Recorded = std::function<void(Result<void>)>;
   struct Parts {
@@ -46,10 +46,12 @@ class JobIntake final : public JobSubmitter {
     /// RestartChecks::forecast.
     std::function<void(const JobRecord& plan, std::function<void(std::vector<std::string>)> done)>
         forecast_restart{};
+    std::function<Result<JobSpec>(const JobSpec& request)> expand_runbook{};
   };
   explicit JobIntake(Parts parts);
 
-  void submit(JobSpec spec, JobOrigin origin, NodeDone done) override;
+  /// As JobSubmitter::submit.
+  void submit(JobSpec spec, JobOrigin origin, NodeDone done);
   /// Runs a job of this node again where no attempt has succeeded. conflict while one is running, and with the detail
   /// `successor` if a later attempt has moved to another coordinator, which must be asked instead.
   void retry(const std::string& id, const JobRetryOptions& options, JobOrigin origin, NodeDone done);
@@ -61,6 +63,7 @@ class JobIntake final : public JobSubmitter {
 
   /// `nodes`: if not empty, they replace the selection.
   void start(JobSpec spec, std::vector<std::string> nodes, JobOrigin origin, NodeDone done);
+  [[nodiscard]] Result<JobSpec> from_runbook(const JobSpec& request, const CallerPtr& by) const;
   [[nodiscard]] Result<RetryNodes> outcomes_of(const std::string& first) const;
 
   const Parts parts_;

@@ -6,7 +6,9 @@
 
 #include "bridge/bridge_harness_test.hpp"
 #include "feature/feature.hpp"
+#include "jobs/job_failure.hpp"
 #include "jobs/job_output_rows.hpp"
+#include "jobs/runbooks/runbook.hpp"
 #include "model/byte_rows.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
@@ -59,11 +61,24 @@ struct TestKeeper {
                              .random = random,
                              .known_nodes = [this] { return cluster.rows; },
                              .leadership = &leadership,
-                             .hubs = [] { return std::vector<std::string>{"web-1"}; }},
+                             .hubs = [] { return std::vector<std::string>{"web-1"}; },
+                             .report_failure =
+                                 [this](const JobRecord& job) {
+                                   if (reporting) reported.push_back(failure_of(job).text);
+                                   return reporting;
+                                 }},
                  peers.self(), "jobs");
     intake.emplace(
-        JobIntake::Parts{*jobs, peers, leadership, *state, "keys",
-                         [this](const AuditEvent&, const auto& done) { loop.post([done] { done({}); }); }});
+        JobIntake::Parts{*jobs,
+                         peers,
+                         leadership,
+                         *state,
+                         "keys",
+                         [this](const AuditEvent&, const auto& done) { loop.post([done] { done({}); }); },
+                         {},
+                         {},
+                         {},
+                         std::bind_front(&Runbook::expand, &runbook)});
     jobs->resume();
   }
   void pass(std::chrono::seconds time = 1s) {
@@ -95,12 +110,25 @@ struct TestKeeper {
     respond(Value{{"started", true}});
     respond(Value{{"ended", Value{{"status", "done"}}}});
   }
+  void act_as(const std::string& subject) {
+    const auto caller = std::make_shared<Caller>(*admin);
+    caller->subject = subject;
+    admin = caller;
+  }
+  void exit_with_3() {
+    respond(Value{{"started", true}});
+    respond(Value{{"ended", Value{{"status", "failed"}, {"return_code", 3}, {"error", "some output"}}}});
+    pass();
+  }
   /// Of the newest job.
   [[nodiscard]] Value row(std::size_t index = 0) const {
     return jobs->find(text_in(jobs->list().at(0)["job_id"]))["nodes"][index];
   }
 
-  const CallerPtr admin = service_caller("schedule", "cluster", Role::admin);
+  Runbook runbook{.name = "trim", .job = Value{{"command", "fstrim -a"}}};
+  Result<void> reporting;
+  std::vector<std::string> reported;
+  CallerPtr admin = service_caller("schedule", "cluster", Role::admin);
   test_state::TempFolder folder;
   Result<StateDir> state = StateDir::open(folder / "state");
   FakeCluster cluster;
@@ -119,7 +147,7 @@ const JobSpec restart_shop{.work = UnitJob{"shop", "restart"}};
 /// Submits the same key at every tick, on whichever coordinator it runs.
 class NightlyTrim final : public Feature {
  public:
-  NightlyTrim(JobSubmitter& jobs, std::set<std::string>& ids) : jobs_(jobs), ids_(ids) {}
+  NightlyTrim(JobIntake& jobs, std::set<std::string>& ids) : jobs_(jobs), ids_(ids) {}
   void tick() override {
     jobs_.submit(trim_disks, {service_caller("schedule", "cluster", Role::admin), "trim at 02:30"},
                  [this](const Result<Value>& job) {
@@ -128,7 +156,7 @@ class NightlyTrim final : public Feature {
   }
 
  private:
-  JobSubmitter& jobs_;
+  JobIntake& jobs_;
   std::set<std::string>& ids_;
 };
 
@@ -334,6 +362,53 @@ TEST(RestartRule, a_hub_has_finished_when_its_tunnels_are_back_and_fails_if_they
     keeper.pass(time_to_reconnect + 2s);
     EXPECT_EQ(keeper.row()["outcome"], Value("failed"));
   }
+}
+
+TEST(JobIntake, a_failure_is_reported_once_it_can_be_saved_also_after_a_restart) {
+  TestKeeper keeper;
+  keeper.act_as("root");
+  ASSERT_TRUE(keeper.submit(trim_disks));
+  keeper.succeed();
+  keeper.reporting = fail(Errc::unavailable, "the disk is full");
+  const std::string id = text_in(keeper.submit(trim_disks).value()["job_id"]);
+  keeper.exit_with_3();
+  keeper.reporting = {};
+  for (int starts = 0; starts < 2; ++starts) {
+    keeper.restart();
+    keeper.pass(2s);
+    EXPECT_THAT(
+        keeper.reported,
+        testing::ElementsAre("job " + id + " (command, by root) on 1 of 1 machine; web-1: exit status 3"));
+  }
+  Value of_earlier_release = keeper.jobs->record_of(id)->to_saved().set("owes_report", nullptr);
+  EXPECT_FALSE(has_unreported_failure(JobRecord::from_saved(of_earlier_release).value()));
+  EXPECT_TRUE(JobRecord::from_saved(of_earlier_release.set("ended_at", nullptr)).value().owes_report);
+}
+
+TEST(JobIntake, each_schedule_has_its_own_history_and_the_job_of_a_notification_is_not_reported) {
+  TestKeeper keeper;
+  std::vector<std::string> subjects{"root", "schedule:monthly", "notify:mail"};
+  subjects.resize(Jobs::max_kept_per_schedule + 6, "schedule:trim");
+  for (const std::string& subject : subjects) {
+    keeper.act_as(subject);
+    ASSERT_TRUE(keeper.submit({.runbook = {"trim"}}));
+    keeper.exit_with_3();
+  }
+  keeper.restart();
+  keeper.pass();
+  const std::vector<Value> kept = keeper.jobs->list();
+  EXPECT_EQ(kept.size(), Jobs::max_kept_per_schedule + 3);
+  EXPECT_EQ(kept.back()["by"], Value("root"));
+  EXPECT_EQ(keeper.reported.size(), subjects.size() - 1);
+}
+
+TEST(JobIntake, a_machine_is_in_maintenance_only_during_its_reboot) {
+  TestKeeper keeper;
+  ASSERT_TRUE(keeper.submit({.work = RebootJob(), .allows_outage = true}));
+  EXPECT_THAT(keeper.jobs->machines_in_maintenance(), testing::ElementsAre("web-1"));
+  keeper.succeed();
+  ASSERT_TRUE(keeper.submit(trim_disks));
+  EXPECT_THAT(keeper.jobs->machines_in_maintenance(), testing::IsEmpty());
 }
 
 }  // namespace

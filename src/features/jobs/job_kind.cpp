@@ -17,8 +17,12 @@ std::span<const JobKind* const> job_kinds() {
 }
 
 JobTraits traits_of(const JobSpec& spec) {
+  constexpr std::int64_t runbook_level = 10;
   JobTraits traits = kind_of(spec).traits(spec);
   if (spec.waits_for_jobs) traits.coordinator_level = std::max(traits.coordinator_level, patch_level);
+  if (spec.runbook.name.empty()) return traits;
+  traits.right = {.action = Action::runbook, .object = spec.runbook.name};
+  traits.coordinator_level = std::max(traits.coordinator_level, runbook_level);
   return traits;
 }
 
@@ -49,7 +53,7 @@ Result<CallerPtr> JobKind::admit(const JobSpec& spec, const Rights& rights, cons
                         {"rpc:system/read_command"},
                         {"rpc:system/follow_command"},
                         {"rpc:system/stop_command"}};
-  return rights.admit(narrowed, traits(spec).right, nodes);
+  return rights.admit(narrowed, traits_of(spec).right, nodes);
 }
 
 std::unique_ptr<MachineCall> JobKind::make_call(CommandCalls& calls, MachineCall::Where where,
@@ -68,7 +72,7 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
     if (node.id == job.node_id && std::ranges::count(texts, member) > 0) continue;
     params.set(member == "as" ? "user" : member == "stdin" ? "input" : member, std::move(value));
   }
-  if (job.spec.env.size() > 0) params.set("env", job.spec.env);
+  if (Value env = env_with_params(job.spec); env.size() > 0) params.set("env", std::move(env));
   if (job.by.credential && node.protocol_level >= credential_level)
     params.set("credential", job.by.credential->to_value());
   if (traits(job.spec).restarts_nodes && node.protocol_level >= patch_level)

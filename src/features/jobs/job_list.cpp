@@ -35,7 +35,7 @@ std::string kind_of_document(const Value& job) {
 
 struct JobFilter {
   std::vector<std::string> states, kinds;
-  std::string since;
+  std::string since, runbook;
   CallerPtr caller;
 
   static Result<JobFilter> read(const Query& query, WallTime now, const CallerPtr& by) {
@@ -46,13 +46,14 @@ struct JobFilter {
     if (!of_state || !of_kind) return fail((of_state ? of_kind : of_state).error());
     const Result<WallTime> from = query.has("since") ? read_since(query.get("since"), now) : WallTime();
     if (!from) return fail(from.error());
-    return JobFilter{*of_state, *of_kind, rfc3339(*from), by};
+    return JobFilter{*of_state, *of_kind, rfc3339(*from), std::string(query.get("runbook")), by};
   }
 
   [[nodiscard]] bool matches(const Value& job) const {
     return (states.empty() || std::ranges::count(states, text_in(job["status"])) > 0) &&
            (kinds.empty() || std::ranges::count(kinds, kind_of_document(job)) > 0) &&
-           text_in(job["started_at"]) >= since && is_visible_to_token(*caller, job);
+           (runbook.empty() || job["runbook"] == Value(runbook)) && text_in(job["started_at"]) >= since &&
+           is_visible_to_token(*caller, job);
   }
 };
 

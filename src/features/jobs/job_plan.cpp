@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "fleet/broadcast.hpp"
 #include "jobs/job_kind.hpp"
@@ -47,6 +48,25 @@ Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const Val
   std::vector<std::string> ids = choose_nodes(*options, rows, {}).ids;
   if (ids.empty()) return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
   return ids;
+}
+
+Result<std::vector<std::string>> within_runbook(const JobSpec& spec, std::vector<std::string> nodes,
+                                                const Value& rows) {
+  Result<std::vector<std::string>> own = select_job_nodes({.select = spec.runbook.select}, rows);
+  if (!own) return own;
+  const NodeSelector wanted = read_selector(spec.select).value_or(NodeSelector()).resolved(rows);
+  if (wanted.empty()) return own;
+  const std::set<std::string> allowed(own->begin(), own->end());
+  std::vector<std::string> outside = spec.retry_of.empty() ? wanted.exact_ids() : nodes;
+  std::erase_if(outside, [&](const std::string& id) {
+    return allowed.contains(id) || std::ranges::count(nodes, id) == 0;
+  });
+  std::erase_if(nodes, [&](const std::string& id) { return !allowed.contains(id); });
+  if (outside.empty() && !nodes.empty()) return nodes;
+  return fail(Errc::node_not_found,
+              "runbook " + spec.runbook.name + ": it does not select " +
+                  (outside.empty() ? "any of these machines" : names_text(outside, 10)),
+              Value{{"hint", "choose among " + names_text(*own, 10)}});
 }
 
 Value selection_of(const std::vector<std::string>& nodes) {
@@ -107,7 +127,7 @@ Value plan_document(const JobRecord& job) {
              {"nodes", std::move(rows)},
              {"batches", planned_batches(job)},
              {"warnings", Value::array()},
-             {"request", saved_request(job.spec)}};
+             {"request", job.shown_request()}};
   job.describe(plan);
   if (!job.nodes.empty() && job.nodes.back().goes_alone && job.nodes.back().id == job.node_id &&
       std::ranges::count(job.spec.first, job.node_id) == 0)

@@ -8,6 +8,7 @@
 
 #include "fleet/broadcast_options.hpp"
 #include "jobs/job_kind.hpp"
+#include "jobs/runbooks/runbook.hpp"
 
 namespace p2p {
 namespace {
@@ -82,15 +83,28 @@ Value amount_value(const Amount& amount) {
   return amount.percent ? Value(std::to_string(amount.number) + '%') : Value(amount.number);
 }
 
+Result<JobSpec> read_runbook_request(const Value& body) {
+  constexpr std::array<std::string_view, 6> members{"runbook", "params",   "select",
+                                                    "dry_run", "attached", "key"};
+  for (const auto& [member, value] : body.as_object())
+    if (!value.is_null() && std::ranges::count(members, member) == 0)
+      return invalid_job(member.substr(0, 64) +
+                         ": not valid with runbook, which takes only parameters and a narrower selection");
+  JobSpec spec{.select = body["select"], .runbook = {text_in(body["runbook"]), body["params"]}};
+  if (auto read = read_pace(body, spec); !read) return fail(read.error());
+  return spec;
+}
+
 }  // namespace
 
 Result<JobSpec> read_job_spec(const Value& body) {
   if (!body.is_object()) return fail(Errc::invalid_request, "the request body must be a JSON object");
-  const Result<const JobKind*> kind = kind_of_request(body);
-  if (!kind) return fail(kind.error());
-  for (const char* member : {"name", "key", "retry_of"})
+  for (const char* member : {"name", "key", "retry_of", "runbook"})
     if (!body[member].is_null() && text_in(body[member]).empty())
       return invalid_job(std::string(member) + ": expected a non-empty string");
+  if (!body["runbook"].is_null()) return read_runbook_request(body);
+  const Result<const JobKind*> kind = kind_of_request(body);
+  if (!kind) return fail(kind.error());
   JobSpec spec{.select = body["select"],
                .env = body["env"],
                .name = text_in(body["name"]),
@@ -105,7 +119,7 @@ Result<JobSpec> read_job_spec(const Value& body) {
 
 Result<void> complete_job_spec(JobSpec& spec) {
   if (auto completed = kind_of(spec).complete(spec); !completed) return completed;
-  if (std::string error = system_service::environment_error(spec.env); !error.empty())
+  if (std::string error = system_service::environment_error(env_with_params(spec)); !error.empty())
     return invalid_job(std::move(error));
   if ((spec.is_forced || spec.waits_for_jobs) && !traits_of(spec).restarts_nodes)
     return invalid_job(
@@ -129,7 +143,30 @@ Value saved_request(const JobSpec& spec) {
   if (spec.wait_offline) request.set("wait_offline_ms", spec.wait_offline->count());
   if (spec.time_to_return) request.set("time_to_return_ms", spec.time_to_return->count());
   if (!spec.retry_of.empty()) request.set("retry_of", spec.retry_of);
+  if (!spec.runbook.name.empty())
+    request.set("runbook", spec.runbook.name).set("params", spec.runbook.params);
   return request;
+}
+
+Result<JobSpec> read_saved_request(Value request) {
+  const RunbookUse runbook{text_in(std::as_const(request)["runbook"]), std::as_const(request)["params"]};
+  if (!runbook.name.empty())
+    std::erase_if(request.make_object(),
+                  [](const Member& each) { return each.first == "runbook" || each.first == "params"; });
+  Result<JobSpec> spec = read_job_spec(request);
+  if (spec) spec->runbook = runbook;
+  return spec;
+}
+
+Value runbook_request(const JobSpec& spec) {
+  return Value{{"runbook", spec.runbook.name}, {"params", spec.runbook.params}, {"select", spec.select}};
+}
+
+Value env_with_params(const JobSpec& spec) {
+  Value env = spec.env;
+  if (spec.runbook.params.is_object())
+    for (const auto& [name, value] : spec.runbook.params.as_object()) env.set(param_variable(name), value);
+  return env;
 }
 
 Value env_names(const JobSpec& spec) {

@@ -10,14 +10,20 @@
 
 namespace p2p {
 
-/// The result has passed `complete_job_spec`. invalid_request and invalid_params name the member.
+/// The result has passed `complete_job_spec`, unless it names a runbook. invalid_request and invalid_params name the member.
 [[nodiscard]] Result<JobSpec> read_job_spec(const Value& body);
 /// Checks the values, and adds the defaults of the job's kind. The planner checks the selection.
 [[nodiscard]] Result<void> complete_job_spec(JobSpec& spec);
 /// Without the values of `env`. Release 1.2.0 ignores a saved job whose request has a member that it does not know, so
 /// `name`, `attached`, `allow_outage`, `force` and `wait_jobs` are left out, and saved beside it.
 [[nodiscard]] Value saved_request(const JobSpec& spec);
+/// The reverse, also for the job of a runbook.
+[[nodiscard]] Result<JobSpec> read_saved_request(Value request);
+/// What its user has sent for the job of a runbook.
+[[nodiscard]] Value runbook_request(const JobSpec& spec);
 
+/// `env`, and a variable for each parameter of the job's runbook.
+[[nodiscard]] Value env_with_params(const JobSpec& spec);
 /// The names in `env`, as a list.
 [[nodiscard]] Value env_names(const JobSpec& spec);
 /// `env` with null for each value.

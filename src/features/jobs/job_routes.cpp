@@ -47,9 +47,10 @@ class ReadRecord {
 };
 
 /// Scopes for commands are checked for each job, since a unit job needs none.
-constexpr RoutePolicy job_policy{.min_role = Role::admin,
-                                 .scope = policies::run_jobs.scope,
-                                 .rules = actions_of(Action::run, Action::reboot, Action::unit)};
+constexpr RoutePolicy job_policy{
+    .min_role = Role::admin,
+    .scope = policies::run_jobs.scope,
+    .rules = actions_of(Action::run, Action::reboot, Action::unit, Action::runbook)};
 
 struct ClientWatch final : HttpExchangeListener {
   void on_client_disconnected() override { is_gone = true; }
@@ -273,7 +274,7 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
                .errors = {Errc::not_found, Errc::conflict, Errc::invalid_params, Errc::overloaded, Errc::unavailable,
                           Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/jobs", .handler = &respond_job_list, .policy = job_policy,
-       .query = {"limit", "node", "state", "kind", "since"},
+       .query = {"limit", "node", "state", "kind", "since", "runbook"},
        .doc = {.id = "listJobs", .tag = "Administration",
                .summary = "List the jobs of all nodes, newest first",
                .parameters = {{"node", "jobs_node"}, {"state", "jobs_state"}, {"kind", "jobs_kind"}},

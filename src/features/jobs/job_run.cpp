@@ -31,6 +31,7 @@ CallerPtr caller_of_job(const JobRecord& job) {
   caller.credential.reset();
   caller.rules.clear();  // each node names its own
   caller.job = job.id;
+  caller.runbook = job.spec.runbook.name;
   return std::make_shared<const Caller>(std::move(caller));
 }
 
@@ -123,6 +124,12 @@ bool JobRun::save_successor(const std::string& id) {
   if (std::exchange(job_.successor, id) != id) needs_save_ = true;
   flush();
   return !is_writing_ && write_error_.empty();
+}
+
+void JobRun::settle_report() {
+  job_.owes_report = false;
+  needs_save_ = true;
+  flush();
 }
 
 void JobRun::on_revoked() {

@@ -60,6 +60,8 @@ class JobRun final : private RemoteCommandListener {
   /// Looks for the machines that the job waits for. Call it once a second.
   void tick();
   void cancel();
+  /// Clears JobRecord::owes_report.
+  void settle_report();
   /// Sets JobRecord::successor. Call it until it returns true, which means that it is on disk.
   [[nodiscard]] bool save_successor(const std::string& id);
   /// The node stops: lets go of the commands, which continue.

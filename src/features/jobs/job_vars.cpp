@@ -48,8 +48,8 @@ Value forecast_job_vars(const CommandCalls& calls, JobRecord& plan) {
   std::set<std::string> secrets;
   for (JobNode& node : plan.nodes) {
     if (node.has_ended() || node.is_awaited()) continue;
-    const Result<Value> params =
-        with_var_values(calls, node.id, Value{{"vars", string_array(command->vars)}, {"env", plan.spec.env}});
+    const Result<Value> params = with_var_values(
+        calls, node.id, Value{{"vars", string_array(command->vars)}, {"env", env_with_params(plan.spec)}});
     if (params)
       for (const Value& name : (*params)["secrets"].as_array()) secrets.insert(name.as_string());
     else

@@ -7,7 +7,7 @@
 
 namespace p2p {
 
-/// The only check of who may use variables.
+/// The only check of who may use variables. It does not apply to a runbook, whose author has chosen them.
 [[nodiscard]] Result<void> admit_job_vars(const CommandJob& command, const Caller& by);
 [[nodiscard]] Result<void> check_job_var_names(const CommandJob& command, const Value& env);
 

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "base/json.hpp"
+#include "jobs/job_failure.hpp"
 #include "jobs/job_reading.hpp"
 #include "model/rights.hpp"
 
@@ -23,6 +24,30 @@ Error not_started(const Error& why) {
           "the job was not started on any node, because it cannot be saved: " + why.message(),
           Value{{"sent", false}}};
 }
+
+/// Counts ended jobs against their limits, the newest first.
+class KeptJobs {
+ public:
+  /// Returns the job's place in its quota, and whether it is within the limits.
+  std::pair<std::size_t, bool> add(const JobRun& run) {
+    const bool is_automatic = run.job().is_automatic();
+    const std::uint64_t size = run.feed()->log->bytes();
+    auto& [count, bytes] = used_[is_automatic ? run.job().by.subject : std::string(run.traits().quota)];
+    const bool is_newest = ++count == 1;
+    bytes += size;
+    if (!is_automatic)
+      return {count, is_newest || (count <= Jobs::max_kept && bytes <= Jobs::max_kept_bytes)};
+    if (!is_newest && (count > Jobs::max_kept_per_schedule || bytes > Jobs::max_bytes_per_schedule))
+      return {count, false};
+    automatic_bytes_ += size;
+    return {count, ++automatic_ <= Jobs::max_kept_automatic &&
+                       (is_newest || automatic_bytes_ <= Jobs::max_automatic_bytes)};
+  }
+
+ private:
+  std::map<std::string, std::pair<std::size_t, std::uint64_t>> used_;
+  std::uint64_t automatic_ = 0, automatic_bytes_ = 0;
+};
 
 }  // namespace
 
@@ -108,8 +133,40 @@ void Jobs::resume() {
 
 void Jobs::tick() {
   for (JobRun& run : runs_) run.tick();
+  if (!is_stopping_) report_failures();
   if (shared_ && files_ && !is_stopping_) shared_->tick();
   if (handover_ && !is_stopping_) handover_->tick();
+}
+
+bool Jobs::awaits_report(const JobRun& run) const {
+  return parts_.report_failure && !run.is_running() && has_unreported_failure(run.job());
+}
+
+/// The duty is saved with the job, so after a crash a failure may be reported twice, but is never lost.
+void Jobs::report_failures() {
+  constexpr std::chrono::seconds pause_after_error{5};
+  if (parts_.loop.clock().now() < next_report_) return;
+  for (JobRun& run : std::views::reverse(runs_)) {
+    if (!awaits_report(run)) continue;
+    if (parts_.report_failure(run.job()))
+      run.settle_report();
+    else
+      next_report_ = parts_.loop.clock().now() + pause_after_error;
+  }
+}
+
+std::vector<std::string> Jobs::machines_in_maintenance() {
+  std::vector<std::string> ids;
+  if (shared_ && shared_->has_majority())  // without one, the records of lost coordinators never end
+    for (const auto& [node, job] : shared_->restarting()) ids.push_back(node);
+  for (const JobRun& run : runs_) {
+    const auto* const patch = std::get_if<PatchJob>(&run.job().spec.work);
+    if (!run.is_running() || !(run.traits().restarts_nodes || (patch != nullptr && !patch->preview)))
+      continue;
+    for (const JobNode& node : run.job().nodes)
+      if (node.status == JobNodeStatus::running) ids.push_back(node.id);
+  }
+  return ids;
 }
 
 void Jobs::adopt(JobRecord job, const std::string& from, bool is_recent) {
@@ -140,13 +197,13 @@ void Jobs::drop(const std::string& id, const std::string& keeper) {
   std::erase_if(runs_, [&](const JobRun& each) { return &each == &run; });
 }
 
-/// Keeps the jobs that have ended last. One that is being read, or whose cancel is still to be delivered, stays beyond the
-/// limits.
+/// Keeps the jobs that have ended last. One that is being read or written, or whose cancel or failure is still to be
+/// delivered, stays beyond the limits.
 void Jobs::remove_old() {
   std::multimap<std::string_view, std::list<JobRun>::iterator, std::greater<>> ended;
   for (auto run = runs_.begin(); run != runs_.end(); ++run)
     if (!run->is_running() && run->job().group.empty()) ended.emplace(run->job().ended_at, run);
-  std::map<std::string_view, std::pair<std::size_t, std::uint64_t>> used;  // by quota
+  KeptJobs kept;
   const auto latest =
       std::ranges::find_if(runs_, [](const JobRun& run) { return run.traits().keeps_latest; });
   std::map<std::string, std::uint64_t>
@@ -156,12 +213,11 @@ void Jobs::remove_old() {
     oldest = std::min(oldest, run.job().attempt);
   }
   for (const auto& [time, run] : ended) {
-    auto& [count, bytes] = used[run->traits().quota];
-    bytes += run->feed()->log->bytes();
-    if (++count <= max_kept && (count == 1 || bytes <= max_kept_bytes)) continue;
+    const auto [count, fits] = kept.add(*run);
+    if (fits || run->is_writing()) continue;
     if (run == latest || run->job().attempt > oldest_attempts[run->job().first_attempt()]) continue;
     if (run->feed()->slowest_position(parts_.loop.clock().now()) ||
-        (run->job().has_undelivered_cancel() && count <= 2 * max_kept))
+        ((run->job().has_undelivered_cancel() || awaits_report(*run)) && count <= 2 * max_kept))
       continue;
     run->remove_files();
     runs_.erase(run);
@@ -191,7 +247,10 @@ Result<void> Jobs::check_room(const JobRecord& job) {
       if (run.job().is_joining && !run.job().group.empty()) coming += json::dump(run.job().to_saved()).size();
     if (auto room = shared_->check_room(job, coming); !room) return room;
   }
-  const auto may_wait = [](const JobRun& run) { return run.is_running() && run.job().spec.wait_offline; };
+  if (job.is_automatic()) return {};  // each schedule and each receiver has one job at a time
+  const auto may_wait = [](const JobRun& run) {
+    return run.is_running() && !run.job().is_automatic() && run.job().spec.wait_offline;
+  };
   if (job.spec.wait_offline &&
       std::ranges::count_if(runs_, may_wait) >= static_cast<std::ptrdiff_t>(max_waiting))
     return fail(
@@ -201,10 +260,11 @@ Result<void> Jobs::check_room(const JobRecord& job) {
         Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
   const std::string_view quota = traits_of(job.spec).quota;
   const auto is_busy = [&](const JobRun& run) {
-    return run.is_running() && run.traits().quota == quota && !run.job().only_awaits_machines();
+    return run.is_running() && run.traits().quota == quota && !run.job().only_awaits_machines() &&
+           !run.job().is_automatic();
   };
   const auto is_starting = [&](const auto& each) {
-    return traits_of(each->spec).quota == quota && !each->only_awaits_machines();
+    return traits_of(each->spec).quota == quota && !each->only_awaits_machines() && !each->is_automatic();
   };
   if (std::ranges::count_if(runs_, is_busy) + std::ranges::count_if(reserved(), is_starting) <
       static_cast<std::ptrdiff_t>(max_running))
@@ -341,6 +401,8 @@ void Jobs::retry(const Context& call, const std::string& job, const Value& optio
 
 bool Jobs::is_by_rule(const Context& call) const { return !caller_behind(call)->rules.empty(); }
 
+bool Jobs::is_of_runbook(const Context& call) const { return !caller_behind(call)->runbook.empty(); }
+
 void Jobs::check_visible(const Context& call, const std::string& job) const {
   if (is_by_rule(call) && !is_job_of(*caller_behind(call), job)) throw no_such_job(job);
 }
@@ -381,6 +443,15 @@ Value Jobs::cancel(const std::string& job) {
                 "has restarted");
   run.cancel();
   return run.document(true);
+}
+
+/// Nobody needs to be told that a person has cancelled a scheduled job.
+Value Jobs::cancel(const Context& call, const std::string& job) {
+  Value document = cancel(job);
+  if (JobRun& run = run_of(job); run.job().is_automatic() && run.job().stopped_by == "cancel" &&
+                                 !caller_behind(call)->subject.starts_with("service:"))
+    run.settle_report();
+  return document;
 }
 
 std::shared_ptr<const void> Jobs::when_revoked(const Context& call, const Value& credential,

@@ -35,6 +35,10 @@ class Jobs final : public system_service::NodeJobs {
   static constexpr std::size_t max_kept = 200;  ///< ended ones; all limits apply to each JobTraits::quota
   static constexpr std::uint64_t max_kept_bytes =
       std::uint64_t{256} * 1024 * 1024;  ///< of their output, on disk
+  /// Instead of these limits, for each schedule or receiver of notifications, and for all of them, also removed ones.
+  static constexpr std::size_t max_kept_per_schedule = 20, max_kept_automatic = 2500;
+  static constexpr std::uint64_t max_bytes_per_schedule = max_kept_bytes / 16,
+                                 max_automatic_bytes = 2 * max_kept_bytes;
 
   struct Parts {
     Executor& loop;
@@ -51,6 +55,7 @@ class Jobs final : public system_service::NodeJobs {
     /// JobIntake::retry, with the body of the request.
     std::function<void(const std::string& job, const Value& options, CallerPtr by, NodeDone done)> retry{};
     ResolveVar resolve_var{};
+    std::function<Result<void>(const JobRecord& job)> report_failure{};  ///< repeated until it succeeds
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);
@@ -95,13 +100,20 @@ class Jobs final : public system_service::NodeJobs {
   /// The documents of a job and its retries, as far as this node keeps them, the oldest first.
   [[nodiscard]] std::vector<Value> attempts_of(const std::string& first) const;
 
+  /// As JobSubmitter::machines_in_maintenance.
+  [[nodiscard]] std::vector<std::string> machines_in_maintenance();
+
   /// All of them, or only her own for a caller whom a rule has admitted.
   [[nodiscard]] std::vector<Value> list(const Caller& caller = {}, const std::string& node = {}) const;
   [[nodiscard]] Value find(const std::string& job) const override;
   [[nodiscard]] Value request_of(const std::string& job) const override;
   [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
                                                               system_service::JobQuery query) override;
-  Value cancel(const std::string& job) override;
+  Value cancel(const std::string& job);
+  Value cancel(const Context& call, const std::string& job) override;
+  [[nodiscard]] Value shown_request(const std::string& job) const override {
+    return run_of(job).job().shown_request();
+  }
   void retry(const Context& call, const std::string& job, const Value& options,
              system_service::DetachedCommands::Reply reply) override;
   [[nodiscard]] std::shared_ptr<const void> when_revoked(const Context& call, const Value& credential,
@@ -109,6 +121,7 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] bool is_revoked(const Value& credential) const override;
   [[nodiscard]] bool is_revocable(const Context& call) const override;
   [[nodiscard]] bool is_by_rule(const Context& call) const override;
+  [[nodiscard]] bool is_of_runbook(const Context& call) const override;
   void check_visible(const Context& call, const std::string& job) const override;
   [[nodiscard]] std::vector<Value> list_visible(const Context& call, const std::string& node) const override;
   [[nodiscard]] system_service::DetachedCommands* detached() const override { return parts_.detached; }
@@ -122,6 +135,8 @@ class Jobs final : public system_service::NodeJobs {
   void adopt(JobRecord job, const std::string& from, bool is_recent);
   void drop(const std::string& id, const std::string& keeper);
   void remove_old();
+  void report_failures();
+  [[nodiscard]] bool awaits_report(const JobRun& run) const;
   [[nodiscard]] JobRun* find_run(std::string_view job) const;
   void later(std::function<void()> action);
   [[nodiscard]] JobRun& run_of(const std::string& job) const;
@@ -137,7 +152,7 @@ class Jobs final : public system_service::NodeJobs {
   std::optional<SharedJobs> shared_;
   std::optional<OutputHandover> handover_;
   JobMachines machines_;
-  Instant machines_valid_until_{};
+  Instant machines_valid_until_{}, next_report_{};
   std::vector<std::weak_ptr<const JobRecord>> reserved_;
   std::map<std::string, NodeDone> end_listeners_;
   mutable std::list<JobRun> runs_;                             // the newest first

@@ -1,7 +1,9 @@
 #include "jobs/jobs_feature.hpp"
 
 #include "hosting/service_actions.hpp"
+#include "jobs/job_failure.hpp"
 #include "jobs/node_detached.hpp"
+#include "jobs/runbooks/runbooks.hpp"
 #include "model/rights.hpp"
 #include "service_layer/lists/selection.hpp"
 
@@ -25,7 +27,7 @@ void resolve_job_where(const NodeContext& node, const Caller& by, Value select, 
                     });
 }
 
-class JobsFeature final : public Feature {
+class JobsFeature final : public Feature, public JobSubmitter {
  public:
   explicit JobsFeature(NodeContext& node)
       : detached_(node, [this] { return jobs_.running_commands(); }),
@@ -36,15 +38,21 @@ class JobsFeature final : public Feature {
                [&node](const JobRecord& job, const std::string& from) {
                  node.audit.record_own("job.takeover", job.id + " from " + from);
                },
-               [&node] { return node.hubs(); }, std::bind_front(&JobsFeature::retry, this), node.resolve_var},
+               [&node] { return node.hubs(); }, std::bind_front(&JobsFeature::retry, this), node.resolve_var,
+               [&node](const JobRecord& job) {
+                 return node.report_failure ? node.report_failure(failure_of(job)) : Result<void>();
+               }},
               node.facts.node_id, node.home + "/jobs"),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),
                  std::bind_front(&resolve_job_where, std::cref(node)),
                  [&node](const auto& done) { node.refresh_labels ? node.refresh_labels(done) : done(true); },
-                 std::bind_front(&RestartChecks::forecast, &detached_.checks())}) {
-    node.jobs = &intake_;
+                 std::bind_front(&RestartChecks::forecast, &detached_.checks()),
+                 std::bind_front(&Runbooks::expand, &runbooks_)}),
+        runbooks_(node, jobs_) {
+    node.jobs = this;
     node.add_routes(job_routes(jobs_, intake_));
+    node.add_routes(runbook_routes(runbooks_));
     node.channels.add({.name = "input",
                        .open = std::bind_front(&NodeDetached::open_input, &detached_),
                        .admit = std::bind_front(&JobsFeature::admit_input, this, std::cref(node.peers))});
@@ -58,8 +66,39 @@ class JobsFeature final : public Feature {
     detached_.tick();
     jobs_.tick();
     intake_.tick();
+    runbooks_.tick();
   }
   void begin_stop() override { jobs_.stop(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return runbooks_.problems(); }
+
+  void submit(JobSpec spec, JobOrigin origin, NodeDone done) override {
+    intake_.submit(std::move(spec), std::move(origin), std::move(done));
+  }
+  void run_runbook(const std::string& name, const std::string& subject, Value env, NodeDone done) override {
+    const auto by = std::make_shared<Caller>();
+    by->subject = subject;
+    by->role = Role::admin;
+    submit({.env = std::move(env), .runbook = {name}}, {.by = by}, std::move(done));
+  }
+  [[nodiscard]] std::optional<Result<void>> outcome_of_job(const std::string& job) const override {
+    const JobRecord* const record = jobs_.record_of(job);
+    if (record == nullptr) return fail(no_such_job(job));
+    if (record->status == JobStatus::running) return std::nullopt;
+    return record->status == JobStatus::done ? Result<void>()
+                                             : fail(Errc::method_failed, failure_of(*record).text);
+  }
+  [[nodiscard]] Result<void> check_runbook(const std::string& name, bool takes_env) override {
+    if (const auto found = runbooks_.find(name); !found) return fail(found.error());
+    const auto spec =
+        takes_env ? runbooks_.expand({.env = Value{{"P2P_EVENT_ID", ""}}, .runbook = {name}}) : JobSpec();
+    return spec ? Result<void>() : fail(spec.error());
+  }
+  [[nodiscard]] std::vector<std::string> schedules_of(const std::string& user) const override {
+    return runbooks_.schedules_of(user);
+  }
+  [[nodiscard]] std::vector<std::string> machines_in_maintenance() override {
+    return jobs_.machines_in_maintenance();
+  }
 
  private:
   void retry(const std::string& job, const Value& body, CallerPtr by, NodeDone done) {
@@ -80,6 +119,7 @@ class JobsFeature final : public Feature {
   NodeDetached detached_;
   Jobs jobs_;
   JobIntake intake_;
+  Runbooks runbooks_;
 };
 
 }  // namespace
@@ -98,6 +138,7 @@ AuditRecord job_end_record(const JobRecord& job) {
       {"nodes", job.nodes.size()}, {"ok", document["success_count"]}, {"failed", std::move(failed)}};
   if (unknown.size() > 0) outcome.set("unknown", std::move(unknown));
   if (not_run.size() > 0) outcome.set("not_run", std::move(not_run));
+  if (!job.spec.runbook.name.empty()) outcome.set("runbook", job.spec.runbook.name);
   AuditRecord record;
   set_actor(record, job.by);
   record.action = "job.end";

@@ -135,7 +135,15 @@ void add_keys(MergedTable& merged, User& user, const User& same) {
 /// Adds the rules of the same user in another table, up to the limit.
 void add_rules(MergedTable& merged, User& user, const User& same) {
   for (const Rule& rule : same.rules) {
-    if (std::ranges::find(user.rules, rule.id, &Rule::id) != user.rules.end()) continue;
+    if (const auto own = std::ranges::find(user.rules, rule.id, &Rule::id); own != user.rules.end()) {
+      if (own->expires == rule.expires) continue;
+      const WallTime earlier =
+          std::min(own->expires.value_or(WallTime::max()), rule.expires.value_or(WallTime::max()));
+      own->expires = earlier;
+      merged.notes.push_back(fmt::format("the rule {} of {} keeps the earlier of two expiry times, {}",
+                                         rule.id, user.name, rfc3339(earlier)));
+      continue;
+    }
     const bool fits = user.rules.size() < TokenOrigin::max_rules;
     if (fits)
       user.rules.push_back(rule);

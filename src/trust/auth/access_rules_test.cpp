@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "auth/access_merge.hpp"
+#include "base/json.hpp"
 
 namespace p2p {
 namespace {
@@ -82,6 +83,23 @@ TEST(AccessRules, a_merge_keeps_every_rule_that_no_table_has_removed) {
     for (const std::string& id : rule_ids(of_worker))
       EXPECT_TRUE(expected.contains(id) && !id.starts_with("lost"));
   }
+}
+
+TEST(AccessRules, an_expiry_is_stored_as_an_unknown_action_and_a_merge_keeps_the_earlier_one) {
+  AccessTable permanent = table_with_eve();
+  Rule rule = logs_rule("a");
+  ASSERT_TRUE(permanent.add_rule("eve", rule));
+  AccessTable limited = permanent;
+  rule.expires = rules_day;
+  ASSERT_TRUE(limited.add_rule("eve", rule));
+  const Value stored = json::parse(limited.serialise().reveal()).value();
+  ASSERT_EQ(stored["users"][0]["rules"].size(), 1U);
+  EXPECT_EQ(Rule::read(stored["users"][0]["rules"][0]).value().kind(), std::nullopt);
+  limited = AccessTable::parse(limited.serialise().reveal()).value();
+  EXPECT_TRUE(limited.users.at(0).rules.at(0).is_like(rule));
+  for (const MergedTable& merged : {merge_tables(permanent, limited, "merger", rules_day),
+                                    merge_tables(limited, permanent, "merger", rules_day)})
+    EXPECT_EQ(merged.table.users.at(0).rules.at(0).expires, rules_day);
 }
 
 }  // namespace

@@ -226,6 +226,10 @@ Result<void> AccessTable::remove_api_key(std::string_view id, WallTime now) {
 Result<void> AccessTable::add_rule(std::string_view user, Rule rule) {
   User* const found = find(users, user);
   if (found == nullptr) return no_user(user);
+  if (const auto same = std::ranges::find(found->rules, rule.id, &Rule::id); same != found->rules.end()) {
+    same->expires = rule.expires;
+    return {};
+  }
   if (found->rules.size() >= TokenOrigin::max_rules)
     return fail(Errc::conflict, fmt::format("{} has reached the limit of {} rules; remove one first", user,
                                             TokenOrigin::max_rules));

@@ -226,7 +226,7 @@ struct AccessTable {
   [[nodiscard]] Result<void> add_api_key(std::string_view user, ApiKey key);
   /// The tokens of its user are revoked as well: some were issued for this key. not_found.
   [[nodiscard]] Result<void> remove_api_key(std::string_view id, WallTime now);
-  /// not_found, or conflict when there are too many.
+  /// not_found, or conflict when there are too many. Of a rule that the user has, it changes the expiry.
   [[nodiscard]] Result<void> add_rule(std::string_view user, Rule rule);
   /// not_found.
   [[nodiscard]] Result<void> remove_rule(std::string_view id);

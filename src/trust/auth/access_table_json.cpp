@@ -1,6 +1,7 @@
 // AccessTable as JSON: times in seconds since 1970, keys in base64url. Members that later releases have added are optional,
 // and earlier releases ignore them.
 #include <algorithm>
+#include <charconv>
 #include <concepts>
 #include <utility>
 
@@ -54,8 +55,25 @@ Value row_of(const ApiKey& key) {
   return row;
 }
 
+/// The action of a rule that expires is "until:SECONDS:ACTION". Earlier releases would drop a new member, and so make the rule
+/// permanent. They keep an unknown action as it is, and it allows nothing there.
+constexpr std::string_view expiry_prefix = "until:";
+
+void read_expiry(Rule& rule) {
+  if (!rule.action.starts_with(expiry_prefix)) return;
+  std::int64_t time = 0;
+  const char* const end =
+      std::from_chars(&rule.action[expiry_prefix.size()], &rule.action[rule.action.size()], time).ptr;
+  if (*end != ':' || time <= 0 || time > max_time) return;
+  rule.expires = WallTime(std::chrono::seconds(time));
+  rule.action.erase(0, static_cast<std::size_t>(end + 1 - rule.action.data()));
+}
+
 Value rule_row(const Rule& rule) {
   return rule.to_value()
+      .set("action", rule.expires ? fmt::format("{}{}:{}", expiry_prefix, time_value(*rule.expires).as_int(),
+                                                rule.action)
+                                  : rule.action)
       .set("id", rule.id)
       .set("created", time_value(rule.created))
       .set("by", rule.created_by);
@@ -130,6 +148,7 @@ Rule read_rule(Reader& reader, const Value& row) {
   Result<Rule> rule = Rule::read(row);
   reader.expect(rule.has_value());
   if (!rule) return {};
+  read_expiry(*rule);
   rule->id = reader.text(row, "id");
   rule->created = reader.time(row, "created");
   rule->created_by = reader.text(row, "by");

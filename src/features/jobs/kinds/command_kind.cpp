@@ -56,7 +56,7 @@ class CommandKind final : public JobKind {
                   "wait_offline_ms (--wait-offline): cannot be combined with env or stdin, because their "
                   "values are never stored",
                   Value{{"hint", "let the command read its input from a file on the machine"}});
-    if (auto valid = check_job_var_names(command, spec.env); !valid) return valid;
+    if (auto valid = check_job_var_names(command, env_with_params(spec)); !valid) return valid;
     return check_what_runs(command);
   }
 
@@ -91,7 +91,8 @@ class CommandKind final : public JobKind {
 
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
                                         const Rights::Nodes& nodes) const override {
-    if (auto allowed = admit_job_vars(of(spec), *by); !allowed) return fail(allowed.error());
+    if (auto allowed = admit_job_vars(of(spec), *by); !allowed && spec.runbook.name.empty())
+      return fail(allowed.error());
     return JobKind::admit(spec, rights, by, nodes);
   }
 

@@ -67,7 +67,7 @@ class RebootKind final : public JobKind {
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
                                         const Rights::Nodes& nodes) const override {
     Result<CallerPtr> admitted = JobKind::admit(spec, rights, by, nodes);
-    if (!admitted) return admitted;
+    if (!admitted || !spec.runbook.name.empty()) return admitted;
     return rights.admit_job(*admitted, {}, options(of(spec)), nodes);  // the check runs as root
   }
 

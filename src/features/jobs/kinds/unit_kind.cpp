@@ -193,7 +193,7 @@ class UnitKind final : public JobKind {
     if (!has_unit_scope(*by))
       return fail(Errc::forbidden, "the token lacks the scope rpc:system/service_action or admin:broadcast",
                   Value{{"reason", "scope"}, {"hint", "use a token that was issued with both scopes"}});
-    return rights.admit(by, traits(spec).right, nodes);
+    return rights.admit(by, traits_of(spec).right, nodes);
   }
 
   [[nodiscard]] std::unique_ptr<MachineCall> make_call(CommandCalls& calls, MachineCall::Where where,

@@ -26,6 +26,7 @@ constexpr Column rule_columns[] = {
     {.title = "AS", .member = "as"},
     {.title = "PORTS", .member = "ports"},
     {.title = "MACHINES", .member = "machines", .cell = Cell::count, .drop_order = 1},
+    {.title = "EXPIRES", .member = "expires", .hides_if_empty = true},
 };
 
 std::string rule_summary(const Value& document) { return quantity(document["rules"].size(), "rule"); }
@@ -37,8 +38,9 @@ std::string rule_sentence(const Value& rule, std::string_view verb) {
   std::string text = fmt::format("{} {} {}", cell_text(rule["user"]), verb, cell_text(rule["action"]));
   if (!rule["as"].is_null()) text += " as " + cell_text(rule["as"]);
   if (rule["ports"].size() > 0) text += " to port " + cell_text(rule["ports"]);
-  if (rule["machines"].size() == 0) return text;
-  return text + " on " + cell_text(names_text(rule["machines"].get<std::vector<std::string>>()));
+  if (rule["machines"].size() > 0)
+    text += " on " + cell_text(names_text(rule["machines"].get<std::vector<std::string>>()));
+  return rule["expires"].is_null() ? text : text + " until " + cell_text(rule["expires"]);
 }
 
 void print_rule_warnings(CliContext& cli, const Value& rule, const std::string& prefix) {
@@ -47,33 +49,46 @@ void print_rule_warnings(CliContext& cli, const Value& rule, const std::string& 
     cli.terminal.err("warning: " + prefix + cell_text(warning) + '\n');
 }
 
-Value new_rule_body(const Invocation& args) {
+Result<Value> new_rule_body(const Invocation& args) {
   Value body{{"user", args.text("USER")},
              {"action", args.text("ACTION")},
              {"nodes", Array(args.all("node").begin(), args.all("node").end())},
              {"labels", Array(args.all("label").begin(), args.all("label").end())}};
   if (args.has("as")) body.set("as", args.text("as"));
+  const auto lifetime = args.duration("expires", {});
+  if (!lifetime) return fail(lifetime.error());
+  if (args.has("expires"))
+    body.set("ttl_seconds", std::chrono::ceil<std::chrono::seconds>(*lifetime).count());
   Value ports = Value::array();
   for (const std::string& port : args.values_of("port")) ports.push_back(parse_amount(port));
   return body.set("ports", std::move(ports)).set("dry_run", args.has("dry-run"));
 }
 
 Result<int> add_rule(const Invocation& args, CliContext& cli) {
+  const Result<Value> body = new_rule_body(args);
+  if (!body) return fail(body.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   const std::string what = fmt::format("allow {} {}", args.text("USER"), args.text("ACTION"));
   if (auto agreed = args.has("dry-run") ? Result<void>() : confirm(args, cli, **session, what); !agreed)
     return fail(agreed.error());
-  const Result<Value> response = (*session)->client().post("/admin/rules", new_rule_body(args));
+  const Result<Value> response = (*session)->client().post("/admin/rules", *body);
+  if (!response && response.error().code() == Errc::invalid_request && args.has("expires"))
+    return fail(
+        Error(response.error())
+            .with("hint", "no rule was added; --expires requires a coordinator newer than release 1.2.0"));
   if (!response) return fail(response.error());
   const Value& rule = (*response)["rule"];
   print_rule_warnings(cli, rule, "");
   const std::string id = string_or_empty(rule["id"]);
-  const std::string label = id.empty()                            ? "dry run, nothing was changed"
-                            : (*response)["added"] == Value(true) ? "rule " + id
-                                                                  : "rule " + id + " exists already";
-  return report_change(cli, *response,
-                       label + ": " + rule_sentence(rule, id.empty() ? "could use" : "may use"));
+  const bool is_changed = (*response)["expiry_changed"] == Value(true),
+             is_plan = id.empty() || (is_changed && args.has("dry-run"));
+  const std::string label =
+      is_plan                               ? "dry run, nothing was changed"
+      : (*response)["added"] == Value(true) ? "rule " + id
+      : !is_changed                         ? "rule " + id + " exists already"
+                    : "rule " + id + (rule["expires"].is_null() ? " no longer expires" : " has a new expiry");
+  return report_change(cli, *response, label + ": " + rule_sentence(rule, is_plan ? "could use" : "may use"));
 }
 
 /// A user who is not an administrator gets her own.
@@ -130,8 +145,8 @@ Command allow_command() {
       .name = "allow",
       .purpose = "let a user do one action on some machines (also ls, rm)",
       .run = &add_rule,
-      .arguments = user_and_action(
-          "run, shell, cp, forward, reboot, logs, unit:GLOB, call:SERVICE/METHOD or deploy:SERVICE"),
+      .arguments = user_and_action("run, shell, cp, forward, reboot, logs, unit:GLOB, call:SERVICE/METHOD, "
+                                   "deploy:SERVICE or runbook:NAME"),
       .options =
           {{.names = "--node",
             .value = "GLOB",
@@ -151,12 +166,14 @@ Command allow_command() {
             .purpose =
                 "a port on the machines that the user may forward to; required for forward; repeatable",
             .repeatable = true},
+           {"--expires", "DUR",
+            "remove the rule after this time, such as 8h or 30d; allowing the same again replaces the time"},
            {.names = "--dry-run",
             .purpose = "print the matching machines and any warnings, without adding the rule"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin allow eve unit:nginx --label team=shop",
                    "p2p_admin allow dan shell --node 'db-*' --as postgres",
-                   "p2p_admin allow dan forward --node db-1 --port 5432"},
+                   "p2p_admin allow dan forward --node db-1 --port 5432 --expires 8h"},
       .subcommands = {ls, rm},
       .description =
           "A rule grants a right in addition to those of the user's role. It also applies to machines that "

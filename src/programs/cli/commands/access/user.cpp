@@ -81,7 +81,13 @@ Result<int> remove_user(const Invocation& args, CliContext& cli, NodeSession& se
   P2PClient& client = session.client();
   const Result<Value> removed = client.remove("/admin/users/" + percent_encoded(name));
   if (!removed) return fail(with_user_hint(client, name, removed.error()));
-  return report_change(cli, *removed, name + " no longer has access");
+  const int status = report_change(cli, *removed, name + " no longer has access");
+  if (const Value& schedules = (*removed)["schedules"];
+      schedules.size() > 0 && !is_machine_readable(cli.output))
+    cli.terminal.out(fmt::format(
+        "the schedules that {} wrote continue: {}; review them with `p2p_admin runbook ls NAME`\n", name,
+        cell_text(schedules)));
+  return status;
 }
 
 }  // namespace

@@ -1,0 +1,163 @@
+#include "jobs/runbooks/runbooks.hpp"
+
+#include <algorithm>
+
+#include "jobs/job_kind.hpp"
+#include "service_layer/lists/selection.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr TableSpec runbook_table_spec{
+    .format = {.name = "runbooks", .prefix = "runbooks\n", .max_bytes = 3 * RunbookTable::max_export},
+    .path = "/peer/runbooks",
+    .tag = {},
+    .logger = "Jobs",
+    .is_for_coordinators = true};
+
+}  // namespace
+
+Runbooks::Runbooks(NodeContext& node, const Jobs& jobs)
+    : node_(node),
+      table_(node.peers, node.leadership, node.log, node.state, runbook_table_spec, "runbooks"),
+      scheduler_(node, jobs,
+                 {std::bind_front(&Runbooks::schedules, this),
+                  [&node](const std::string& name, CallerPtr by, NodeDone done) {
+                    node.jobs->submit({.runbook = {name}}, {.by = std::move(by)}, std::move(done));
+                  }}) {}
+
+void Runbooks::tick() {
+  if (node_.is_stopping) return;
+  table_.tick();
+  scheduler_.tick();
+}
+
+std::vector<FeatureProblem> Runbooks::problems() const {
+  std::vector<FeatureProblem> all = scheduler_.problems();
+  if (std::string text = table_.problem(); !text.empty()) all.push_back({"runbook", std::move(text)});
+  return all;
+}
+
+Result<const Runbook*> Runbooks::find(const std::string& name) {
+  if (auto readable = table(); !readable) return fail(readable.error());
+  if (const auto& all = table_.snapshot().runbooks; all.contains(name)) return &all.at(name);
+  return fail(Errc::not_found, "no runbook " + name.substr(0, 64), Value{{"hint", "p2p_admin runbook ls"}});
+}
+
+Result<JobSpec> Runbooks::expand(const JobSpec& request) {
+  const std::string& name = request.runbook.name;
+  const Result<const Runbook*> runbook = find(name);
+  // For a retry, not_found would mean that another coordinator keeps the job.
+  if (!runbook && runbook.error().code() == Errc::not_found && !request.retry_of.empty())
+    return runbook_error(name, {Errc::conflict, "it has been removed, so the job cannot be retried"});
+  if (!runbook) return fail(runbook.error());
+  Result<JobSpec> spec = (*runbook)->expand(request);
+  return spec ? spec : runbook_error(name, spec.error());
+}
+
+Result<Scheduler::Schedules> Runbooks::schedules() {
+  if (auto readable = table(); !readable) return fail(readable.error());
+  Scheduler::Schedules all;
+  for (const auto& entry : table_.snapshot().runbooks)
+    if (const auto& schedule = entry.second.schedule) all.emplace(entry.first, *schedule);
+  return all;
+}
+
+std::vector<std::string> Runbooks::schedules_of(const std::string& user) const {
+  std::vector<std::string> names;
+  for (const auto& [name, runbook] : table_.snapshot().runbooks)
+    if (runbook.schedule && runbook.updated_by == user) names.push_back(name);
+  return names;
+}
+
+Value Runbooks::describe(const Runbook& runbook, const Caller& reader) {
+  Value row = runbook.definition();
+  if (reader.role != Role::admin)
+    std::erase_if(row.make_object(), [](const Member& each) { return each.first == "job"; });
+  return row.set("kind", kind_of(read_job_spec(runbook.job).value_or(JobSpec())).name())
+      .set("select", runbook.job["select"])
+      .set("updated_by", runbook.updated_by)
+      .set("updated_at", runbook.updated_at)
+      .set("schedule", runbook.schedule ? scheduler_.describe(runbook.name, *runbook.schedule) : Value());
+}
+
+// ---------------------------------------------------------------- changes
+
+void Runbooks::change(RunbookChange change, CallerPtr by, NodeDone done) {
+  if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
+  std::vector<Runbook> by_facts;
+  for (const auto& [name, runbook] : std::as_const(change.set))
+    if (!runbook.job["select"]["where"].is_null()) by_facts.push_back(runbook);
+  check_conditions(
+      std::move(by_facts), by,
+      [this, change = std::move(change), by, done = std::move(done)](const Result<void>& valid) mutable {
+        valid ? commit(change, by->subject, std::move(done)) : done(fail(valid.error()));
+      });
+}
+
+void Runbooks::check_conditions(std::vector<Runbook> left, CallerPtr by,
+                                std::move_only_function<void(Result<void>)> done) {
+  if (left.empty()) return done({});
+  const Value select = std::as_const(left).back().job["select"];
+  resolve_selection(node_.api, node_.view, *by, select,
+                    [this, left = std::move(left), by,
+                     done = std::move(done)](const Result<ResolvedSelection>& found) mutable {
+                      if (!found) return done(runbook_error(left.back().name, found.error()));
+                      left.pop_back();
+                      check_conditions(std::move(left), by, std::move(done));
+                    });
+}
+
+Result<Value> Runbooks::plan(const RunbookChange& change) {
+  if (auto readable = table(); !readable) return fail(readable.error());
+  if (auto known = find(change.remove); !known && !change.remove.empty()) return fail(known.error());
+  Value next = Value::object();
+  for (const auto& entry : change.set)
+    if (const auto& schedule = entry.second.schedule) {
+      const Result<Value> times = schedule->next_times(node_.clock.wall());
+      if (!times) return runbook_error(entry.first, times.error());
+      next.set(entry.first, *times);
+    }
+  RunbookTable trial = table_.snapshot();
+  Result<Value> outcome = change.apply(trial, {}, {});
+  if (outcome)
+    outcome->set("warnings", rule_warnings(*outcome))
+        .set("next", std::move(next))
+        .set("dry_run", change.is_dry_run);
+  return outcome;
+}
+
+/// A rule outlasts its runbook, and applies to the next one of that name.
+Array Runbooks::rule_warnings(const Value& outcome) const {
+  Array warnings;
+  for (const auto& [user, holder] : node_.peers.rights().holders())
+    for (const Rule& rule : holder.rules) {
+      if (rule.kind() != Action::runbook) continue;
+      const std::string name = rule.action.substr(rule.action.find(':') + 1);
+      if (std::ranges::count(outcome["added"].as_array(), Value(name)) > 0)
+        warnings.emplace_back(fmt::format("rule {} already lets {} run {}", rule.id, user, name));
+      if (std::ranges::count(outcome["removed"].as_array(), Value(name)) > 0)
+        warnings.emplace_back(fmt::format(
+            "rule {0} would let {1} run a new runbook named {2}; remove it with `p2p_admin allow rm {0}`",
+            rule.id, user, name));
+    }
+  return warnings;
+}
+
+void Runbooks::commit(const RunbookChange& change, const std::string& user, NodeDone done) {
+  Result<Value> outcome = plan(change);
+  if (!outcome || change.is_dry_run) return done(std::move(outcome));
+  table_.propose(
+      [&](RunbookTable& next) {
+        const Result<Value> applied = change.apply(next, user, node_.clock.wall());
+        return applied ? Result<void>() : fail(applied.error());
+      },
+      [result = *outcome, done = std::move(done)](const Result<Confirmations>& others) mutable {
+        if (!others) return done(fail(others.error()));
+        done(
+            result.set("confirmed", others->confirmed).set("unreachable", string_array(others->unreachable)));
+      });
+  scheduler_.changed();
+}
+
+}  // namespace p2p

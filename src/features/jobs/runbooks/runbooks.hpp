@@ -1,0 +1,47 @@
+// Runbooks: the cluster's runbooks, in runbooks.json on each coordinator, with the Scheduler that starts them.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it.
+#pragma once
+
+#include "jobs/runbooks/runbook.hpp"
+#include "jobs/schedules/scheduler.hpp"
+
+namespace p2p {
+
+class Runbooks {
+ public:
+  Runbooks(NodeContext& node, const Jobs& jobs);
+
+  [[nodiscard]] Result<const RunbookTable*> table() { return table_.read(); }
+  /// Valid until the table changes.
+  [[nodiscard]] Result<const Runbook*> find(const std::string& name);
+  /// Runbook::expand. It does not check rights.
+  [[nodiscard]] Result<JobSpec> expand(const JobSpec& request);
+  /// A row of GET /runbooks.
+  [[nodiscard]] Value describe(const Runbook& runbook, const Caller& reader);
+  [[nodiscard]] std::vector<std::string> schedules_of(const std::string& user) const;
+  /// `done` runs when the other coordinators have the change, or were found out of reach.
+  void change(RunbookChange change, CallerPtr by, NodeDone done);
+  [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
+
+  /// Call it once a second.
+  void tick();
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
+
+ private:
+  [[nodiscard]] Result<Scheduler::Schedules> schedules();
+  void check_conditions(std::vector<Runbook> left, CallerPtr by,
+                        std::move_only_function<void(Result<void>)> done);
+  [[nodiscard]] Result<Value> plan(const RunbookChange& change);
+  [[nodiscard]] Array rule_warnings(const Value& outcome) const;
+  void commit(const RunbookChange& change, const std::string& user, NodeDone done);
+
+  NodeContext& node_;
+  CoordinatorTable<RunbookTable> table_;
+  Scheduler scheduler_;
+};
+
+[[nodiscard]] std::vector<Route> runbook_routes(Runbooks& runbooks);
+
+}  // namespace p2p

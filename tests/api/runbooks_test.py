@@ -1,0 +1,147 @@
+"""Runbooks in local mode: how they are stored, and which jobs they become."""
+
+import node as harness
+from cluster_kit import ClusterCase
+from wire import until
+
+WORD = {"name": "word", "pattern": "[a-z]+", "default": "plain"}
+
+
+def book(name="note", job=None, **more):
+    return {"name": name, "job": job or {"command": "true"}, **more}
+
+
+def apply(node, *runbooks, **options):
+    answer = node.post("/runbooks", {"runbooks": runbooks, **options})
+    assert answer.status == 200, answer
+    return answer.json
+
+
+def ended(node, answer):
+    assert answer.status == 200, answer
+    path = "/jobs/" + answer.json["job_id"]
+    until(lambda: node.get(path).json["ended_at"], "the job ends", 60)
+    return node.get(path).json
+
+
+class OneNode(harness.NodeCase):
+    def assert_refused(self, answer, text):
+        self.assertIn(answer.status, range(400, 500), answer)
+        self.assertIn(text, answer.json["detail"])
+
+    def test_a_parameter_with_quotes_and_backticks_arrives_unchanged(self):
+        file = self.node.folders.root / "received"
+        value = "it's \"a\" `id` $(id) $HOME \\n; größe\r\n*"
+        for form in ("command", "script"):
+            apply(self.node, book(job={form: f'printf %s "$P2P_PARAM_WORD $P2P_PARAM_ANY_TEXT" > {file}'},
+                                  params=[WORD, {"name": "any_text", "pattern": "(?s).*"}]))
+            job = ended(self.node, self.node.post("/jobs", {"runbook": "note", "params": {"any_text": form + value}}))
+            self.assertEqual(file.read_bytes().decode(), f"plain {form}{value}")
+            [start] = [each["params"] for each in self.node.audit()
+                       if (each["action"], each["object"]) == ("job.start", job["job_id"])]
+            for document in (job, start, self.node.get("/jobs?runbook=note").json["jobs"][0]):
+                self.assertEqual((document["runbook"], document["params"]), ("note", {"word": "plain", "any_text": form + value}))
+
+    def test_wrong_parameters_and_overrides_start_nothing(self):
+        apply(self.node, book("strict", params=[{"name": "word", "pattern": "a|[b-z\\x00]+"}]))
+        for value in ("a;id", "b\n", "ab", "", "b\0", "b" * 2049, 7, None):
+            self.assert_refused(self.node.post("/jobs", {"runbook": "strict", "params": {"word": value}}), "parameter word")
+        body = {"runbook": "strict", "params": {"word": "a"}}
+        self.assert_refused(self.node.post("/jobs", body | {"params": {"wrod": "a"}}), "unknown parameter wrod; it takes word")
+        for member, value in {"command": "id", "env": {"A": "b"}, "stdin": True, "as": "root", "force": True, "vars": ["A"],
+                              "batch": 9, "timeout_ms": 0, "arguments": ["x"], "retry_of": "a-b", "reboot": {}}.items():
+            self.assert_refused(self.node.post("/jobs", body | {member: value}), member + ": not valid with runbook")
+        self.assertError(self.node.post("/jobs", {"runbook": "missing"}), 404, "not_found")
+        self.assertEqual(self.node.get("/jobs?runbook=strict").json["jobs"], [])
+
+    def test_one_bad_runbook_refuses_the_whole_request(self):
+        for text, bad in (("name:", book("Bad name")), ("defined twice", book("good")), ("unknown member", book(parms=[])),
+                          ("invalid pattern", book(params=[WORD | {"pattern": "(a"}])),
+                          ("the default does not match", book(params=[WORD | {"default": "A"}])),
+                          ("declared twice", book(params=[WORD, WORD])),
+                          ("only commands and scripts", book(job={"reboot": {"check": "true"}}, params=[WORD])),
+                          ("P2P_PARAM_WORD", book(job={"command": "true", "vars": ["P2P_PARAM_WORD"]}, params=[WORD])),
+                          ("env: not valid", book(job={"command": "true", "env": {"A": "b"}})),
+                          ("runbook: not valid", book(job={"runbook": "good"})),
+                          ("select", book(job={"command": "true", "select": {"lables": ["a=b"]}})),
+                          ("select", book(job={"command": "true", "select": {"nodes": []}})),
+                          ("runbook note", book(job={"command": "true", "select": {"where": ["=="]}})),
+                          ("needs a default", book(params=[WORD | {"default": None}], schedule={"cron": "0 0 1 1 *"})),
+                          ("cron", book(schedule={"cron": "61 * * * *"})),
+                          ("Mars/Base", book(schedule={"cron": "0 0 1 1 *", "zone": "Mars/Base"})),
+                          ("900 KiB", book(job={"script": "#" * 950_000}))):
+            with self.subTest(text):
+                self.assert_refused(self.node.post("/runbooks", {"runbooks": [book("good"), bad]}), text)
+        self.assertError(self.node.get("/runbooks/good"), 404, "not_found")
+
+    def test_an_export_applies_without_changes_and_only_prune_removes(self):
+        yearly = book("b", schedule={"cron": "0 0 29 2 *"})
+        self.assertEqual(len(apply(self.node, book("a"), yearly, book("c"), prune=True)["next"]["b"]), 3)
+        self.assertTrue(self.node.post("/runbooks/b/pause", {}).json["paused"])
+        self.assertError(self.node.post("/runbooks/a/pause", {}), 404, "not_found")
+        export = self.node.get("/runbooks?export=1").json
+        self.assertEqual(apply(self.node, *export["runbooks"])["unchanged"], ["a", "b", "c"])
+        wanted = (book("a"), yearly | {"description": "new"}, book("d"))
+        plan = apply(self.node, *wanted, prune=True, dry_run=True)
+        self.assertEqual([plan[key] for key in ("unchanged", "changed", "removed", "added")], [["a"], ["b"], ["c"], ["d"]])
+        self.assertEqual(self.node.get("/runbooks?export=1").json, export)
+        for prune, names in ((False, "abcd"), (True, "abd")):
+            apply(self.node, *wanted, prune=prune)
+            self.assertEqual([row["name"] for row in self.node.get("/runbooks").json["runbooks"]], list(names))
+        self.assertTrue(self.node.get("/runbooks/b").json["schedule"]["paused"])
+        self.assertFalse(self.node.post("/runbooks/b/resume", {}).json["paused"])
+
+    def test_a_retry_is_refused_after_an_edit_but_a_key_still_finds_its_job(self):
+        apply(self.node, book("flaky", {"command": "exit 3"}))
+        body = {"runbook": "flaky", "key": "once"}
+        job = ended(self.node, self.node.post("/jobs", body))["job_id"]
+        self.assertEqual(ended(self.node, self.node.post(f"/jobs/{job}/retry", {}))["runbook"], "flaky")
+        apply(self.node, book("flaky"))
+        self.assertEqual(self.node.post("/jobs", body).json["job_id"], job)
+        self.assert_refused(self.node.post(f"/jobs/{job}/retry", {}), "has been edited")
+        for status in (200, 404):
+            self.assertEqual(self.node.request("DELETE", "/runbooks/flaky", token=self.node.token()).status, status)
+        self.assert_refused(self.node.post(f"/jobs/{job}/retry", {}), "has been removed")
+
+    def test_no_token_poses_as_a_schedule_or_gains_commands_through_one(self):
+        for subject in ("schedule:note", "notify:mail"):
+            self.assertError(self.node.request("POST", "/auth/token", {"node_id": subject}), 422, "invalid_params")
+        apply(self.node, book())
+        for token in (self.node.token("operator"), self.node.token(scopes=["admin:broadcast", "rpc:system/service_action"])):
+            for path, body in (("/runbooks", {"runbooks": [book()]}), ("/jobs", {"runbook": "note"})):
+                self.assertError(self.node.request("POST", path, body, token), 403, "forbidden")
+
+
+class TwoNodes(ClusterCase):
+    def test_a_caller_only_narrows_the_selection_and_parameters_survive_a_crash(self):
+        first = self.coordinator()
+        second = self.worker(first)
+        self.wait_all_see([first, second])
+        linux = {"where": ["os.id!=none"]}
+        apply(first, book(job={"command": "true", "select": {"role": "worker", **linux}}))
+
+        def plan(select):
+            answer = first.post("/jobs", {"runbook": "note", "select": select, "dry_run": True})
+            return [row["node_id"] for row in answer.json["nodes"]] if answer.status == 200 else answer.json["detail"]
+
+        until(lambda: plan(None) == [second.id], lambda: str(plan(None)), 60)
+        for select in ({}, {"nodes": ["*"]}, {"nodes": [second.id]}, {"among": [first.id, second.id]}, linux):
+            self.assertEqual(plan(select), [second.id])
+        for select in ({"nodes": [first.id, second.id]}, {"role": "coordinator"}, {"nodes": ["unknown"]}):
+            self.assertIn("does not select", plan(select))
+
+        runs, go = self.folders.root / "runs", self.folders.root / "go"
+        apply(first, book(job={"command": f"echo $P2P_PARAM_WORD >> {runs}; until [ -e {go} ]; do sleep 0.1; done",
+                               "first": [second.id]}, params=[WORD]))
+        job = first.post("/jobs", {"runbook": "note", "params": {"word": "kept"}})
+        until(runs.exists, "the first command runs")
+        self.kill(first)
+        first = self.coordinator(port=first.port)
+        go.touch()
+        self.assertEqual(ended(first, job)["status"], "done")
+        self.assertEqual(runs.read_text(), "kept\n" * 2)
+        self.assertEqual(first.get("/runbooks/note").json["params"], [WORD])
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,25 @@
+// The body of POST /runbooks: an accepted one survives its table and an export, and its jobs can be saved and read back.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+
+#include "base/json.hpp"
+#include "jobs/job_request.hpp"
+#include "jobs/runbooks/runbook.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace p2p;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  (void)RunbookTable::parse(text);
+  const Result<RunbookChange> change = RunbookChange::read(json::parse(text).value_or(Value()));
+  RunbookTable table;
+  if (!change || !change->apply(table, "ann", {})) return 0;
+  const Result<RunbookTable> stored = RunbookTable::parse(table.serialise());
+  if (!stored || stored->exported() != table.exported() || !RunbookChange::read(stored->exported()))
+    std::abort();
+  for (const auto& [name, runbook] : table.runbooks) {
+    const Result<JobSpec> spec = runbook.expand({});
+    if (spec ? !read_saved_request(saved_request(*spec)) : runbook.schedule.has_value()) std::abort();
+  }
+  return 0;
+}
