@@ -10,6 +10,7 @@ install(DIRECTORY ${packaging}/upgrade ${packaging}/patch DESTINATION ${private}
   PATTERN start PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 # No conffile: `setup` edits it, so dpkg would ask about it whenever the template changes. postinst copies it.
 install(FILES ${packaging}/config.toml DESTINATION share/p2p_admin ${system})
+install(PROGRAMS ${packaging}/runbooks/mail.sh DESTINATION share/p2p_admin/runbooks ${system})
 install(FILES ${packaging}/needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME p2p-admin.conf ${system})
 install(PROGRAMS ${packaging}/upgrade/start DESTINATION ${private}/patch ${system})
 install(DIRECTORY DESTINATION /etc/p2p_admin/services ${system})

@@ -9,10 +9,10 @@ set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_NAME p2p-admin)
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CPACK_P2P_LIBRARIES})
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, python3 (>= 3.11)")
-# For services with a requirements.txt, and for logins in the Python client. A node needs neither.
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS "python3-venv, python3-cryptography")
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SUGGESTS "p2p-admin-dev, etcd-server, libpam-systemd, redis-server")
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, python3 (>= 3.11), tzdata")
+# For services with a requirements.txt, for logins in the Python client, and for webhooks. A node needs none of them.
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS "python3-venv, python3-cryptography, ca-certificates")
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SUGGESTS "p2p-admin-dev, curl, etcd-server, libpam-systemd, redis-server")
 set(CPACK_DEBIAN_P2P-ADMIN_DESCRIPTION "commands and remote calls on a fleet of machines
 One program runs on every machine. It finds the others, runs the services that
 are dropped into a folder, and makes their methods callable from everywhere:

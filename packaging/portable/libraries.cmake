@@ -25,7 +25,7 @@ p2p_import(LibArchive::LibArchive ${debian}/libarchive.a ZLIB::ZLIB)
 foreach(headers_only CLI11::CLI11 Boost::headers Boost::boost)
   p2p_import(${headers_only})
 endforeach()
-set(ENV{PKG_CONFIG_LIBDIR} ${debian}/pkgconfig)   # for hiredis and nghttp2
+set(ENV{PKG_CONFIG_LIBDIR} ${debian}/pkgconfig)   # for hiredis, nghttp2, Abseil and RE2
 link_directories(${debian})                      # which hiredis.pc does not name
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${P2P_TOOLCHAIN}/debian)
 set(ENV{PKG_CONFIG_ALLOW_SYSTEM_LIBS} 1)

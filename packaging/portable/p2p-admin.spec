@@ -11,7 +11,8 @@ License: Apache-2.0 AND MIT AND BSD-2-Clause AND BSD-3-Clause AND BSL-1.0 AND Zl
 AutoReqProv: no
 Requires: glibc >= 2.28
 Requires: /usr/sbin/useradd
-Recommends: python3
+Requires: (tzdata or timezone)
+Recommends: python3, ca-certificates
 
 %description
 One program runs on every machine. It finds the others, runs the services that

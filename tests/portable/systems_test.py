@@ -15,7 +15,7 @@ PORTABLE = images.TREE.with_name("portable-amd64")
 TOOLS = ["systemd", "systemd-sysv", "dbus", "python3", "rpm"]
 # Debian's rpm knows nothing of what dpkg has installed.
 BASE_SPEC = "Name: base\nVersion: 1\nRelease: 1\nSummary: -\nLicense: -\nBuildArch: noarch\n" \
-            "Provides: glibc = 2.28, /bin/sh, /usr/sbin/useradd\n%description\n%files\n"
+            "Provides: glibc = 2.28, /bin/sh, /usr/sbin/useradd, tzdata\n%description\n%files\n"
 OLD_KERNEL = "[Service]\nSystemCallFilter=~close_range openat2\nSystemCallErrorNumber=ENOSYS\n"
 
 

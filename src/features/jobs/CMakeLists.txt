@@ -1,4 +1,6 @@
 p2p_folder(jobs)
+include(${PROJECT_SOURCE_DIR}/cmake/StaticLibraries.cmake)
+p2p_link_archives(p2p_jobs re2 absl_time)
 target_include_directories(p2p_jobs PUBLIC ${PROJECT_SOURCE_DIR}/services)   # <system/node_jobs.hpp>
 if(BUILD_TESTING)
   target_link_libraries(p2p_jobs_test PRIVATE p2p_system)
