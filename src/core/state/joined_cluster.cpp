@@ -9,6 +9,7 @@
 
 #include "state/cluster_keys.hpp"
 #include "state/network_files.hpp"
+#include "state/restore_mark.hpp"
 #include "state/running_node.hpp"
 
 namespace p2p {
@@ -36,9 +37,11 @@ Result<Files> files_of_joined(const JoinedCluster& joined, Random& random) {
   return files;
 }
 
-/// The table of variables, and each node's own values.
-std::vector<std::string> files_with_variables(const StateDir& state) {
-  std::vector<std::string> names{"vars.json"};
+/// What only coordinators hold, and each node's own variables.
+std::vector<std::string> private_tables(const StateDir& state) {
+  std::vector<std::string> names{"vars.json",      "runbooks.json",
+                                 "schedules.json", std::string(restore_mark_file),
+                                 "notify.json",    "notify-queue.json"};
   std::error_code ignored;
   for (const std::string& node : state.names_in("nodes").value_or(std::vector<std::string>()))
     if (std::filesystem::exists(state.path() / node / "own-vars.json", ignored))
@@ -58,7 +61,7 @@ Result<Files> files_of_own_cluster(const StateDir& state) {
     for (std::string& name : *found)
       names.push_back(folder == "nodes" ? name + "/peers.json" : std::move(name));
   }
-  std::ranges::move(files_with_variables(state), std::back_inserter(names));
+  std::ranges::move(private_tables(state), std::back_inserter(names));
   Files files;
   for (std::string& name : names) {
     auto bytes = state.read(name);
@@ -136,7 +139,7 @@ Result<void> give_up_ca(const StateDir& state, Random& random) {
   Files changes;
   for (const std::string_view name : {ca_key_file, next_ca_key_file, joined_coordinator_file, enrolment_file})
     changes.push_back({std::string(name), std::nullopt});
-  for (std::string& name : files_with_variables(state)) changes.push_back({std::move(name), std::nullopt});
+  for (std::string& name : private_tables(state)) changes.push_back({std::move(name), std::nullopt});
   changes.push_back(new_jwt_seed_file(random));
   std::error_code error;
   std::filesystem::remove_all(state.path() / etcd_folder, error);

@@ -79,15 +79,16 @@ TEST_F(JoinedClusterTest, keys_of_the_own_cluster_are_set_aside) {
   ASSERT_TRUE(write_ca(state, {.certificate = "own ca", .private_key = Secret("own ca key")}));
   ASSERT_TRUE(
       write_node_certificate(state, "hub", {.certificate = "own node", .private_key = Secret("key")}));
-  for (const char* name : {"enrolment.json", "vars.json", "nodes/8001/own-vars.json", "nodes/8001/peers.json",
-                           "nodes/8001/node_id", "network.json"})
+  for (const char* name :
+       {"enrolment.json", "vars.json", "runbooks.json", "schedules.json", "notify.json", "notify-queue.json",
+        "nodes/8001/own-vars.json", "nodes/8001/peers.json", "nodes/8001/node_id", "network.json"})
     ASSERT_TRUE(state.write(name, "own"));
   ASSERT_TRUE(adopt('a'));
   EXPECT_EQ(found(), "a");
   EXPECT_FALSE(read_ca(state)->private_key) << "a worker has no key of a CA";
   EXPECT_FALSE(read_node_certificate(state, "hub")->has_value());
-  for (const char* name :
-       {"enrolment.json", "vars.json", "nodes/8001/own-vars.json", "nodes/8001/peers.json"})
+  for (const char* name : {"enrolment.json", "vars.json", "runbooks.json", "schedules.json", "notify.json",
+                           "notify-queue.json", "nodes/8001/own-vars.json", "nodes/8001/peers.json"})
     EXPECT_FALSE(fs::exists(root / name)) << name;
   for (const char* name : {"nodes/8001/node_id", "network.json"})
     EXPECT_EQ(content(root / name), "own") << name;

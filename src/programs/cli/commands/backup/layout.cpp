@@ -31,7 +31,7 @@ Part part_of(std::string_view name) {
       (top == "packages" && (name.ends_with(".part") || name == "packages/lock"));
   const bool is_left_out = is_lock_or_temporary || of_node == "run" || of_node == "commands" ||
                            top == "build" || top == "venv" || top == etcd_folder || top == "lost+found" ||
-                           top == replaced_folder;
+                           top == replaced_folder || top == "notify-queue.json";  // it would be sent again
   return is_left_out ? Part::left_out : Part::state;
 }
 

@@ -26,6 +26,7 @@
 #include "pki/ca_bundle.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/network_files.hpp"
+#include "state/restore_mark.hpp"
 #include "state/running_node.hpp"
 
 namespace p2p::backup {
@@ -249,6 +250,12 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
                        "check that you chose the right archive; to replace the coordinator anyway, first "
                        "move its state directory elsewhere"}});
   if (auto marked = mark_jobs_as_restored(*state, restored.contents); !marked) return marked;
+  const Result<bool> pauses = mark_schedules_as_restored(*state, std::to_string(SystemRandom().next()));
+  if (!pauses) return fail(pauses.error());
+  if (*pauses)
+    restored.warnings.emplace_back(
+        "all schedules are paused, because they may have run or changed since the backup; check them with "
+        "'p2p_admin runbook ls', and resume each with 'p2p_admin runbook resume NAME'");
   const Value old_id =
       json::parse(read_text(folder / "cluster.json", max_pem_bytes)).value_or(Value())["cluster_id"];
   if (!old_id.is_string() || old_id == Value(restored.cluster_id))
