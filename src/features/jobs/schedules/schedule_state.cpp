@@ -1,0 +1,124 @@
+#include "jobs/schedules/schedule_state.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/json.hpp"
+#include "jobs/schedules/cron.hpp"
+
+namespace p2p {
+
+std::int64_t ScheduleState::next_due(const Cron& cron, std::int64_t time) const {
+  std::int64_t due = cron.next(time);
+  for (const auto& [first, last] : claims)
+    if (first <= due && due <= last) due = cron.next(last);
+  return due;
+}
+
+bool ScheduleState::advance(const Cron& cron, const Moment& moment) {
+  constexpr std::int64_t clock_skew = 30;  // between coordinators
+  constexpr int max_counted = 1000;
+  const std::int64_t now = moment.now;
+  if (cursor > now + clock_skew) cursor = now;
+  const std::int64_t first = next_due(cron, cursor);
+  if (first > now) return false;
+  std::optional<std::int64_t> due;  // the latest one, if it is not too late
+  for (std::int64_t at = std::max(cursor, now - moment.late - 1); (at = next_due(cron, at)) <= now;) due = at;
+  if (moment.is_doubtful) {
+    due.reset();
+    pass_over(now);
+  }
+  if (first != due) {
+    cursor = due.value_or(now + 1) - 1;
+    int more = 0;
+    for (std::int64_t at = first; more < max_counted && (at = cron.next(at)) <= cursor;) ++more;
+    std::string reason = moment.is_doubtful ? "the previous writer may have started it" : moment.obstacle;
+    if (more > 0)
+      reason += fmt::format("; likewise {}{} more until {}", more == max_counted ? "at least " : "", more,
+                            cron.time_text(cursor));
+    record({first, now, moment.is_doubtful ? "unknown" : "missed", std::move(reason)});
+  }
+  const bool may_start = moment.running_job.empty();
+  if (!due || (may_start && moment.must_wait)) return false;
+  cursor = *due;
+  claim(cursor, cursor);
+  record({cursor, now, may_start ? "starting" : "skipped",
+          may_start ? "" : "the earlier job " + moment.running_job + " was still running"});
+  return may_start;
+}
+
+/// It claims at most a day, because `now` may be years ahead.
+void ScheduleState::pass_over(std::int64_t now) {
+  constexpr std::int64_t max_seconds = 86'400;
+  if (cursor < now) claim(std::max(cursor + 1, now - max_seconds), now);
+  cursor = now;
+}
+
+/// Beyond the limit, the two closest of the earlier intervals become one. So the gap that a wrong clock has left stays open.
+void ScheduleState::claim(std::int64_t first, std::int64_t last) {
+  claims.emplace(std::ranges::upper_bound(claims, std::pair(first, last)), first, last);
+  if (claims.size() <= max_claims) return;
+  const auto gap_after = [](auto at) { return (at + 1)->first - at->second; };
+  auto closest = claims.begin();
+  for (auto at = closest; at != claims.begin() + max_claims / 2; ++at)
+    if (gap_after(at) < gap_after(closest)) closest = at;
+  closest->second = std::max(closest->second, (closest + 1)->second);
+  claims.erase(closest + 1);
+}
+
+void ScheduleState::record(ScheduledRun run) {
+  runs.insert(runs.begin(), std::move(run));
+  if (runs.size() > max_runs) runs.erase(runs.end() - (runs.back().is_open() ? 2 : 1));
+}
+
+std::string ScheduleTable::serialise() const {
+  Value all = Value::object();
+  for (const auto& [name, state] : schedules) {
+    Array claims, runs;
+    for (const auto& [first, last] : state.claims) claims.push_back(Value::array({first, last}));
+    for (const ScheduledRun& run : state.runs)
+      runs.push_back(Value{{"due", run.due},
+                           {"decided", run.decided},
+                           {"result", run.result},
+                           {"reason", run.reason},
+                           {"job", run.job},
+                           {"reported", run.is_reported}});
+    all.set(name, Value{{"cron", state.expression},
+                        {"zone", state.zone},
+                        {"writer", state.writer},
+                        {"paused_by", state.paused_by},
+                        {"cursor", state.cursor},
+                        {"claims", std::move(claims)},
+                        {"runs", std::move(runs)}});
+  }
+  return json::dump(Value{{"version", version},
+                          {"schedules", std::move(all)},
+                          {"restores", Array(restores.begin(), restores.end())}});
+}
+
+Result<ScheduleTable> ScheduleTable::parse(std::string_view text) try {
+  const Value document = json::parse(text).value_or(Value());
+  const auto time = [](const Value& value) {
+    return std::clamp<std::int64_t>(value.as_int(), 0, INT64_C(1) << 36);
+  };
+  ScheduleTable table{static_cast<std::uint64_t>(document["version"].as_int())};
+  for (const Value& restore : document["restores"].as_array()) table.restores.push_back(restore.as_string());
+  for (const auto& [name, saved] : document["schedules"].as_object()) {
+    ScheduleState& state = table.schedules[name] = {saved["cron"].as_string(), saved["zone"].as_string(),
+                                                    saved["writer"].as_string(),
+                                                    saved["paused_by"].as_string(), time(saved["cursor"])};
+    for (const Value& claim : saved["claims"].as_array())
+      state.claims.emplace_back(time(claim[0]), time(claim[1]));
+    for (const Value& run : saved["runs"].as_array())
+      state.runs.push_back({time(run["due"]), time(run["decided"]), run["result"].as_string(),
+                            run["reason"].as_string(), run["job"].as_string(),
+                            run["reported"] == Value(true)});
+  }
+  return table;
+} catch (const Error&) {
+  return fail(Errc::parse_error, "the table of schedules is damaged");
+}
+
+}  // namespace p2p

@@ -1,0 +1,72 @@
+// ScheduleState: which due times of a schedule have been claimed and how they ended, and the decision what to do next.
+// Times are seconds since 1970. No I/O. Threads: any.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace p2p {
+
+class Cron;
+
+struct ScheduledRun {
+  std::int64_t due = 0, decided = 0;
+  /// starting, the status of its job, or one of missed, skipped, not_started and unknown, which have a reason.
+  std::string result{};
+  std::string reason{}, job{};
+  bool is_reported = false;
+
+  [[nodiscard]] bool is_open() const { return result == "starting" || result == "running"; }
+  [[nodiscard]] bool needs_report() const { return !reason.empty() && !is_reported; }
+  bool operator==(const ScheduledRun&) const = default;
+};
+
+struct ScheduleState {
+  static constexpr std::size_t max_runs = 10,
+                               max_claims = 16;  ///< every run rewrites them, for all schedules
+
+  struct Moment {
+    std::int64_t now = 0, late = 0;
+    bool is_doubtful = false;   ///< an earlier writer may have made claims that this node lacks
+    std::string running_job{};  ///< of this schedule
+    bool must_wait = false;     ///< nothing can start yet
+    std::string obstacle{};     ///< why runs may have been missed
+  };
+
+  std::string expression{}, zone{};  ///< which `cursor` belongs to; no expression: the schedule was removed
+  std::string writer{};              ///< whose claims are all in here
+  std::string paused_by{};           ///< empty: it is not paused
+  std::int64_t cursor = 0;  ///< due times up to this one are dealt with; it follows a clock that is set back
+  /// Sorted, closed intervals that cover every due time ever claimed. One latest time would not do: a clock that was
+  /// years ahead for a moment would stop the schedule for years.
+  std::vector<std::pair<std::int64_t, std::int64_t>> claims{};
+  std::vector<ScheduledRun> runs{};  ///< the newest first
+
+  /// The first due time after `time` that has not been claimed.
+  [[nodiscard]] std::int64_t next_due(const Cron& cron, std::int64_t time) const;
+  /// Deals with the due times up to now. True: save the state, and then start a job for the first of `runs`.
+  [[nodiscard]] bool advance(const Cron& cron, const Moment& moment);
+  /// The due times up to `now` do not run, not even after the clock is set back.
+  void pass_over(std::int64_t now);
+  bool operator==(const ScheduleState&) const = default;
+
+ private:
+  void claim(std::int64_t first, std::int64_t last);
+  void record(ScheduledRun run);
+};
+
+struct ScheduleTable {
+  std::uint64_t version = 0;
+  std::map<std::string, ScheduleState> schedules{};
+  std::vector<std::string> restores{};  ///< those for which the schedules have been paused
+
+  [[nodiscard]] std::string serialise() const;
+  [[nodiscard]] static Result<ScheduleTable> parse(std::string_view text);
+  bool operator==(const ScheduleTable&) const = default;
+};
+
+}  // namespace p2p
