@@ -41,8 +41,12 @@ std::string proxy_url(const Config& config) {
 }
 
 Result<ProxyRules> proxy_rules(const Config& config) {
+  return config.dials_out() ? configured_proxy_rules(config) : ProxyRules();
+}
+
+Result<ProxyRules> configured_proxy_rules(const Config& config) {
   const std::string url = proxy_url(config);
-  if (url.empty() || !config.dials_out()) return ProxyRules();
+  if (url.empty()) return ProxyRules();
   Result<HttpProxy> proxy = HttpProxy::parse(url);
   if (!proxy)  // join.proxy was checked when it was read
     return fail(Errc::invalid_params, "HTTPS_PROXY: " + proxy.error().message(),

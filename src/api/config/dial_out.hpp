@@ -22,6 +22,8 @@ inline constexpr std::string_view no_proxy_setting = "none";
 /// The URL in join.proxy, or else in HTTPS_PROXY or https_proxy; empty: none.
 [[nodiscard]] std::string proxy_url(const Config& config);
 /// NO_PROXY applies only to a proxy from the environment. invalid_params names the variable that is wrong.
+[[nodiscard]] Result<ProxyRules> configured_proxy_rules(const Config& config);
+/// The same for connections to hubs: none unless the node dials out.
 [[nodiscard]] Result<ProxyRules> proxy_rules(const Config& config);
 
 }  // namespace p2p

@@ -17,6 +17,7 @@
 #include "framework/service_registry.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
+#include "model/value_text.hpp"
 #include "service_layer/live_events.hpp"
 
 namespace p2p {
@@ -40,6 +41,14 @@ std::string folder_mark(const std::string& services_dir) {
                                 ? fmt::format("{}:{}", facts.st_dev, facts.st_ino)
                                 : std::filesystem::absolute(services_dir).lexically_normal().native();
   return hex(as_text(sha256(boot + place))).substr(0, 8);
+}
+
+FailedWork failed_rollout(const Deployment& deployment) {
+  return {fmt::format("deploy:{}:{}:{}", deployment.service, deployment.rollout.package, deployment.at),
+          fmt::format("the rollout of {} by {} {}: {}", deployment.service, deployment.by,
+                      deployment.rollout.is_rolling_back ? "is being rolled back" : "has stopped",
+                      first_line(deployment.rollout.error)),
+          {{"kind", "deployment"}, {"service", deployment.service}, {"by", deployment.by}}};
 }
 
 }  // namespace
@@ -305,6 +314,11 @@ void Deployments::advance_rollouts() {
   }
   if (changed.empty()) return;
   const DeploymentTable before = table_.snapshot();
+  // Before the save, so that neither a crash nor a full disk hides it. `notify` retries its own write.
+  for (const Deployment& deployment : changed)
+    if (node_.report_failure && !deployment.rollout.error.empty() &&
+        !before.find(deployment.service)->rollout.is_rolling_back)
+      (void)node_.report_failure(failed_rollout(deployment));
   const bool is_saved = save([&](DeploymentTable& table) -> Result<void> {
     for (const Deployment& deployment : changed) {
       Deployment* const known = table.find(deployment.service);

@@ -1,8 +1,21 @@
 // ClusterVars: the leader asks the machines of the running change, and saves each step that VarRollout decides.
 #include "audit/node_audit.hpp"
+#include "model/value_text.hpp"
 #include "vars/cluster_vars.hpp"
 
 namespace p2p {
+namespace {
+
+/// Why the step that was just decided makes the change a failure; usually empty. A user's cancellation is no such step.
+std::string failure_in_step(const VarChange& change, bool was_trying) {
+  if (!change.error.empty()) return was_trying ? "is being undone: " + change.error : "";
+  for (const VarChange::Machine& machine : change.machines)
+    if (change.phase == VarChange::Phase::ended && machine.state == VarChange::State::failed)
+      return "is incomplete: " + machine.id + ": " + machine.note;
+  return {};
+}
+
+}  // namespace
 
 void ClusterVars::drive() {
   const VarChange* const change = table_.snapshot().running();
@@ -54,6 +67,12 @@ void ClusterVars::advance(const VarReports& reports) {
   else if (!rollout_.advance(next, std::bind_front(&ClusterVars::progress_of, this, std::cref(reports)),
                              node_.clock.now()))
     return rollout_.seeks_readers() && !sought_readers ? drive() : void();
+  // Before the save, so that neither a crash nor a full disk hides it. `notify` retries its own write.
+  if (const std::string why = failure_in_step(change, is_trying); !why.empty() && node_.report_failure)
+    (void)node_.report_failure(
+        {fmt::format("var:{}:{}", change.id, change.entries.front().stamp),
+         fmt::format("the change of {} by {} {}", change.title(), change.by, first_line(why)),
+         {{"kind", "variable"}, {"change_id", change.id}, {"by", change.by}}});
   const Result<void> saved = table_.commit([&](VarTable& table) {
     if (table.version == next.version) table = next;  // in local mode, another node may have cancelled it
     return Result<void>();

@@ -120,6 +120,7 @@ Value problem_summary(const Value& status, WallTime now) {
               {"nodes", Array(problem.nodes.begin(), problem.nodes.end())}};
     if (shortened[i].what != problem.what) row.set("short_text", shortened[i].what);
     if (!problem.service.empty()) row.set("service", problem.service);
+    if (!problem.subject.empty()) row.set("subject", problem.subject);
     rows.push_back(std::move(row));
   }
   return rows;

@@ -65,7 +65,7 @@ std::vector<Route> problem_routes() {
                  "problems": {"type": "array", "items": {"type": "object", "required": ["kind"],
                  "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "config", "hubs", "network",
                  "inventory", "access", "versions", "disk", "unit", "facts", "history", "coordinators", "health", "timer",
-                 "restarts", "store", "deployment", "inodes", "package"]},
+                 "restarts", "store", "deployment", "inodes", "package", "variable", "runbook", "schedule", "notify"]},
                  "service": {"type": "string"},
                  "nodes": {"type": "array", "items": {"type": "string"}}}}},
                  "warnings": {"type": "array", "items": {"type": "object"}},
@@ -73,6 +73,7 @@ std::vector<Route> problem_routes() {
                  "required": ["severity", "kind", "text", "hint", "nodes"],
                  "properties": {"severity": {"type": "string", "enum": ["problem", "warning"]}, "kind": {"type": "string"},
                  "text": {"type": "string"}, "short_text": {"type": "string"}, "hint": {"type": "string"},
+                 "subject": {"type": "string"},
                  "service": {"type": "string"}, "nodes": {"type": "array", "items": {"type": "string"}}}}},
                  "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
   };

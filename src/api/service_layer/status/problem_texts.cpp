@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <string_view>
 
@@ -42,6 +43,16 @@ std::string_view logger_of(std::string_view kind) {
   if (kind == "facts") return "Facts";
   if (kind == "network") return "Cluster";
   return kind == "access" ? "Access" : "";
+}
+
+/// Reasons have the form "subject: what failed; what to do". "disk /data2 is 97% full" becomes "disk /data2 is full".
+std::string subject_of_reason(std::string reason) {
+  for (const char* end : {": ", "; ", ", ", " ("}) reason.resize(std::min(reason.size(), reason.find(end)));
+  std::string subject;
+  for (const auto part : std::views::split(reason, ' '))
+    if (const std::string word(part.begin(), part.end()); word.find_first_not_of("0123456789.%") != word.npos)
+      subject += (subject.empty() ? "" : " ") + word;
+  return subject;
 }
 
 /// Nodes that are in the same condition for the same reason.
@@ -175,6 +186,9 @@ Problem ProblemTexts::text_of(const Value& problem) const {
   if (kind == "deployment") return {reason, "p2p_admin deploy ls"};
   if (kind == "coordinators")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin coordinators"};
+  if (kind == "notify") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin notify ls"};
+  if (kind == "schedule" || kind == "runbook")
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin runbook ls"};
   if (kind == "store") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin store ls"};
   if (kind == "hubs") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin hub ls"};
   if (kind == "disk" || kind == "unit")
@@ -248,6 +262,9 @@ std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
     if (row["service"].is_string()) problem.service = cell_text(row["service"]);
     problem.nodes = texts_of(row["nodes"]);
     problem.is_warning = is_warning;
+    if (problem.kind != "service" && problem.kind != "audit")
+      problem.subject =
+          subject_of_reason(text_of_reason(row[row["detail"].is_string() ? "detail" : "reason"]));
   };
   std::map<std::string, Array> unhealthy;  // by service
   if (response["problems"].is_array())

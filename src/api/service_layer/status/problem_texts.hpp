@@ -20,6 +20,8 @@ struct Problem {
   std::string kind{}, service{};
   std::vector<std::string> nodes{};
   bool is_warning = false;  ///< shown, but fails no check
+  /// Tells problems of one kind, service and node apart, and stays the same while their numbers and causes change.
+  std::string subject{};
 };
 
 /// Whether this row of /cluster/nodes is of a node that is off without being missing: it is ephemeral or roaming, or it has left and

@@ -17,6 +17,7 @@
 #include "node/problem_metrics.hpp"
 #include "node/reachability_feature.hpp"
 #include "node/system_settings.hpp"
+#include "notify/notify_feature.hpp"
 #include "records/records.hpp"
 #include "service_store/service_store_feature.hpp"
 #include "shell/shell_feature.hpp"
@@ -54,6 +55,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     return install_records(given, loop, [this] { return access->retired_machines(); });
   };
   const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
+  const auto notify = [this](NodeContext& given) { return install_notify(given, loop); };
   const auto events = [this](NodeContext& given) { return install_events(given, node_events->on_change); };
   const std::vector<std::function<Installed(NodeContext&)>> all{records,
                                                                 install_vars,
@@ -71,6 +73,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
                                                                 reachability,
                                                                 hubs,
                                                                 events,
+                                                                notify,
                                                                 install_problem_metrics};
   for (const auto& install : all) {
     Installed feature = install(*context);

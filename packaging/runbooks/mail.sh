@@ -1,0 +1,42 @@
+#!/bin/sh
+# Sends a notification of p2p_admin by mail. It needs curl, and these variables:
+#
+#   MAIL_URL     smtp://HOST:PORT or smtps://HOST:PORT
+#   MAIL_FROM    the sender's address
+#   MAIL_TO      addresses, separated by commas or spaces
+#   MAIL_LOGIN   optional: USER:PASSWORD, which is sent only over TLS
+set -euf
+export LC_ALL=C
+: "${MAIL_URL:?}" "${MAIL_FROM:?}" "${MAIL_TO:?}" "${P2P_EVENT_ID:?}" "${P2P_EVENT_TEXT:?}"
+
+refuse() {
+    echo "$1" >&2
+    exit 2
+}
+case $MAIL_URL in smtp://* | smtps://*) ;; *) refuse "MAIL_URL: expected smtp://HOST:PORT or smtps://HOST:PORT" ;; esac
+case $MAIL_FROM$MAIL_TO$P2P_EVENT_ID${MAIL_LOGIN-} in
+    *[[:cntrl:]]*) refuse "MAIL_FROM, MAIL_TO and MAIL_LOGIN must each be a single line" ;;
+esac
+
+set -- --url "$MAIL_URL" --mail-from "$MAIL_FROM"
+to='' login='' IFS=', '
+for address in $MAIL_TO; do
+    set -- "$@" --mail-rcpt "$address"
+    to=${to:+$to, }$address
+done
+if [ -n "${MAIL_LOGIN-}" ]; then
+    # Other users can read a command line, so curl gets the password on a file descriptor.
+    login="user = \"$(printf %s "$MAIL_LOGIN" | sed 's/[\\"]/\\&/g')\""
+    set -- "$@" --ssl-reqd
+fi
+
+# The subject is printable ASCII without encoded words. The body has the exact text.
+subject=$(printf '%s\n' "$P2P_EVENT_TEXT" | sed -e '2,$d' -e 's/[^ -~]/?/g' -e 's/=?/= ?/g' -e 's/^\(.\{120\}\)..*/\1.../')
+{
+    printf '%s\n' "From: $MAIL_FROM" "To: $to" "Subject: [p2p_admin] $subject" "Date: $(date -R)" \
+        "Message-ID: <$P2P_EVENT_ID@${MAIL_FROM##*@}>" "Auto-Submitted: auto-generated" "MIME-Version: 1.0" \
+        "Content-Type: text/plain; charset=utf-8" "Content-Transfer-Encoding: base64" ""
+    printf '%s\n' "$P2P_EVENT_TEXT" | sed 's/$/\r/' | base64
+} | sed 's/$/\r/' | curl --disable --silent --show-error --max-time 25 --config /dev/fd/3 --upload-file - "$@" 3<<END
+$login
+END

@@ -1,0 +1,213 @@
+#include "notify/notifier.hpp"
+
+#include <algorithm>
+
+#include <p2p/convert.hpp>
+
+#include "base/backoff.hpp"
+#include "config/dial_out.hpp"
+#include "feature/job_spec.hpp"
+#include "feature/placements.hpp"
+#include "model/value_text.hpp"
+#include "notify/notify_feature.hpp"
+#include "service_layer/status/problem_routes.hpp"
+
+namespace p2p {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr TableSpec notify_table_spec{
+    .format = {.name = "receivers and mutes", .prefix = "notify\n", .max_bytes = NotifyTable::max_bytes},
+    .path = "/peer/notify",
+    .tag = {},
+    .logger = "Notify",
+    .is_for_coordinators = true};
+constexpr Backoff<std::chrono::seconds> delivery_retries{2s, 5min};
+
+}  // namespace
+
+Installed install_notify(NodeContext& node, Loop& loop) { return std::make_unique<Notifier>(node, loop); }
+
+Notifier::Notifier(NodeContext& node, Loop& loop)
+    : node_(node),
+      loop_(loop),
+      table_(node.peers, node.leadership, node.log, node.state, notify_table_spec, "notify") {
+  node.report_failure = std::bind_front(&Notifier::report, this);
+  node.add_routes(routes());
+}
+
+void Notifier::tick() {
+  if (node_.is_stopping) return;
+  table_.tick();
+  if (!is_used()) return;
+  sharing_.tick();
+  const auto& receivers = table_.snapshot().receivers;
+  std::erase_if(lanes_, [&](const auto& lane) { return !receivers.contains(lane.first); });
+  for (const auto& [name, to] : receivers) {
+    std::shared_ptr<Lane>& lane = lanes_[name];
+    if (lane == nullptr || lane->to != to) lane = std::make_shared<Lane>(Lane{to});
+    if (sharing_.is_sender())
+      send_next(lane);
+    else
+      lane->watch = {};
+  }
+  if (sharing_.is_sender()) look_for_problems();
+}
+
+Result<void> Notifier::report(const FailedWork& work) {
+  if (!table_.read() || !is_used()) return {};
+  const std::set<std::string> muted = muted_by(table_.snapshot().mutes);
+  if (const Value& nodes = work.details["nodes"];
+      nodes.size() > 0 && work.details["failed_count"] == Value(nodes.size()) &&
+      work.details["skipped_count"].get<int>() == 0 &&
+      std::ranges::all_of(nodes.as_array(), [&](const Value& id) { return muted.contains(plain_text(id)); }))
+    return {};
+  const std::uint64_t before = ledger_.changes();
+  for (const auto& [name, to] : table_.snapshot().receivers)
+    if (to.wants_failures)
+      NotifyOutbox{ledger_, name}.add(work.id, "failed", work.text, work.details, node_.clock.wall());
+  if (ledger_.changes() != before) sharing_.flush();
+  return sharing_.saved();
+}
+
+std::set<std::string> Notifier::muted_by(const std::vector<NotifyMute>& mutes) const {
+  std::set<std::string> ids;
+  const ClusterViewPtr view = node_.peers.machines();
+  for (const NotifyMute& mute : mutes)
+    for (const ClusterMember& machine : view->members())
+      if (mute.until > node_.clock.wall() && mute.selection.selects({machine.id, machine.labels}))
+        ids.insert(machine.id);
+  return ids;
+}
+
+void Notifier::look_for_problems() {
+  const auto is_due = [this](const auto& lane) {
+    const NotifyReceiver& to = lane.second->to;
+    return to.wants_problems && looked_at_ <= node_.clock.now() - to.after / 6;
+  };
+  if (std::ranges::none_of(lanes_, is_due)) return;
+  looked_at_ = Instant::max();
+  const BroadcastOrigin origin{service_caller("node", node_.facts.node_id, Role::viewer), "this node"};
+  read_problems(node_.view, node_.clock, origin, {}, [this](Value document) {
+    looked_at_ = node_.clock.now();
+    if (node_.is_stopping || !sharing_.is_sender()) return;
+    const ProblemSurvey found = survey(std::move(document));
+    for (const auto& [name, lane] : lanes_)
+      if (lane->to.wants_problems && table_.snapshot().receivers.contains(name))
+        lane->watch.observe(found, lane->to.after, {ledger_, name});
+  });
+}
+
+ProblemSurvey Notifier::survey(Value document) {
+  ProblemSurvey found{.document = std::move(document), .quiet = sharing_.in_maintenance()};
+  found.has_writer = node_.leadership.is_leader();
+  found.has_maintenance = !found.quiet.empty();
+  found.quiet.merge(muted_by(table_.snapshot().mutes));
+  found.is_placed = [this](const std::string& service, const std::string& node) {
+    return node_.placements->epoch(service, node).has_value();
+  };
+  const ClusterViewPtr view = node_.peers.machines();
+  for (const ClusterMember& machine : view->members()) {
+    if (machine.role() == "coordinator") found.coordinators.insert(machine.id);
+    if (machine.is_living() || machine.is_missing()) found.absent.insert(machine.id);
+    if (!machine.via.empty()) last_hubs_[machine.id] = machine.via;
+  }
+  std::erase_if(last_hubs_, [&](const auto& each) { return view->find(each.first) == nullptr; });
+  for (const Value& account : found.document["nodes"].as_array())
+    if (account["outcome"] == Value("ok") || account["outcome"] == Value("no_such_method"))
+      found.present.insert(found.absent.extract(account["node_id"].as_string()));
+  const auto is_away = [&](const std::string& hub) {
+    return found.quiet.contains(hub) && found.absent.contains(hub);
+  };
+  for (const std::string& id : found.absent)
+    if (view->find(id)->dials_out() &&
+        std::ranges::any_of(last_hubs_.contains(id) ? last_hubs_[id] : node_.hubs(), is_away))
+      found.quiet.insert(id);
+  return found;
+}
+
+Value Notifier::own_message(const std::string& event, const std::string& text) const {
+  NotifyLedger scratch(node_.clock);
+  const NotifyOutbox outbox{scratch, event};
+  outbox.add(std::to_string(node_.random.next()), event, text, {}, node_.clock.wall());
+  return outbox.next();
+}
+
+void Notifier::send_next(const std::shared_ptr<Lane>& lane) {
+  if (node_.clock.now() < lane->next_at) return;
+  const NotifyOutbox outbox{ledger_, lane->to.name};
+  const bool is_heartbeat = lane->to.heartbeat > 0s;
+  // The write notices a full disk on an idle coordinator.
+  if (is_heartbeat && !(node_.leadership.is_leader() && node_.audit.writable() &&
+                        node_.state.write(node_.home + "/heartbeat", "\n")))
+    return;
+  const Value message =
+      is_heartbeat ? own_message("heartbeat", node_.facts.node_id + " leads the cluster") : outbox.next();
+  if (message.is_null()) return ledger_.remove(lane->to.name + "/error");
+  sharing_.flush();
+  lane->next_at = Instant::max();
+  deliver(*lane, message, [this, lane, outbox, message, is_heartbeat](const Result<void>& outcome) {
+    if (!table_.snapshot().receivers.contains(lane->to.name)) return void(lanes_.erase(lane->to.name));
+    std::chrono::milliseconds pause = lane->to.heartbeat;
+    if (!outcome) {
+      if (lane->failures == 0)
+        node_.log.warn("Notify", "{}: {}; it will be retried", lane->to.name, outcome.error().message());
+      if (const auto retry = delivery_retries.pause(lane->failures); !is_heartbeat || retry < pause)
+        pause = retry;
+      if (lane->to.runbook.empty())
+        pause = std::max(pause, 1000ms * outcome.error().detail()["retry_after"].get<int>());
+      lane->tls = nullptr;  // a missing CA may be installed meanwhile
+    }
+    lane->failures = outcome ? 0 : lane->failures + 1;
+    lane->next_at = node_.clock.now() + pause;
+    outbox.finish(message, outcome);
+    sharing_.flush();
+  });
+}
+
+void Notifier::deliver(Lane& lane, const Value& message, const DeliveryDone& done) {
+  if (const Result<Webhook> hook = Webhook::parse(lane.to.url)) {
+    const Result<ProxyRules> proxies = hook->is_https ? configured_proxy_rules(node_.config) : ProxyRules();
+    return proxies ? hook->post(loop_, *proxies, lane.tls, message, done) : done(fail(proxies.error()));
+  }
+  if (auto usable = node_.jobs->check_runbook(lane.to.runbook, true); !usable) return done(usable);
+  node_.jobs->run_runbook(lane.to.runbook, "notify:" + lane.to.name,
+                          {{"P2P_EVENT_ID", message["id"]},
+                           {"P2P_EVENT_TEXT", message["text"]},
+                           {"P2P_EVENT_JSON", json::dump(message)}},
+                          [this, done](const Result<Value>& job) {
+                            job ? await_job((*job)["job_id"].as_string(), done) : done(fail(job.error()));
+                          });
+}
+
+void Notifier::await_job(const std::string& job, const DeliveryDone& done) {
+  if (node_.is_stopping)
+    return done(fail(Errc::unavailable, "the coordinator stopped during the job " + job));
+  if (const auto outcome = node_.jobs->outcome_of_job(job)) return done(*outcome);
+  node_.loop.post_at(node_.clock.now() + 200ms, [this, job, done] { await_job(job, done); });
+}
+
+NotifyOutbox::Backlog Notifier::backlog(const NotifyReceiver& to) const {
+  NotifyOutbox::Backlog found = NotifyOutbox{ledger_, to.name}.backlog();
+  if (auto usable = to.runbook.empty() ? Result<void>() : node_.jobs->check_runbook(to.runbook, true);
+      !usable)
+    found.error = usable.error().message();
+  return found;
+}
+
+std::vector<FeatureProblem> Notifier::problems() const {
+  std::vector<FeatureProblem> all;
+  if (!node_.leadership.is_networked() && !node_.leadership.is_leader()) return all;
+  if (std::string text = table_.problem(); !text.empty()) all.push_back({"notify", std::move(text)});
+  if (!sharing_.saved())
+    all.push_back(
+        {"notify", "the queue of notifications is only in memory: " + sharing_.saved().error().message()});
+  for (const auto& [name, to] : table_.snapshot().receivers)
+    if (const auto [waiting, dropped, error] = backlog(to); dropped > 0 || !error.empty())
+      all.push_back({"notify", fmt::format("receiver {}: {} ({} waiting, {} dropped)", name,
+                                           error.empty() ? "its queue was full" : error, waiting, dropped)});
+  return all;
+}
+
+}  // namespace p2p

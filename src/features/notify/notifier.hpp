@@ -1,0 +1,70 @@
+// Notifier: the feature's driver. On the coordinator that sends, it reads the cluster's problems and delivers each receiver's
+// queue.
+//
+// Threads: the main loop.
+#pragma once
+
+#include "fleet/coordinator_table.hpp"
+#include "notify/ledger_sharing.hpp"
+#include "notify/notify_table.hpp"
+#include "notify/problem_watch.hpp"
+#include "notify/webhook.hpp"
+
+namespace p2p {
+
+class Notifier final : public Feature {
+ public:
+  Notifier(NodeContext& node, Loop& loop);
+
+  void tick() override;
+  void finish(Job done) override { is_used() ? sharing_.flush(std::move(done)) : done(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override;
+
+ private:
+  /// It starts afresh when the receiver is changed.
+  struct Lane {
+    NotifyReceiver to;
+    ProblemWatch watch{};
+    TlsClientPtr tls{};
+    Instant next_at{};  ///< the maximum during a delivery
+    std::uint64_t failures = 0;
+  };
+
+  [[nodiscard]] bool is_used() const { return table_.snapshot().version > 0; }
+  [[nodiscard]] Result<void> report(const FailedWork& work);
+  [[nodiscard]] std::set<std::string> muted_by(const std::vector<NotifyMute>& mutes) const;
+  void look_for_problems();
+  [[nodiscard]] ProblemSurvey survey(Value document);
+  void send_next(const std::shared_ptr<Lane>& lane);
+  void deliver(Lane& lane, const Value& message, const DeliveryDone& done);
+  void await_job(const std::string& job, const DeliveryDone& done);
+  [[nodiscard]] Value own_message(const std::string& event, const std::string& text) const;
+  [[nodiscard]] NotifyOutbox::Backlog backlog(const NotifyReceiver& to) const;
+
+  // In notify_routes.cpp.
+  struct Change {
+    Value body;
+    std::string name, user;
+    Responder done;
+  };
+  [[nodiscard]] std::vector<Route> routes();
+  [[nodiscard]] RouteHandler recorded(const char* action, Result<void> (Notifier::*start)(const Change&));
+  [[nodiscard]] Result<Value> list();
+  [[nodiscard]] Result<void> set(const Change& change);
+  [[nodiscard]] Result<void> remove(const Change& change);
+  [[nodiscard]] Result<void> test(const Change& change);
+  [[nodiscard]] Result<void> mute(const Change& change);
+  [[nodiscard]] Result<void> unmute(const Change& change);
+  void propose(const std::function<Result<Value>(NotifyTable&)>& edit, const Responder& done);
+
+  NodeContext& node_;
+  Loop& loop_;
+  CoordinatorTable<NotifyTable> table_;
+  mutable NotifyLedger ledger_{node_.clock};
+  LedgerSharing sharing_{node_, ledger_};
+  std::map<std::string, std::shared_ptr<Lane>> lanes_;
+  std::map<std::string, std::vector<std::string>> last_hubs_;  // of the machines that dial out
+  Instant looked_at_{};                                        // the maximum while it looks
+};
+
+}  // namespace p2p
