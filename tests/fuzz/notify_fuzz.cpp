@@ -1,0 +1,28 @@
+// No URL can add to a request's head, no text can leave its code block, and no saved table or queue crashes the node.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+
+#include "base/json.hpp"
+#include "notify/notify_table.hpp"
+#include "notify/outbox.hpp"
+#include "notify/webhook.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace p2p;
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  if (const auto hook = Webhook::parse(text);
+      hook && (hook->server.host + hook->target).find_first_of(" \r\n") != std::string::npos)
+    std::abort();
+  if (inert_chat_text(text).find_first_of("<`") != std::string::npos) std::abort();
+  (void)NotifyTable::parse(text);
+  const SystemClock clock;
+  NotifyLedger ledger(clock);
+  (void)ledger.merge(json::parse(text).value_or(Value()));
+  const NotifyOutbox outbox{ledger, "ops"};
+  outbox.add("id", "failed", text, {}, {});
+  if (const Value message = outbox.next(); !message.is_null())
+    outbox.finish(message, fail(Errc::unavailable, "502"));
+  (void)outbox.backlog();
+  return 0;
+}
