@@ -17,9 +17,10 @@ from .errors import (ClusterWarning, ConfigError, Conflict, ConnectionLost, Forb
                      MethodNotFound, NodeNotFound, NotFound, OutcomeUnknown, P2PError, PartialFailure, ProtectedContext,
                      ProtocolError, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable, UntrustedServer)
 from .job_documents import Job, JobMachine, PackageRow, Plan
-from .job_kinds import Command, Configure, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Unit, Upgrade
+from .job_kinds import Command, Configure, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Runbook, Unit, Upgrade
 from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
+from .runbooks import RunbookChange, SavedRunbook
 from .variables import VarChange, Variable
 
 if TYPE_CHECKING:
@@ -38,5 +39,5 @@ __all__ = [
     "ConnectionLost", "CopiedEntry", "CopyResult", "Facts", "FinishUpgrade", "Forbidden", "Frame", "InvalidParams", "Job",
     "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError",
     "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot", "Results", "Rollback",
-    "RunResult", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade",
-    "VarChange", "Variable"]
+    "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unit",
+    "Unreachable", "UntrustedServer", "Upgrade", "VarChange", "Variable"]

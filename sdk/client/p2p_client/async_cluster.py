@@ -9,7 +9,7 @@ import time
 from collections.abc import AsyncGenerator, Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
-from . import calls, copying, jobs, selection, variables
+from . import calls, copying, jobs, runbooks, selection, variables
 from .proxy import Proxy
 from .session import Client, Session
 from .waiting import NEVER, READ, WRITE, Steps, Wait, Work
@@ -110,6 +110,13 @@ class AsyncCluster(Client):
     job = _method(jobs.job)
     job_packages = _method(jobs.job_packages)
     jobs = _method(jobs.jobs)  # from here on, the name hides the module
+    set_runbook = _method(runbooks.set_runbook)
+    remove_runbook = _method(runbooks.remove_runbook)
+    pause_runbook = _method(runbooks.pause_runbook)
+    resume_runbook = _method(runbooks.resume_runbook)
+    export_runbooks = _method(runbooks.export_runbooks)
+    apply_runbooks = _method(runbooks.apply_runbooks)
+    runbooks = _method(runbooks.list_runbooks)
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)
     facts = _method(selection.facts)

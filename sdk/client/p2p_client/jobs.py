@@ -60,10 +60,10 @@ async def _start(session: Session, request: Steps[Document], selection: Selectio
     return started
 
 
-async def _request(session: Session, spec: JobSpec, selection: Selection) -> tuple[Document, list[Package]]:
+async def job_request(session: Session, spec: JobSpec, selection: Selection) -> tuple[Document, list[Package]]:
     """The body of POST /jobs, and the packages that the node needs for it."""
     if not isinstance(spec, JobSpec):
-        raise InvalidParams("expected a Command, Configure, Patch, Reboot, Unit, Upgrade, Rollback or FinishUpgrade, "
+        raise InvalidParams("expected a Command, Configure, Patch, Reboot, Runbook, Unit, Upgrade, Rollback or FinishUpgrade, "
                             f"not {type(spec).__name__}")
     body = spec.members() | without_none(select=selection.select() or None)
     needed: list[Package] = []
@@ -97,7 +97,7 @@ async def _share(session: Session, packages: list[Package], planned: Document) -
 async def _submit(session: Session, spec: JobSpec, key: str | None, selection: Selection) -> Document:
     if key == "":
         raise InvalidParams("key: must not be empty", "for no key, leave the argument out")
-    body, packages = await _request(session, spec, selection)
+    body, packages = await job_request(session, spec, selection)
     if packages:
         try:
             planned = await _quick_plan(session, body)  # a refusal comes before the upload
@@ -116,7 +116,7 @@ async def plan(session: Session, /, spec: JobSpec, *, check_machines: bool = Fal
         if not isinstance(spec, Upgrade):
             raise InvalidParams("check_machines: only valid with an Upgrade")
     selection = Selection(selectors)
-    body, packages = await _request(session, spec, selection)
+    body, packages = await job_request(session, spec, selection)
     planned = await _quick_plan(session, body)
     if "batches" not in planned:
         raise InvalidParams("plan: the node runs an earlier release, which does not report the batches", "upgrade it")
@@ -193,12 +193,13 @@ async def job_packages(session: Session, /, job_id: str) -> list[PackageRow]:
 
 
 async def jobs(session: Session, /, *, state: str | Iterable[str] | None = None, kind: str | Iterable[str] | None = None,
-               node: str | None = None, since: str | datetime | None = None, limit: int | None = None) -> list[Job]:
+               node: str | None = None, since: str | datetime | None = None, limit: int | None = None,
+               runbook: str | None = None) -> list[Job]:
     """The matching jobs, newest first. `since` is a time, or a duration such as "2h"."""
     state, kind = (words if words is None or isinstance(words, str) else ",".join(words) for words in (state, kind))
     if isinstance(since, datetime):
         since = since.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    query = without_none(state=state, kind=kind, node=node, since=since, limit=1000 if limit is None else limit)
+    query = without_none(state=state, kind=kind, node=node, since=since, runbook=runbook, limit=1000 if limit is None else limit)
     if "" in query.values():
         raise InvalidParams("jobs: a filter is empty", "to list all jobs, leave the argument out")
     listed = await session.get(path_of("jobs", query=query.items()))

@@ -140,6 +140,16 @@ class Unit(JobSpec):
         return super().members() | {"unit": {"name": self.unit, "action": self.action}}
 
 
+@dataclass(frozen=True)
+class Runbook(JobSpec):
+    """A saved job: Runbook("vacuum", {"table": "users"}). It has its own options, so the node refuses any others."""
+    runbook: str
+    params: Mapping[str, str] = field(default_factory=dict)
+
+    def members(self) -> Document:
+        return super().members() | {"runbook": self.runbook, "params": dict(self.params)}
+
+
 @dataclass(frozen=True, kw_only=True)
 class _VersionChange(_Restarting):
     healthy_for: float | None = None
