@@ -33,7 +33,7 @@ class Completion(CliCase):
         self.assertEqual(found, names)
 
     def test_commands_and_options_are_completed(self):
-        self.assertEqual(self.complete("no"), ["nodes"])
+        self.assertEqual(self.complete("nod"), ["nodes"])
         self.assertEqual(self.complete("service", "re"), ["reload", "restart"])
         self.assertEqual(self.complete("nodes", "--ti"), ["--timeout"])
         self.assertEqual(self.complete("nodes", "-o", "ya"), ["yaml"])

@@ -25,7 +25,7 @@ std::string completed(const std::vector<std::string>& words) {
 }
 
 TEST(Completion, offers_commands_first) {
-  EXPECT_EQ(completed({"no"}), "nodes");
+  EXPECT_EQ(completed({"nod"}), "nodes");
   EXPECT_EQ(completed({"co"}), "coordinator coordinators context config completions");
   EXPECT_EQ(completed({"zz"}), "");
   EXPECT_EQ(completed({}), "");

@@ -353,10 +353,26 @@ std::optional<ParsedCommandLine> parse_run(const std::vector<std::string>& typed
   return result;
 }
 
+/// `runbook set NAME [options] -- COMMAND`. Without the dashes, the saved command could lose an option such as -y.
+std::optional<ParsedCommandLine> parse_runbook_set(const std::vector<std::string>& typed) {
+  const auto dashes = std::ranges::find(typed, "--");
+  if (std::find(typed.begin(), dashes, "runbook") == dashes) return std::nullopt;
+  ParsedCommandLine result = CommandLineParser().parse({typed.begin(), dashes});
+  Invocation& args = result.invocation;
+  if (args.command != find_command("runbook set")) return std::nullopt;
+  if (args.has("COMMAND") && !result.error)
+    result.error = Error(Errc::invalid_params, "unexpected argument " + args.all("COMMAND").front(),
+                         Value{{"hint", "put -- before the command, and quote the value of --cron"}});
+  if (dashes != typed.end()) args.set_values("COMMAND", {dashes + 1, typed.end()});
+  check_required_arguments(result);
+  return result;
+}
+
 }  // namespace
 
 ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
   if (std::optional<ParsedCommandLine> run = parse_run(typed)) return *std::move(run);
+  if (std::optional<ParsedCommandLine> set = parse_runbook_set(typed)) return *std::move(set);
   std::vector<std::string> words = typed;
   ParsedCommandLine result = CommandLineParser().parse(words);
   if (takes_parameters(result.invocation.command)) {

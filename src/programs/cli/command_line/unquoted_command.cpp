@@ -107,7 +107,7 @@ void find_undivided_command(const CommandWords& words, ParsedCommandLine& line) 
   Invocation& args = line.invocation;
   if (args.command == nullptr || args.command->name != "run" || (!line.error && !args.help)) return;
   const CommandWords command = args.values_of("COMMAND");
-  if (command.empty() || std::ranges::find(words, "--") != words.end()) return;
+  if (command.empty() || args.has("runbook") || std::ranges::find(words, "--") != words.end()) return;
   const auto verb = std::ranges::find(words, "run");
   const auto first = std::find(verb, words.end(), command.front());
   CommandWords corrected = words;
@@ -120,7 +120,7 @@ void find_undivided_command(const CommandWords& words, ParsedCommandLine& line) 
 
 void find_options_in_command(const CommandWords& words, ParsedCommandLine& line) {
   const Invocation& args = line.invocation;
-  if (line.error || args.command == nullptr || args.command->name != "run") return;
+  if (line.error || args.command == nullptr || args.command->name != "run" || args.has("runbook")) return;
   auto first = words.end(), option = words.end(), word = words.begin();
   bool is_after_verb = false, is_inside = false;
   for (; word < words.end() && *word != "--"; ++word) {

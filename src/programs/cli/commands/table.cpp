@@ -37,11 +37,11 @@ std::vector<Command> make_command_table() {
                     methods_command(), top_command(), logs_command(), audit_command(), events_command(),
                     trace_command(), health_command(), explain_command(), ui_command()});
   add(Group::act,
-      {run_command(),   jobs_command(),   cp_command(),      shell_command(),     forward_command(),
-       patch_command(), reboot_command(), upgrade_command(), deploy_command(),    var_command(),
-       store_command(), runbook_command(), notify_command(), unit_command(),   call_command(),    broadcast_command(), bench_command(),
-       drain_command(), resume_command(), label_command(),   forget_command(),    service_command(),
-       cache_command(), mcp_command()});
+      {run_command(),       jobs_command(),    cp_command(),      shell_command(),  forward_command(),
+       patch_command(),     reboot_command(),  upgrade_command(), deploy_command(), var_command(),
+       store_command(),     runbook_command(), notify_command(),  unit_command(),   call_command(),
+       broadcast_command(), bench_command(),   drain_command(),   resume_command(), label_command(),
+       forget_command(),    service_command(), cache_command(),   mcp_command()});
   add(Group::develop, {new_command(), lint_command()});
   add(Group::set_up,
       {setup_command(),   coordinators_command(), hub_command(),         login_command(),

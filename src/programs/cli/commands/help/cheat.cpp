@@ -72,6 +72,14 @@ constexpr Recipe recipes[] = {
   p2p_admin var import .env --label env=prod --for shop
   p2p_admin var ls --node web-3                             show which entries apply there
 )"},
+    {"runbook", R"(Save and schedule jobs
+  p2p_admin runbook set vacuum --script vacuum.sh --label team=db --param 'table=[a-z_]+'
+  p2p_admin run --runbook vacuum table=users                the script reads $P2P_PARAM_TABLE
+  p2p_admin allow eve runbook:vacuum --label team=db --expires 30d
+  p2p_admin runbook set trim --as root --cron '30 2 * * *' --zone Europe/Berlin -- fstrim -a
+  p2p_admin runbook export > runbooks.toml                  for git and `runbook apply`
+  p2p_admin notify set ops --on failed,problem < url.txt    post failures to a webhook
+)"},
     {"contexts", R"(Save clusters under a name
   p2p_admin context add prod --coord 10.0.0.5:8001 --token-file ~/.prod-token --protected
   p2p_admin nodes --context prod
@@ -120,7 +128,7 @@ Command cheat_command() {
           {{.name = "TOPIC",
             .purpose =
                 "the topic: start, look (inspect the cluster), run, call, broadcast, logs, nodes, services, "
-                "var, contexts, access or scripts"}},
+                "var, runbook, contexts, access or scripts"}},
       .examples = {"p2p_admin cheat run"}};
 }
 

@@ -141,11 +141,12 @@ std::string job_plan_text(const Value& plan) {
                                 : fmt::format(", and stop after more than {}",
                                               quantity(allowed.get<std::size_t>(), "failure"));
   if (plan["as"].is_string()) text += ", as " + cell_text(plan["as"]);
-  text +=
-      ": " +
-      cut_to(job_line_text(first_line(plan[plan["name"].is_null() ? "command" : "title"].get<std::string>())),
-             max_shown_line) +
-      '\n';
+  text += ": " +
+          cut_to(job_line_text(first_line(
+                     plan[plan["name"].is_null() && plan["runbook"].is_null() ? "command" : "title"]
+                         .get<std::string>())),
+                 max_shown_line) +
+          '\n';
   return text + batch_lines(plan) + job_failure_lines(plan) + awaited_machines_text(plan);
 }
 

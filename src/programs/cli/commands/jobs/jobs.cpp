@@ -136,7 +136,8 @@ Value jobs_for_table(Value document, OutputFormat output) {
   for (Value& job : jobs) {
     job.set("failed_count", std::max<std::int64_t>(0, job["failed_count"].get<std::int64_t>() -
                                                           job["unknown_count"].get<std::int64_t>()));
-    if (output != OutputFormat::csv && (job["name"].is_string() || job["upgrade"].is_object()))
+    if (output != OutputFormat::csv &&
+        (job["name"].is_string() || job["runbook"].is_string() || job["upgrade"].is_object()))
       job.set("command", Value(job["title"]));
   }
   return std::move(document.set("jobs", Value(std::move(jobs))));
@@ -146,7 +147,7 @@ Value jobs_for_table(Value document, OutputFormat output) {
 Result<std::string> job_list_target(const Invocation& args, WallTime now) {
   const Result<std::int64_t> limit = args.number("limit", 100, 1, max_listed_jobs);
   if (!limit) return fail(limit.error());
-  for (const char* key : {"state", "node", "since"})
+  for (const char* key : {"state", "node", "since", "runbook"})
     if (args.has(key) && args.text(key).empty())
       return fail(Errc::invalid_params, fmt::format("--{}: the value is empty", key));
   if (args.all("node").size() > 1 || args.text("node").find_first_of("*?[!,") != std::string::npos)
@@ -154,7 +155,8 @@ Result<std::string> job_list_target(const Invocation& args, WallTime now) {
   QueryBuilder query("/jobs");
   query.add("limit", std::to_string(*limit));
   if (args.has("state")) query.add("state", fmt::to_string(fmt::join(args.all("state"), ",")));
-  if (args.has("node")) query.add("node", args.text("node"));
+  for (const char* key : {"node", "runbook"})
+    if (args.has(key)) query.add(key, args.text(key));
   if (args.has("since")) query.add("since", args.past_time("since", now));
   return query.text();
 }
@@ -254,8 +256,9 @@ Result<void> renew_env(CliContext& cli, const Value& request, Value& options) {
   return {};
 }
 
-Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession& session,
-                           const Value& request, const std::vector<std::string>& nodes) {
+Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession& session, const Value& plan,
+                           const std::vector<std::string>& nodes) {
+  const Value& request = plan["request"];
   if (args.has("dry-run")) return {};
   const bool has_input = request["stdin"] == Value(true);
   if (has_input && !args.has("stdin"))
@@ -267,7 +270,8 @@ Result<void> confirm_retry(const Invocation& args, CliContext& cli, NodeSession&
                 "--stdin: the job was started without --stdin; omit --stdin, or start a new job with "
                 "p2p_admin run --stdin");
   for (const char* kind : {"reboot", "patch"})
-    if (!request[kind].is_null()) return confirm_nodes(args, cli, session, kind, nodes);
+    if (!request[kind].is_null() || plan["kind"] == Value(kind))
+      return confirm_nodes(args, cli, session, kind, nodes);
   return confirm(args, cli, session,
                  fmt::format("jobs retry {} on {}", args.text("ID"), names_text(nodes, 5)));
 }
@@ -301,7 +305,7 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   const Value& request = (*plan)["request"];
   print_job_warnings(cli, *plan);
   if (auto renewed = renew_env(cli, request, options); !renewed) return fail(renewed.error());
-  if (auto agreed = confirm_retry(args, cli, session, request, nodes); !agreed) return fail(agreed.error());
+  if (auto agreed = confirm_retry(args, cli, session, *plan, nodes); !agreed) return fail(agreed.error());
   options.set("nodes", Array(nodes.begin(), nodes.end()))
       .set("stdin", args.has("stdin"))
       .set("attached", !request["unit"].is_null() && !args.has("detach"));
@@ -332,6 +336,7 @@ Command jobs_command() {
        .purpose = "only jobs that are running, done, failed, cancelled or interrupted; repeatable",
        .repeatable = true},
       {"--node", "ID", "only jobs that include this node"},
+      {"--runbook", "NAME", "only jobs of this runbook"},
       {"--since", "TIME", "only jobs that were started since this time, such as 2h or today"}};
   const Command show{
       .name = "show",

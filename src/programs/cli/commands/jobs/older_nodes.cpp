@@ -167,7 +167,7 @@ bool is_unknown_member(const Error& error) {
 }
 
 Result<Value> submit_to_older_node(P2PClient& client, const Value& body) {
-  for (const std::string kind : {"patch", "config"})
+  for (const std::string kind : {"patch", "config", "runbook"})
     if (!body[kind].is_null())
       return fail(Errc::invalid_request,
                   kind + ": the node that you are connected to runs an earlier release, which lacks " + kind +

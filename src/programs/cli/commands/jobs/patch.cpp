@@ -25,24 +25,6 @@ std::string package_counts(const Value& report) {
 constexpr ListLayout patch_list{
     .member = "packages", .command = "patch", .columns = patch_columns, .summary = &package_counts};
 
-Result<Value> patch_body(const Invocation& args) {
-  Value body = Value::object(), patch{{"security", args.has("security")}, {"reboot", args.has("reboot")}};
-  for (const char* key : {"allow-outage", "force", "wait-jobs"})
-    if (args.has(key) && !args.has("reboot"))
-      return fail(Errc::invalid_params, std::string("--") + key + ": only valid with --reboot");
-  if (args.has("reboot")) add_restart_options(args, body);
-  if (args.has("check")) patch.set("check", args.text("check"));
-  const auto boot = args.duration("reboot-timeout", {}), wait = args.duration("wait-offline", {});
-  if (!boot || !wait) return fail(boot ? wait.error() : boot.error());
-  if (args.has("reboot-timeout")) patch.set("reboot_timeout_ms", boot->count());
-  if (args.has("wait-offline")) body.set("wait_offline_ms", wait->count());
-  if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
-  for (const auto& [key, member] : {std::pair{"batch", "batch"}, {"max-failures", "max_failures"}})
-    if (args.has(key)) body.set(member, parse_amount(args.text(key)));
-  if (auto added = add_job_durations(args, body); !added) return fail(added.error());
-  return body.set("patch", std::move(patch));
-}
-
 /// Prints the plan, and asks its machines what they would install.
 Result<int> preview_patch(const Invocation& args, CliContext& cli, NodeSession& session, const Value& body,
                           const JobSubmission& how) {
@@ -87,6 +69,20 @@ Result<int> patch_machines(const Invocation& args, CliContext& cli, NodeSession&
 }
 
 }  // namespace
+
+Result<Value> patch_body(const Invocation& args) {
+  Value body = Value::object(), patch{{"security", args.has("security")}, {"reboot", args.has("reboot")}};
+  for (const char* key : {"allow-outage", "force", "wait-jobs"})
+    if (args.has(key) && !args.has("reboot"))
+      return fail(Errc::invalid_params, std::string("--") + key + ": only valid with --reboot");
+  if (args.has("reboot")) add_restart_options(args, body);
+  if (args.has("check")) patch.set("check", args.text("check"));
+  const auto boot = args.duration("reboot-timeout", {}), wait = args.duration("wait-offline", {});
+  if (!boot || !wait) return fail(boot ? wait.error() : boot.error());
+  if (args.has("reboot-timeout")) patch.set("reboot_timeout_ms", boot->count());
+  if (args.has("wait-offline")) body.set("wait_offline_ms", wait->count());
+  return with_targets(args, body.set("patch", std::move(patch)));
+}
 
 Result<int> print_job_packages(CliContext& cli, P2PClient& client, const std::string& id, const Value& plan) {
   client.set_timeout(10 * time_for_request);  // for all pages

@@ -7,25 +7,29 @@
 namespace p2p {
 namespace {
 
-Result<Value> reboot_body(const Invocation& args) {
-  Value options = Value::object();
-  if (args.has("check")) options.set("check", args.text("check"));
-  if (args.has("if-needed")) options.set("if_needed", true);
-  Value body{{"reboot", std::move(options)}};
-  add_restart_options(args, body);
-  if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
-  for (const auto& [key, member] : {std::pair{"batch", "batch"}, {"max-failures", "max_failures"}})
-    if (args.has(key)) body.set(member, parse_amount(args.text(key)));
-  if (auto added = add_job_durations(args, body); !added) return fail(added.error());
-  return body;
-}
-
 Result<int> reboot_machines(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> body = reboot_body(args);
   return body ? confirm_and_follow(args, cli, session, "reboot", *body) : fail(body.error());
 }
 
 }  // namespace
+
+Result<Value> reboot_body(const Invocation& args) {
+  Value options = Value::object();
+  if (args.has("check")) options.set("check", args.text("check"));
+  if (args.has("if-needed")) options.set("if_needed", true);
+  Value body{{"reboot", std::move(options)}};
+  add_restart_options(args, body);
+  return with_targets(args, std::move(body));
+}
+
+Result<Value> with_targets(const Invocation& args, Value body) {
+  if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
+  for (const auto& [key, member] : {std::pair{"batch", "batch"}, {"max-failures", "max_failures"}})
+    if (args.has(key)) body.set(member, parse_amount(args.text(key)));
+  if (auto added = add_job_durations(args, body); !added) return fail(added.error());
+  return body;
+}
 
 void add_restart_options(const Invocation& args, Value& body) {
   // Also when it is false: a node without the restart rule refuses the member, and the order is then planned here.

@@ -213,6 +213,7 @@ bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const
 }
 
 Result<int> run_job(const Invocation& args, CliContext& cli) {
+  if (args.has("runbook")) return run_runbook(args, cli);
   Result<Value> body = job_body(args, cli);
   if (!body) return fail(body.error());
   const bool has_warned = warn_of_ignored_input(args, cli, false);
@@ -373,9 +374,8 @@ bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_
   if (cli.terminal.info().in_is_terminal || args.has("stdin") || script == "-" || script == "/dev/stdin")
     return false;
   if (!has_waiting_input() && !(counts_open_pipe && is_input_an_open_pipe())) return false;
-  cli.terminal.err(
-      "warning: standard input is ignored: the command reads an empty input on every node\n"
-      "hint:  add --stdin to send it\n");
+  cli.terminal.err("warning: standard input is ignored: the command reads an empty input on every node\n");
+  if (!args.has("runbook")) cli.terminal.err("hint:  add --stdin to send it\n");
   return true;
 }
 
@@ -507,7 +507,10 @@ Command run_command() {
             .purpose =
                 "pass each machine's value of this variable from `var set`; secrets are masked in the output",
             .repeatable = true},
-           {"--dir", "PATH", "the working directory on each node", "/"}},
+           {"--dir", "PATH", "the working directory on each node", "/"},
+           {"--runbook", "NAME",
+            "start this runbook; the words of COMMAND are its parameters, as NAME=VALUE, and selectors "
+            "narrow its machines"}},
       .option_sets = fleet_change_options,
       .examples =
           {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
@@ -518,6 +521,7 @@ Command run_command() {
            "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
            "p2p_admin run --label env=prod --var DB_PASSWORD --script dump.sh",
            "p2p_admin run --node 'edge-*' --wait-offline 7d --script rotate.sh",
+           "p2p_admin run --runbook vacuum table=users --node db-1",
            "p2p_admin run --script patch.sh --timeout 2h -- --reboot"},
       .description =
           "Prints each line of output as it arrives, prefixed with the name of its node, and then lists the "

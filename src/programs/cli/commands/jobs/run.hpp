@@ -31,7 +31,16 @@ inline constexpr Option wait_jobs_option{.names = "--wait-jobs",
 
 inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `run` is for the nodes
 
+/// The requests of `run`, `reboot` and `patch`.
 [[nodiscard]] Result<Value> job_body(const Invocation& args, CliContext& cli);
+[[nodiscard]] Result<Value> reboot_body(const Invocation& args);
+[[nodiscard]] Result<Value> patch_body(const Invocation& args);
+
+/// The request with the selectors, --batch, --batch-wait, --max-failures and --timeout.
+[[nodiscard]] Result<Value> with_targets(const Invocation& args, Value body);
+
+/// The handler of `run --runbook`.
+[[nodiscard]] Result<int> run_runbook(const Invocation& args, CliContext& cli);
 
 /// The member `env`: these variables with their values in this process's environment. invalid_params when one is not set.
 [[nodiscard]] Result<Value> env_member(const std::vector<std::string>& names);

@@ -73,6 +73,8 @@ std::string text_of_arguments(const Value& parameters) {
 /// A job, or its command on one node. The node that keeps the job has the command in the record of its start. The
 /// arguments come before the script, since long lines are cut at their end.
 std::string text_of_job(const Value& parameters, const std::string& job) {
+  if (parameters["runbook"].is_string())
+    return "run --runbook " + cell_text(parameters["runbook"]) + parameter_text(parameters["params"]);
   for (const char* kind : {"reboot", "patch", "config"})
     if (parameters[kind].is_object()) return kind + parameter_text(parameters[kind]);
   if (const Value& unit = parameters["unit"]; unit.is_object())
