@@ -461,6 +461,23 @@ class Jobs(ClusterCase):
         self.assertFalse(result.get("isError"), result)
         return result["structuredContent"]
 
+    def test_each_runbook_is_a_tool_for_those_who_may_run_it(self):
+        book = {"name": "take-note", "job": {"command": f'echo "$P2P_PARAM_KEY$P2P_PARAM_END" >>{self.mark}'},
+                "params": [{"name": "key", "pattern": "[a-z]+"}, {"name": "end", "pattern": ".", "default": "!"}]}
+        self.assertEqual(self.node.post("/runbooks", {"runbooks": [book]}).status, 200)
+        self.connect("admin")
+        tool = "runbook_take-note"
+        schema = self.tools[tool]["inputSchema"]["properties"]["params"]
+        self.assertEqual((schema["required"], schema["properties"]["end"]["default"]), (["key"], "!"))
+        for arguments in ({}, {"params": {"key": "1"}}, {"params": {"key": "a"}, "runbook": "other"}):
+            self.assertTrue(self.assistant.use(tool, **arguments)["isError"])
+        self.works(tool, params={"key": "plan"}, dry_run=True)
+        self.works(tool, params={"key": "yes"})
+        self.connect("operator")
+        self.assertNotIn(tool, self.tools)
+        self.assertTrue(self.assistant.use(tool, params={"key": "no"})["isError"])
+        self.assertEqual(self.mark.read_text(), "yes!\n")
+
     def fails(self, text, tool, /, **arguments):
         result = self.assistant.use(tool, **arguments)
         self.assertTrue(result.get("isError"), result)

@@ -227,11 +227,11 @@ std::vector<RouteTool> job_tools() {
        .run = &only_plan},
       {.name = "start_job",
        .operation = "startJob",
-       .description =
-           "Starts a job on many machines, and follows it as follow_job does. Give exactly one of "
-           "command, script, config, patch, reboot, unit and upgrade. With a unique `key`, repeating the "
-           "call starts no "
-           "second job. Example: {\"command\": \"uptime\", \"select\": {\"nodes\": [\"web-*\"]}}",
+       .description = "Starts a job on many machines, and follows it as follow_job does. Give exactly one of "
+                      "command, script, config, patch, reboot, unit, upgrade and runbook. With a unique "
+                      "`key`, repeating the "
+                      "call starts no "
+                      "second job. Example: {\"command\": \"uptime\", \"select\": {\"nodes\": [\"web-*\"]}}",
        .without = {"stdin", "attached", "retry_of"},
        .arguments = {select, wait},
        .run = &request_and_watch<&judge_job>},

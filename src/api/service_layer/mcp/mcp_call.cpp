@@ -314,6 +314,8 @@ void call_tool(ApiContext& api, const Request& request, McpReply reply, Value pa
                      });
   if (const mcp::RouteTool* tool = mcp::find_route_tool(api, name.as_string()))
     return mcp::call_route_tool(api, request, std::move(reply), *tool, arguments);
+  if (mcp::is_runbook_tool(api, name.as_string()))
+    return mcp::call_runbook_tool(api, request, std::move(reply), name.as_string(), std::move(arguments));
   call_method(api, request, std::move(reply), name.as_string(), std::move(arguments),
               params["_meta"]["progressToken"]);
 }

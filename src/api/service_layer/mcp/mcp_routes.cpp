@@ -22,7 +22,8 @@ constexpr std::string_view instructions =
     "A tool named SERVICE-METHOD runs a method of a service on a node (machine) of this cluster. The "
     "argument _node chooses "
     "the node; list_nodes returns the ids. broadcast runs a tool on many nodes at once. For commands, "
-    "patches, reboots, unit changes and upgrades, use plan_job and start_job.";
+    "patches, reboots, unit changes and upgrades, use plan_job and start_job. A tool named runbook_NAME "
+    "starts a job that an administrator has saved.";
 
 /// A page of another site must not use a node through its reader's browser. Pages of the node itself may, and those
 /// in http.allowed_origins.
@@ -87,6 +88,12 @@ Result<Value> list_tools(const ApiContext& api, const Request& request, const Va
                          mcp::describe_route_tools(api, *request.caller));
 }
 
+void send_tools(ApiContext& api, const Request& request, McpReply reply, const Value& params,
+                const Value& page) {
+  if (!params["cursor"].get<std::string>().empty()) return reply.send_result(page);
+  mcp::send_with_runbook_tools(api, request, std::move(reply), page);
+}
+
 void respond_accepted(ApiContext& api, const Request& request, HttpExchange& exchange) {
   api.response_headers.clear();
   append_trace_header(request.trace, api.response_headers);
@@ -108,7 +115,8 @@ void respond_negotiated(ApiContext& api, const Request& request, McpReply reply,
   if (method == "ping") return reply.send_result(Value::object());
   if (method != "tools/list") return reply.send_protocol_error(unknown_method(method));
   const Result<Value> page = list_tools(api, request, params);
-  page ? reply.send_result(*page) : reply.send_protocol_error(page.error());
+  if (!page) return reply.send_protocol_error(page.error());
+  send_tools(api, request, std::move(reply), params, *page);
 }
 
 void respond_stateless(ApiContext& api, const Request& request, McpReply reply, const std::string& method,
@@ -123,7 +131,9 @@ void respond_stateless(ApiContext& api, const Request& request, McpReply reply, 
                                                         {"capabilities", Value{{"tools", Value::object()}}},
                                                         {"instructions", instructions}};
   if (!result) return reply.send_protocol_error(result.error());
-  reply.send_result(result->set("ttlMs", list_lifetime_ms).set("cacheScope", "private"));
+  result->set("ttlMs", list_lifetime_ms).set("cacheScope", "private");
+  if (method != "tools/list") return reply.send_result(*result);
+  send_tools(api, request, std::move(reply), params, *result);
 }
 
 void mcp_message(ApiContext& api, const Request& request, HttpExchange& exchange) {

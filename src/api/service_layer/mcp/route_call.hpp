@@ -55,6 +55,8 @@ class RouteCall final : public std::enable_shared_from_this<RouteCall>,
   /// `done` or `failed` runs in a later turn. Without `failed`, a problem document finishes the call.
   void request(std::string_view operation, const Value& arguments, Step done, Step failed = {});
   void finish(const Verdict& verdict, Value document = Value::object());
+  /// For a response that is not a tool's result, instead of `finish`.
+  [[nodiscard]] McpReply& reply() noexcept { return reply_; }
 
   /// Whether the client has gone or has cancelled the call, or the node is stopping.
   [[nodiscard]] bool should_stop() const noexcept { return should_stop_; }

@@ -6,12 +6,14 @@
 
 #include "fleet/broadcast.hpp"
 #include "model/value_text.hpp"
+#include "service_layer/mcp/mcp_tools.hpp"
 #include "service_layer/openapi/openapi_route.hpp"
 
 namespace p2p::mcp {
 namespace {
 
 constexpr std::size_t max_machines_in_summary = 10;  // the rows of the result have all
+constexpr std::string_view runbook_prefix = "runbook_";
 
 Verdict judge_facts(const Value& page) {
   Verdict verdict;
@@ -44,6 +46,13 @@ const std::vector<RouteTool>& all_route_tools() {
   return tools;
 }
 
+Value closed_object(Value properties, Value required) {
+  return Value{{"type", "object"},
+               {"properties", std::move(properties)},
+               {"required", std::move(required)},
+               {"additionalProperties", false}};
+}
+
 /// The members of the route's body and its parameters, as one object.
 Value arguments_schema(const RouteTool& tool, const Route& route) {
   static const ApiTexts texts = ApiTexts::read();
@@ -61,10 +70,7 @@ Value arguments_schema(const RouteTool& tool, const Route& route) {
   for (const auto& [name, schema] : tool.arguments) properties.set(name, schema);
   std::erase_if(properties.make_object(),
                 [&](const Member& member) { return std::ranges::count(tool.without, member.first) > 0; });
-  return Value{{"type", "object"},
-               {"properties", std::move(properties)},
-               {"required", std::move(required)},
-               {"additionalProperties", false}};
+  return closed_object(std::move(properties), std::move(required));
 }
 
 /// The route checks the values.
@@ -85,6 +91,37 @@ Result<void> check_tool_arguments(const Value& arguments, const Value& schema, c
   return {};
 }
 
+/// The arguments of start_job that a runbook leaves to its caller. Patterns are only described, because a client would
+/// read RE2's syntax as JavaScript's.
+Value runbook_schema(const ApiContext& api, const Value& params) {
+  Value properties = Value::object(), required = Value::array();
+  for (const Value& param : items_of(params)) {
+    Value schema{{"type", "string"},
+                 {"description", "The whole value must match: " + param["pattern"].get<std::string>()}};
+    if (param["default"].is_null())
+      required.push_back(param["name"]);
+    else
+      schema.set("default", param["default"]);
+    properties.set(param["name"].as_string(), std::move(schema));
+  }
+  Value arguments{
+      {"params", closed_object(std::move(properties), required)},
+      {"select",
+       Value{{"type", "object"}, {"description", R"(Narrows the runbook's machines: {"nodes": ["db-1"]})"}}}};
+  static const Value of_job =
+      arguments_schema(*find_route_tool(api, "start_job"), *route_of_operation(api, "startJob"));
+  for (const char* name : {"dry_run", "key", "wait_ms"}) arguments.set(name, of_job["properties"][name]);
+  return closed_object(std::move(arguments), required.size() > 0 ? Value::array({"params"}) : required);
+}
+
+Value tool_definition(std::string_view name, std::string_view description, Value schema, bool only_reads) {
+  return Value{{"name", name},
+               {"description", description},
+               {"inputSchema", std::move(schema)},
+               {"outputSchema", Value{{"type", "object"}}},
+               {"annotations", Value{{"readOnlyHint", only_reads}, {"destructiveHint", !only_reads}}}};
+}
+
 }  // namespace
 
 Array describe_route_tools(const ApiContext& api, const Caller& caller) {
@@ -92,12 +129,8 @@ Array describe_route_tools(const ApiContext& api, const Caller& caller) {
   for (const RouteTool& tool : all_route_tools()) {
     const Route* const route = route_of_operation(api, tool.operation);
     if (route == nullptr || !check_policy(api, route->policy, caller)) continue;
-    tools.push_back(Value{
-        {"name", tool.name},
-        {"description", tool.description},
-        {"inputSchema", arguments_schema(tool, *route)},
-        {"outputSchema", Value{{"type", "object"}}},
-        {"annotations", Value{{"readOnlyHint", tool.only_reads}, {"destructiveHint", !tool.only_reads}}}});
+    tools.push_back(
+        tool_definition(tool.name, tool.description, arguments_schema(tool, *route), tool.only_reads));
   }
   return tools;
 }
@@ -118,6 +151,43 @@ void call_route_tool(ApiContext& api, const Request& request, McpReply reply, co
   call->request(tool.operation, arguments, [call, judge = tool.judge](const Value& response) {
     call->finish(judge == nullptr ? Verdict() : judge(response), response);
   });
+}
+
+void send_with_runbook_tools(ApiContext& api, const Request& request, McpReply reply, Value page) {
+  const Route* const route = route_of_operation(api, "listRunbooks");
+  if (route == nullptr || !check_policy(api, route->policy, *request.caller)) return reply.send_result(page);
+  const auto call = std::make_shared<RouteCall>(api, request, std::move(reply));
+  // Also for a refusal: a worker has no runbooks.
+  const RouteCall::Step send = [&api, call, page = std::move(page)](const Value& list) mutable {
+    Value tools = page["tools"];
+    for (const Value& row : items_of(list["runbooks"])) {
+      const std::string name = std::string(runbook_prefix) + row["name"].as_string();
+      const std::string about = fmt::format(
+          "Starts a saved {} job on {}, and follows it as follow_job does. {}", plain_text(row["kind"]),
+          row["select"].size() > 0 ? json::dump(row["select"]) : "ALL machines",
+          row["description"].get<std::string>());
+      if (is_runbook_tool(api, name))
+        tools.push_back(tool_definition(name, about, runbook_schema(api, row["params"]), false));
+    }
+    call->reply().send_result(page.set("tools", std::move(tools)));
+  };
+  call->request("listRunbooks", Value::object(), send, send);
+}
+
+bool is_runbook_tool(const ApiContext& api, std::string_view name) {
+  if (!name.starts_with(runbook_prefix) || find_route_tool(api, "start_job") == nullptr) return false;
+  const auto method = method_of_tool(name);
+  return !method || api.node.catalogue()->describe(method->text()) == nullptr;
+}
+
+void call_runbook_tool(ApiContext& api, const Request& request, McpReply reply, std::string_view name,
+                       Value arguments) {
+  if (const auto valid =
+          check_tool_arguments(arguments, runbook_schema(api, {}), *route_of_operation(api, "startJob"));
+      !valid)
+    return reply.send_tool_failure(valid.error());
+  call_route_tool(api, request, std::move(reply), *find_route_tool(api, "start_job"),
+                  arguments.set("runbook", name.substr(runbook_prefix.size())));
 }
 
 void report_machines(Verdict& verdict, std::string_view what, const std::vector<std::string>& ids) {

@@ -32,6 +32,13 @@ struct RouteTool {
 void call_route_tool(ApiContext& api, const Request& request, McpReply reply, const RouteTool& tool,
                      const Value& arguments);
 
+/// Responds to tools/list with `page`, plus a tool runbook_NAME for each runbook that the caller may run.
+void send_with_runbook_tools(ApiContext& api, const Request& request, McpReply reply, Value page);
+/// False also if a method's tool has this name.
+[[nodiscard]] bool is_runbook_tool(const ApiContext& api, std::string_view name);
+void call_runbook_tool(ApiContext& api, const Request& request, McpReply reply, std::string_view name,
+                       Value arguments);
+
 /// The items of a list in a response; none if it is absent.
 [[nodiscard]] inline std::span<const Value> items_of(const Value& list) {
   return list.is_array() ? std::span<const Value>(list.as_array()) : std::span<const Value>();
