@@ -107,6 +107,25 @@ ROUTES = [
     ("GET", "/deployments/nothing", "operator"),
     ("POST", "/deployments/nothing/rollback", "admin"),
     ("DELETE", "/deployments/nothing", "admin"),
+    ("GET", "/runbooks", "admin"),
+    ("POST", "/runbooks", "admin"),
+    ("GET", "/runbooks/nothing", "admin"),
+    ("DELETE", "/runbooks/nothing", "admin"),
+    ("POST", "/runbooks/nothing/pause", "admin"),
+    ("POST", "/runbooks/nothing/resume", "admin"),
+    ("GET", "/notify", "admin"),
+    ("POST", "/notify/receivers", "admin"),
+    ("DELETE", "/notify/receivers/nothing", "admin"),
+    ("POST", "/notify/receivers/nothing/test", "admin"),
+    ("POST", "/notify/mute", "admin"),
+    ("POST", "/notify/unmute", "admin"),
+    ("GET", "/peer/runbooks", "node"),
+    ("POST", "/peer/runbooks", "node"),
+    ("GET", "/peer/schedules", "node"),
+    ("POST", "/peer/schedules", "node"),
+    ("GET", "/peer/notify", "node"),
+    ("POST", "/peer/notify", "node"),
+    ("POST", "/peer/notify/queue", "node"),
     ("GET", "/vars", "admin"),
     ("POST", "/vars", "admin"),
     ("GET", "/vars/changes/0", "admin"),
@@ -213,6 +232,14 @@ DONE = {  # status for allowed callers, where it is not 200
     "/jobs/nothing/output": 404,
     "/jobs/nothing/packages": 404,
     "/jobs/nothing/retry": 404,
+    "/runbooks/nothing": 404,
+    "/runbooks/nothing/pause": 404,
+    "/runbooks/nothing/resume": 404,
+    "/notify/receivers/nothing": 404,
+    "/notify/receivers/nothing/test": 404,
+    "/notify/receivers": 422,
+    "/notify/mute": 422,
+    "/notify/unmute": 422,
     "/vars/changes/0": 404,
     "/deployments/nothing": 404,
     "/deployments/nothing/rollback": 404,
@@ -258,7 +285,7 @@ class Matrix(NodeCase):
     def wanted(verb, path, least, rank):
         """The status that the table gives this caller."""
         refused = {"POST /admin/join-tokens": 503, "POST /jobs": 422, "POST /deployments": 422, "POST /vars": 422,
-                   "DELETE /vars/changes/0": 409}
+                   "DELETE /vars/changes/0": 409, "POST /runbooks": 422}
         done = refused.get(f"{verb} {path}", DONE.get(path, 200))
         if least == "open":
             return done

@@ -87,7 +87,14 @@ class OpenApi(NodeCase):
             body = response.json if kind.endswith("json") else response.body.decode()
             responses.append({"path": path, "verb": verb, "status": response.status, "type": kind, "body": body})
 
+        runbooks = {"runbooks": [{"name": "vacuum", "job": {"command": "true"}, "schedule": {"cron": "0 0 29 2 *"},
+                                  "params": [{"name": "table", "pattern": "[a-z]+", "default": "orders"}]}]}
+        self.assertEqual(self.node.post("/runbooks", runbooks).status, 200)
         sent = {
+            "/runbooks": runbooks,
+            "/runbooks/{name}/pause": {},
+            "/notify/receivers": {"name": "ops", "runbook": "vacuum"},
+            "/notify/mute": {"nodes": ["*"], "duration_ms": 60000},
             "/rpc/sums/add": {"params": {"left": 1}},
             "/rpc/{service}/{method}": {"params": {"no": 1}},
             "/rpc": [{"jsonrpc": "2.0", "method": "system/ping", "id": 1}, {"jsonrpc": "2.0", "method": "no/no", "id": 2}],

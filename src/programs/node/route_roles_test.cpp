@@ -64,7 +64,7 @@ std::string opening_actions(const RoutePolicy& route) {
   std::string words;
   const Caller viewer = route_caller(Role::viewer);
   for (const std::string action :
-       {"run", "shell", "cp", "forward", "reboot", "logs", "unit:a", "call:a/b", "deploy:a"})
+       {"run", "shell", "cp", "forward", "reboot", "logs", "unit:a", "call:a/b", "deploy:a", "runbook:a"})
     if (!check_access(route, viewer) &&
         check_access(route, viewer, actions_of(WantedAction::parse(action).value().action)))
       words += (words.empty() ? "" : " ") + action.substr(0, action.find(':'));
@@ -202,13 +202,13 @@ constexpr RoleRow role_table[] = {
     {"GET", "/channels/{node}/{kind}", "----y-", "run shell cp forward"},
     {"POST", "/peer/channels", "-----y"},
     {"POST", "/peer/pieces", "-----y"},
-    {"GET", "/jobs", "----y-", "run reboot unit"},
-    {"POST", "/jobs", "----y-", "run reboot unit"},
-    {"GET", "/jobs/{id}", "----y-", "run reboot unit"},
-    {"GET", "/jobs/{id}/output", "----y-", "run reboot unit"},
-    {"POST", "/jobs/{id}/retry", "----y-", "run reboot unit"},
-    {"GET", "/jobs/{id}/packages", "----y-", "run reboot unit"},
-    {"DELETE", "/jobs/{id}", "----y-", "run reboot unit"},
+    {"GET", "/jobs", "----y-", "run reboot unit runbook"},
+    {"POST", "/jobs", "----y-", "run reboot unit runbook"},
+    {"GET", "/jobs/{id}", "----y-", "run reboot unit runbook"},
+    {"GET", "/jobs/{id}/output", "----y-", "run reboot unit runbook"},
+    {"POST", "/jobs/{id}/retry", "----y-", "run reboot unit runbook"},
+    {"GET", "/jobs/{id}/packages", "----y-", "run reboot unit runbook"},
+    {"DELETE", "/jobs/{id}", "----y-", "run reboot unit runbook"},
     {"GET", "/packages/{hash}", "---yy-", "deploy"},
     {"PUT", "/packages/{hash}", "----y-", "deploy"},
     {"POST", "/packages/{hash}/share", "----y-"},
@@ -225,6 +225,25 @@ constexpr RoleRow role_table[] = {
     {"GET", "/deployments/{service}", "---yy-", "deploy"},
     {"POST", "/deployments/{service}/rollback", "----y-", "deploy"},
     {"DELETE", "/deployments/{service}", "----y-", "deploy"},
+    {"GET", "/runbooks", "----y-", "runbook"},
+    {"POST", "/runbooks", "----y-"},
+    {"GET", "/runbooks/{name}", "----y-", "runbook"},
+    {"DELETE", "/runbooks/{name}", "----y-"},
+    {"POST", "/runbooks/{name}/pause", "----y-"},
+    {"POST", "/runbooks/{name}/resume", "----y-"},
+    {"GET", "/notify", "----y-"},
+    {"POST", "/notify/receivers", "----y-"},
+    {"DELETE", "/notify/receivers/{receiver}", "----y-"},
+    {"POST", "/notify/receivers/{receiver}/test", "----y-"},
+    {"POST", "/notify/mute", "----y-"},
+    {"POST", "/notify/unmute", "----y-"},
+    {"GET", "/peer/runbooks", "-----y"},
+    {"POST", "/peer/runbooks", "-----y"},
+    {"GET", "/peer/schedules", "-----y"},
+    {"POST", "/peer/schedules", "-----y"},
+    {"GET", "/peer/notify", "-----y"},
+    {"POST", "/peer/notify", "-----y"},
+    {"POST", "/peer/notify/queue", "-----y"},
     {"GET", "/vars", "----y-"},
     {"POST", "/vars", "----y-"},
     {"GET", "/vars/changes/{change_id}", "----y-"},
