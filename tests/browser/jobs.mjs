@@ -107,6 +107,41 @@ test('a unit change waits for a busy machine, and an unknown outcome is retried 
   await close(page);
 });
 
+test('a runbook has a form, and its schedule can be paused', async () => {
+  const page = await open('run');
+  const job = { command: 'echo "$P2P_PARAM_TABLE" >>tables', working_dir: folder, select: { nodes: ['web-*'] } };
+  const params = [{ name: 'table', pattern: '[a-z_]+', default: 'orders' }];
+  await api(page, 'POST', '/runbooks', { runbooks: [{ name: 'vacuum', description: 'Vacuums <b>one</b> table', job, params, schedule: { cron: '0 12 29 2 *', zone: 'Europe/Berlin' } }] });
+  await page.go('runbooks');
+  await row(page, '<b>one</b>').getByText(/Feb|Mar/).waitFor();
+  await checkLook(page, 'runbooks', { axe: false });
+  await page.getByRole('link', { name: 'vacuum' }).click();
+  await page.getByLabel('must match').fill('a; id');
+  await button(page, 'Show the plan').click();
+  await page.getByRole('alert').getByText('[a-z_]+').waitFor();
+  assert.match(page.troubles.pop(), /status of 4/);
+  await page.getByLabel('must match').fill('users');
+  await page.getByLabel('Leave empty').fill('web-2');
+  await button(page, 'Show the plan').click();
+  await button(dialog(page), 'Run on 1 node').click();
+  await page.getByText('1 of 1 ok').waitFor();
+  assert.equal(readFileSync(`${folder}/tables`, 'utf8'), 'users\n');
+  await page.getByRole('link', { name: 'vacuum' }).click();
+  await button(page, 'Pause').click();
+  await page.getByText('Paused by').waitFor();
+  const book = await api(page, 'GET', '/runbooks/vacuum');
+  assert.equal(book.schedule.paused, true);
+  await button(page, 'Resume').click();
+  await button(page, 'Pause').waitFor();
+  book.schedule.recent = [{ due: '2024-02-29T12:00:00+01:00', result: 'missed', job_id: null, reason: 'no coordinator was running' }];
+  await page.route((url) => url.pathname === '/runbooks/vacuum', (route) => route.fulfill({ json: book }));
+  await page.reload();
+  await row(page, 'no coordinator was running').getByText('missed').waitFor();
+  await row(page, 'table=users').waitFor();
+  await checkLook(page, 'runbook');
+  await close(page);
+});
+
 test('a job page notices a silent connection within 35 s, and resumes', async () => {
   const page = await open('run');
   await page.clock.install();

@@ -172,7 +172,7 @@ test('rules are added after a look at their machines and warnings', async () => 
   await page.getByRole('dialog').getByRole('alert').getByText('root').first().waitFor();
   await checkLook(page, 'rule-warning');
   await confirm(page, 'Add rule');
-  for (const [action, fields] of [['unit', { Unit: 'shop' }], ['logs', {}], ['shell', { Account: 'postgres' }], ['run', { Account: 'postgres' }]]) {
+  for (const [action, fields] of [['unit', { Unit: 'shop' }], ['logs', {}], ['shell', { Account: 'postgres' }], ['run', { Account: 'postgres' }], ['runbook', { Runbook: 'mark', 'Expires after': '30d' }]]) {
     await propose(action, fields);
     await confirm(page, 'Add rule');
   }
@@ -203,6 +203,18 @@ test('a viewer restarts the unit of her rule, while an administrator follows its
   await line(admin, 'shop is ready').nth(1).waitFor();
   await page.go('units/backup.service');
   await page.getByText('Viewing this unit requires').waitFor();
+});
+
+test('she runs a runbook on the machines of a rule that expires', async () => {
+  const page = eve;
+  await page.go('');
+  await page.getByRole('listitem').filter({ hasText: 'until' }).getByRole('link', { name: 'runbook:mark' }).click();
+  await page.getByText('Your rules cover only some').waitFor();
+  await page.getByLabel('must match').fill('eve');
+  await checkLook(page, 'rule-runbook');
+  await button(page, 'Show the plan').click();
+  await confirm(page, 'Run on 1 node');
+  await line(page, 'web-1 | root for eve').waitFor();
 });
 
 test('she uses her other rules, and is told what they do not cover', async () => {

@@ -63,6 +63,7 @@ class Dashboard(MachinesTest):
         with_facts = "p2p_admin nodes --where 'kernel=*' --status alive -o name"
         wait_for("all facts", lambda: self.ctl.run(with_facts).out.count("\n") == 3)
         web2.run("systemctl stop p2p-admin@worker")
+        self.ctl.run("p2p_admin runbook set mark --as root --param 'who=[a-z]+' -- 'echo $(whoami) for $P2P_PARAM_WHO'")
         login = self.ctl.run("p2p_admin user add eve --role viewer").out
         self.ctl.run(f"useradd -m eve && runuser -u eve -- {login}")
 

@@ -40,8 +40,9 @@ export function whoDid({ action, actor, params }: AuditEntry): string {
 
 /** A job, or its command on one node. The node that keeps the job has the command in the record of its start. */
 function textOfJob(params: NonNullable<AuditEntry['params']>, job: string): string {
-  const { command, script } = params;
-  const { unit, reboot, patch, config } = params as Record<string, Record<string, Json> | undefined>;
+  const { command, script, runbook } = params;
+  const { unit, reboot, patch, config, params: values = {} } = params as Record<string, Record<string, Json> | undefined>;
+  if (runbook) return `${['run --runbook', runbook, ...commandWords(values)].join(' ')}: job ${job}`;
   if (unit) return `${String(unit['action'])} the unit ${String(unit['name'])}: job ${job}`;
   if (config) return `${['config', ...commandWords(config)].join(' ')}: job ${job}`;
   if (patch) return `${['patch', ...commandWords(patch)].join(' ')}: job ${job}`;

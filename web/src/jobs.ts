@@ -37,6 +37,7 @@ export interface Job {
   patch?: { reboot?: boolean; preview?: boolean };
   title?: string;
   name?: string;
+  runbook?: string;
   started_at: string;
   ended_at: string | null;
   total_count: number;

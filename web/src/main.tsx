@@ -21,6 +21,7 @@ import { Patch } from './pages/patch.tsx';
 import { Reboot } from './pages/reboot.tsx';
 import { RecordingPage } from './pages/recording.tsx';
 import { Run } from './pages/run.tsx';
+import { RunbookPage, Runbooks } from './pages/runbooks.tsx';
 import { ServiceFrame } from './pages/service_frame.tsx';
 import { ServicePage, Services } from './pages/services.tsx';
 import { Settings, theme } from './pages/settings.tsx';
@@ -38,13 +39,13 @@ import { clock } from './units.ts';
 const t = texts({
   en: {
     overview: 'Overview', nodes: 'Nodes', services: 'Services', broadcast: 'Broadcast', logs: 'Logs', traces: 'Traces', access: 'Access', settings: 'Settings', api: 'API',
-    run: 'Run', units: 'Units', patch: 'Updates', reboot: 'Reboot', deployments: 'Deployments', audit: 'Audit', look: 'View', act: 'Manage', setUp: 'Configure',
+    run: 'Run', runbooks: 'Runbooks', units: 'Units', patch: 'Updates', reboot: 'Reboot', deployments: 'Deployments', audit: 'Audit', look: 'View', act: 'Manage', setUp: 'Configure',
     skip: 'Skip to content', filter: 'Filter tables ( / )', live: 'live', lost: 'Disconnected; showing data from {time}', pages: 'Pages', unknown: 'This page does not exist.', keys: 'Keyboard shortcuts', close: 'Close',
     slash: 'filter tables', question: 'show this list', go: 'go to a page: overview, nodes, services, logs, traces, audit, run, units, deployments, broadcast', trouble: { one: '{n} problem', other: '{n} problems' },
   },
   ru: {
     overview: 'Обзор', nodes: 'Узлы', services: 'Сервисы', broadcast: 'Рассылка', logs: 'Логи', traces: 'Трассировка', access: 'Доступ', settings: 'Настройки', api: 'API',
-    run: 'Команды', units: 'Юниты', patch: 'Обновления', reboot: 'Перезагрузка', deployments: 'Развёртывания', audit: 'Журнал', look: 'Просмотр', act: 'Управление', setUp: 'Настройка',
+    run: 'Команды', runbooks: 'Сценарии', units: 'Юниты', patch: 'Обновления', reboot: 'Перезагрузка', deployments: 'Развёртывания', audit: 'Журнал', look: 'Просмотр', act: 'Управление', setUp: 'Настройка',
     skip: 'К содержанию', filter: 'Фильтр таблиц ( / )', live: 'на связи', lost: 'Нет связи, данные на {time}', pages: 'Страницы', unknown: 'Такой страницы нет.', keys: 'Горячие клавиши', close: 'Закрыть',
     slash: 'фильтр таблиц', question: 'этот список', go: 'перейти: обзор, узлы, сервисы, логи, трассировка, журнал, команды, юниты, развёртывания, рассылка',
     trouble: { one: '{n} проблема', few: '{n} проблемы', many: '{n} проблем', other: '{n} проблемы' },
@@ -55,7 +56,7 @@ type Place = Parameters<typeof t>[0];
 /** As the help of the command line has them. */
 const groups: [Place, Place[]][] = [
   ['look', ['nodes', 'services', 'logs', 'traces', 'audit']],
-  ['act', ['run', 'units', 'patch', 'reboot', 'deployments', 'broadcast']],
+  ['act', ['run', 'runbooks', 'units', 'patch', 'reboot', 'deployments', 'broadcast']],
   ['setUp', ['access', 'settings', 'api']],
 ];
 const shortcuts: Record<string, Place> = { o: 'overview', n: 'nodes', s: 'services', l: 'logs', t: 'traces', a: 'audit', r: 'run', u: 'units', d: 'deployments', b: 'broadcast' };
@@ -69,6 +70,7 @@ function Page() {
     case 'services': return method ? <MethodPage key={`${name}/${method}`} service={name!} name={method} /> : name ? <ServicePage key={name} name={name} /> : <Services />;
     case 'pages': return <ServiceFrame key={name} service={name ?? ''} />;
     case 'run': return name ? <JobPage key={name} id={name} /> : <Run />;
+    case 'runbooks': return name ? <RunbookPage key={name} name={name} /> : <Runbooks />;
     case 'units': return name ? <UnitPage key={name} name={name} /> : <Units />;
     case 'patch': return <Patch />;
     case 'reboot': return <Reboot />;

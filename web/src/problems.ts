@@ -34,7 +34,7 @@ export interface Trouble {
   level: 'bad' | 'warn';
   text: string;
   href: string;
-  place: 'nodes' | 'services';
+  place: 'nodes' | 'services' | 'runbooks';
   topic?: Topic;
   /** Why the fact behind it may be out of date. */
   stale?: string | undefined;
@@ -133,7 +133,7 @@ function missingMachine(name: string, otherwise: string): Trouble {
 function troublesOf({ severity, kind, service, nodes: where, ...row }: Reported): Trouble[] {
   const text = row.short_text ?? row.text;
   if (kind === 'missing') return where.map((name) => missingMachine(name, text));
-  const place = service || kind === 'folder' ? 'services' : 'nodes';
+  const place = kind === 'schedule' || kind === 'runbook' ? 'runbooks' : service || kind === 'folder' ? 'services' : 'nodes';
   const href = link([place, ...(service ? [service] : place === 'nodes' && where.length === 1 ? where : [])]);
   if (severity === 'warning') return [{ level: 'warn', place, href, text: t('warning', { text }) }];
   const topic = ({ disk: 'disks', unit: 'units' } as Record<string, Topic>)[kind];

@@ -15,6 +15,7 @@ export interface Rule {
   labels: string[];
   as: string | null;
   ports: number[];
+  expires?: string | null;
   created: string;
   created_by: string;
   /** The machines that it matches now. */

@@ -5,10 +5,11 @@ import { Names } from '../parts/names.tsx';
 import { link } from '../route.ts';
 import { fullUnitName, partsOf, type Rule } from '../rules.ts';
 import { texts } from '../texts.ts';
+import { dateAndTime } from '../units.ts';
 
 const t = texts({
-  en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open' },
-  ru: { title: 'Ваши правила', as: 'от имени {account}', ports: 'порты {ports}', on: 'машины:', nowhere: 'сейчас ни одной', commandLine: 'через p2p_admin {command}', unit: 'Имя юнита', open: 'Открыть' },
+  en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', until: 'until {time}', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open' },
+  ru: { title: 'Ваши правила', as: 'от имени {account}', ports: 'порты {ports}', on: 'машины:', until: 'до {time}', nowhere: 'сейчас ни одной', commandLine: 'через p2p_admin {command}', unit: 'Имя юнита', open: 'Открыть' },
 });
 
 const isGlob = (text: string): boolean => /[*?[]/.test(text);
@@ -19,6 +20,7 @@ function pageOf({ action, machines, as }: Rule, node: string): string | null {
   switch (kind) {
     case 'unit': return isGlob(object) ? null : link(['units', fullUnitName(object)], { nodes: node });
     case 'run': return link(['run']);
+    case 'runbook': return link(isGlob(object) ? ['runbooks'] : ['runbooks', object], { nodes: node });
     case 'reboot': return link(['reboot'], { nodes: node });
     case 'logs': return link(['logs'], { source: 'journal' });
     case 'shell': return machines.length === 1 ? link(['nodes', machines[0]!, 'shell'], { as: as ?? '' }) : link(['nodes']);
@@ -41,6 +43,7 @@ export function OwnRules({ rules, node = '' }: { rules: Rule[]; node?: string })
             <li key={rule.id}>
               {href ? <a href={href}>{rule.action}</a> : <b>{rule.action}</b>} {rule.as && t('as', { account: rule.as })} {rule.ports.length > 0 && t('ports', { ports: rule.ports.join(', ') })}{' '}
               {t('on')} {rule.machines.length > 0 ? <Names of={rule.machines} /> : t('nowhere')}{' '}
+              {rule.expires && t('until', { time: dateAndTime(rule.expires) })}{' '}
               {!href && !rule.action.startsWith('unit:') && <small>({t('commandLine', { command: rule.action })})</small>}
             </li>
           );

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 
 import { path, post, send } from '../api.ts';
 import { wordsOf } from '../globs.ts';
+import { milliseconds } from '../jobs.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { useDocument } from '../parts/loaded.ts';
@@ -13,25 +14,28 @@ import type { Rule } from '../rules.ts';
 import { optionsOf, termsOf } from '../selection.ts';
 import { texts } from '../texts.ts';
 import type { User } from '../tokens.ts';
+import { dateAndTime } from '../units.ts';
 
 const t = texts({
   en: {
     title: 'Rules', about: 'A rule lets a user do one thing on some machines, in addition to what the user’s role allows.', none: 'There are no rules.', user: 'User', action: 'Action', account: 'Account', ports: 'Ports',
-    selects: 'Selects', machines: 'Machines now', warnings: 'Warnings', nodes: 'Nodes', labels: 'Labels', unit: 'Unit', call: 'Method', deploy: 'Service', add: 'Add rule', remove: 'Remove', removeTitle: 'Remove rule',
+    selects: 'Selects', machines: 'Machines now', warnings: 'Warnings', nodes: 'Nodes', labels: 'Labels', unit: 'Unit', call: 'Method', deploy: 'Service', runbook: 'Runbook', add: 'Add rule', remove: 'Remove', removeTitle: 'Remove rule',
     addEffect: 'Allows {user} the action {action} on every machine that the rule selects, now or later.', removeEffect: 'This rule will no longer allow {user} the action {action}.', nowhere: 'The rule selects no machine at present.',
-    exists: 'This rule exists already.', unreachable: 'These nodes could not be reached, and will be updated when they return:',
+    exists: 'This rule exists already, and now has the expiry shown above.', expires: 'Expires', ttl: 'Expires after', never: 'never', unreachable: 'These nodes could not be reached, and will be updated when they return:',
   },
   ru: {
     title: 'Правила', about: 'Правило разрешает пользователю одно действие на некоторых машинах в дополнение к его роли.', none: 'Правил нет.', user: 'Пользователь', action: 'Действие', account: 'Учётная запись', ports: 'Порты',
-    selects: 'Выбор', machines: 'Машины сейчас', warnings: 'Предупреждения', nodes: 'Узлы', labels: 'Метки', unit: 'Юнит', call: 'Метод', deploy: 'Сервис', add: 'Добавить правило', remove: 'Удалить', removeTitle: 'Удалить правило',
+    selects: 'Выбор', machines: 'Машины сейчас', warnings: 'Предупреждения', nodes: 'Узлы', labels: 'Метки', unit: 'Юнит', call: 'Метод', deploy: 'Сервис', runbook: 'Сценарий', add: 'Добавить правило', remove: 'Удалить', removeTitle: 'Удалить правило',
     addEffect: 'Разрешает пользователю {user} действие {action} на всех машинах, которые правило выбирает сейчас или выберет позже.', removeEffect: 'Это правило больше не будет разрешать пользователю {user} действие {action}.', nowhere: 'Сейчас правило не выбирает ни одной машины.',
-    exists: 'Такое правило уже есть.', unreachable: 'Эти узлы недоступны и получат изменение, когда вернутся:',
+    exists: 'Такое правило уже есть; его нынешний срок указан выше.', expires: 'Истекает', ttl: 'Срок действия', never: 'никогда', unreachable: 'Эти узлы недоступны и получат изменение, когда вернутся:',
   },
 });
 
-const kinds = ['unit', 'logs', 'run', 'shell', 'cp', 'forward', 'reboot', 'call', 'deploy'];
+const kinds = ['unit', 'logs', 'run', 'runbook', 'shell', 'cp', 'forward', 'reboot', 'call', 'deploy'];
 /** The actions that name what they act on, each with an example. */
-const objects: Record<string, string> = { unit: 'nginx', call: 'shop/*', deploy: 'shop' };
+const objects: Record<string, string> = { unit: 'nginx', call: 'shop/*', deploy: 'shop', runbook: 'vacuum' };
+
+const expiryOf = ({ expires }: Rule) => (expires ? dateAndTime(expires) : t('never'));
 
 interface Change {
   added?: boolean;
@@ -53,6 +57,7 @@ export function Rules({ users }: { users: User[] }) {
     { id: 'as', title: t('account'), value: (rule) => rule.as },
     { id: 'selects', title: t('selects'), value: (rule) => [...rule.nodes, ...rule.labels].join(' '), cell: (rule) => <><code>{rule.nodes.join(' ')}</code> {rule.labels.map((label) => <span key={label} class="chip">{label}</span>)}</> },
     { id: 'machines', title: t('machines'), value: (rule) => rule.machines.join(' '), cell: (rule) => <span class="wrap">{rule.machines.length > 0 ? <Names of={rule.machines} most={3} /> : '–'}</span> },
+    { id: 'expires', title: t('expires'), value: (rule) => rule.expires ?? '', cell: expiryOf },
     { id: 'warnings', title: t('warnings'), value: (rule) => rule.warnings.join('\n'), cell: (rule) => <span class={rule.warnings.length > 0 ? 'wrap long bad' : ''}>{rule.warnings.map((warning) => `▲ ${warning}`).join('\n')}</span> },
     { id: 'remove', title: '', value: () => '', cell: (rule) => <button type="button" onClick={() => remove(rule)}>{t('remove')}</button> },
   ];
@@ -70,7 +75,7 @@ export function Rules({ users }: { users: User[] }) {
 }
 
 function RuleForm({ users, changed }: { users: User[]; changed: (change: Change) => void }) {
-  const [form, setForm] = useState({ user: '', kind: 'unit', object: '', as: '', ports: '', nodes: '', labels: '' });
+  const [form, setForm] = useState({ user: '', kind: 'unit', object: '', as: '', ports: '', nodes: '', labels: '', ttl: '' });
   const [error, setError] = useState<unknown>(null);
   const { user, kind } = form;
   const takesAccount = ['run', 'shell', 'cp'].includes(kind);
@@ -80,13 +85,15 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
     nodes: wordsOf(form.nodes),
     labels: termsOf(form.labels),
     ...(takesAccount && form.as.trim() ? { as: form.as.trim() } : {}),
+    ...(form.ttl ? { ttl_seconds: (milliseconds(form.ttl) ?? 0) / 1000 } : {}),
     ...(kind === 'forward' ? { ports: wordsOf(form.ports).map(Number) } : {}),
   };
-  const confirm = ({ rule: { machines, warnings } }: { rule: Rule }) => {
-    const options = [...optionsOf('node', rule.nodes), ...optionsOf('label', rule.labels), ...optionsOf('as', rule.as ? [rule.as] : []), ...optionsOf('port', rule.ports?.map(String) ?? [])];
+  const confirm = ({ rule: planned }: { rule: Rule }) => {
+    const { machines, warnings } = planned;
+    const options = [...optionsOf('node', rule.nodes), ...optionsOf('label', rule.labels), ...optionsOf('as', rule.as ? [rule.as] : []), ...optionsOf('port', rule.ports?.map(String) ?? []), ...optionsOf('expires', wordsOf(form.ttl))];
     ask({
       title: t('add'),
-      effect: t('addEffect', { user, action: rule.action }),
+      effect: `${t('addEffect', { user, action: rule.action })} ${t('expires')}: ${expiryOf(planned)}.`,
       warnings: machines.length > 0 ? warnings : [...warnings, t('nowhere')],
       nodes: machines,
       command: ['p2p_admin allow', quoted(user), quoted(rule.action), ...options].join(' '),
@@ -112,6 +119,7 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
         {kind === 'forward' && field('ports', t('ports'), '5432', { required: true, pattern: String.raw`\d+([ ,]+\d+)*` })}
         {field('nodes', t('nodes'), 'web-*', { required: rule.labels.length === 0 })}
         {field('labels', t('labels'), 'team=shop')}
+        {field('ttl', t('ttl'), '30d', { pattern: String.raw`\d+[smhd]` })}
         <button>{t('add')}</button>
       </form>
       {error !== null && <ProblemBox error={error} />}

@@ -118,11 +118,11 @@ function Starter() {
   );
 }
 
-export const maySeeJobs = (): boolean => ['run', 'reboot', 'unit'].some((action) => mayByRoleOrRule('admin', action));
+export const maySeeJobs = (): boolean => ['run', 'reboot', 'unit', 'runbook'].some((action) => mayByRoleOrRule('admin', action));
 
 /** `node`: only the jobs that selected this node, each with its result there. */
-export function Jobs({ node = '' }: { node?: string }) {
-  const list = useDocument<JobList>(`/jobs?${query({ limit: '200', node })}`);
+export function Jobs({ node = '', runbook = '' }: { node?: string; runbook?: string }) {
+  const list = useDocument<JobList>(`/jobs?${query({ limit: '200', node, runbook })}`);
   const statusOf = (job: Job) => {
     const here = job.nodes?.find((one) => one.node_id === node);
     return here?.outcome === 'unknown' ? 'unknown' : (here ?? job).status;

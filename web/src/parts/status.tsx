@@ -8,7 +8,7 @@ const t = texts({
     failed: 'failed', error: 'failed', pending: 'waiting', timeout: 'timeout', unreachable: 'unreachable',
     cancelled: 'cancelled', calling: 'calling', done: 'done', waiting: 'waiting', skipped: 'skipped', interrupted: 'interrupted',
     rolled_back: 'rolled back', removed: 'removed', fetching: 'fetching', active: 'active', inactive: 'inactive', activating: 'starting',
-    deactivating: 'stopping', unknown: 'unknown', healthy: 'healthy', unhealthy: 'unhealthy', warning: 'warning', unchecked: 'not checked',
+    deactivating: 'stopping', unknown: 'unknown', healthy: 'healthy', unhealthy: 'unhealthy', warning: 'warning', unchecked: 'not checked', missed: 'missed', not_started: 'not started',
   },
   ru: {
     alive: 'работает', ready: 'готов', running: 'работает', ok: 'успешно', suspected: 'не отвечает', dead: 'мёртв',
@@ -16,7 +16,7 @@ const t = texts({
     stopped: 'остановлен', failed: 'сбой', error: 'сбой', pending: 'ждёт', timeout: 'нет ответа вовремя',
     unreachable: 'недоступен', cancelled: 'отменён', calling: 'вызывается', done: 'выполнено', waiting: 'ждёт', skipped: 'пропущен', interrupted: 'прервано',
     rolled_back: 'возвращён', removed: 'удалён', fetching: 'загружает', active: 'работает', inactive: 'не запущен', activating: 'запускается',
-    deactivating: 'останавливается', unknown: 'неизвестно', healthy: 'исправен', unhealthy: 'неисправен', warning: 'предупреждение', unchecked: 'не проверяется',
+    deactivating: 'останавливается', unknown: 'неизвестно', healthy: 'исправен', unhealthy: 'неисправен', warning: 'предупреждение', unchecked: 'не проверяется', missed: 'просрочен', not_started: 'не начат',
   },
 });
 
@@ -32,7 +32,7 @@ const looks: Record<string, [tone: string, shape: string]> = {
 
 export function Status({ of }: { of: string }) {
   const [tone, shape] = looks[of] ?? ['bad', '✕'];
-  const word = of in looks || ['dead', 'failed', 'error', 'timeout', 'unreachable', 'interrupted'].includes(of);
+  const word = of in looks || ['dead', 'failed', 'error', 'timeout', 'unreachable', 'interrupted', 'missed', 'not_started'].includes(of);
   return (
     <span class={`status ${tone}`}>
       <i aria-hidden="true">{shape}</i> {word ? t(of as Known) : of.replaceAll('_', ' ')}

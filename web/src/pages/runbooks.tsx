@@ -1,0 +1,167 @@
+// Saved jobs: their list, and for each a form, its schedule and its jobs. The node checks the parameters.
+import { useState } from 'preact/hooks';
+
+import { path, post, query } from '../api.ts';
+import { wordsOf } from '../globs.ts';
+import { type Plan, startJob } from '../jobs.ts';
+import { ActButton } from '../parts/allowed.tsx';
+import { CommandLine, quoted } from '../parts/copy.tsx';
+import { confirmPlan } from '../parts/job_plan.tsx';
+import { useDocument, useEvery, useList } from '../parts/loaded.ts';
+import { Empty, ProblemBox } from '../parts/problem.tsx';
+import { Status } from '../parts/status.tsx';
+import { type Column, Table } from '../parts/table.tsx';
+import { link, parameter, setParameters } from '../route.ts';
+import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
+import { optionsOf } from '../selection.ts';
+import { texts } from '../texts.ts';
+import { dateAndTime } from '../units.ts';
+import { Jobs } from './run.tsx';
+
+const t = texts({
+  en: {
+    title: 'Runbooks', role: 'Runbooks require the admin role or a rule.', none: 'There are no runbooks.', name: 'Name', about: 'Description', schedule: 'Schedule', next: 'Next run (your time)', last: 'Last scheduled run',
+    paused: 'Paused by {by}', pause: 'Pause', resume: 'Resume', due: 'Due', result: 'Result', job: 'Job', jobs: 'Jobs', reason: 'Reason', never: 'No run has been due yet.', pattern: 'must match', nodes: 'Nodes',
+    among: 'Leave empty for all of:', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition',
+  },
+  ru: {
+    title: 'Сценарии', role: 'Для сценариев нужна роль admin или правило.', none: 'Сценариев нет.', name: 'Имя', about: 'Описание', schedule: 'Расписание', next: 'Следующий запуск (ваше время)', last: 'Последний по расписанию',
+    paused: 'Приостановлено: {by}', pause: 'Приостановить', resume: 'Возобновить', due: 'Время', result: 'Результат', job: 'Задание', jobs: 'Задания', reason: 'Причина', never: 'Запусков пока не было.', pattern: 'по шаблону', nodes: 'Узлы',
+    among: 'пусто — все из:', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение',
+  },
+});
+
+interface Run {
+  due: string;
+  result: string;
+  job_id: string | null;
+  reason: string | null;
+}
+interface Schedule {
+  cron: string;
+  zone: string;
+  paused: boolean;
+  paused_by: string | null;
+  problem: string | null;
+  next: string[];
+  recent: Run[];
+}
+interface Runbook {
+  name: string;
+  description?: string;
+  select: Record<string, string | string[]> | null;
+  params: { name: string; pattern: string; default?: string | null }[];
+  /** Only for administrators, as are the jobs of a schedule. */
+  job?: { script?: string };
+  schedule: Schedule | null;
+}
+
+const interval = 5000;
+const nextOf = ({ paused, paused_by, next }: Schedule) => (paused ? t('paused', { by: paused_by ?? '' }) : next[0] ? dateAndTime(next[0]) : '–');
+
+export function Runbooks() {
+  const isAllowed = mayByRoleOrRule('admin', 'runbook');
+  const list = useDocument<{ runbooks: Runbook[] }>(isAllowed ? '/runbooks' : null);
+  useEvery(interval, list.refresh);
+  const columns: Column<Runbook>[] = [
+    { id: 'name', title: t('name'), value: ({ name }) => name, cell: ({ name }) => <a href={link(['runbooks', name])}>{name}</a> },
+    { id: 'about', title: t('about'), value: (book) => book.description ?? '', cell: (book) => <span class="wrap">{book.description}</span> },
+    { id: 'schedule', title: t('schedule'), value: ({ schedule }) => schedule && `${schedule.cron} ${schedule.zone}` },
+    { id: 'next', title: t('next'), value: ({ schedule }) => Date.parse(schedule?.next[0] ?? '') || null, cell: ({ schedule }) => schedule && <>{nextOf(schedule)} <span class="wrap bad">{schedule.problem}</span></> },
+    { id: 'last', title: t('last'), value: ({ schedule }) => schedule?.recent[0]?.result ?? '', cell: ({ schedule }) => schedule?.recent[0] && <Status of={schedule.recent[0].result} /> },
+  ];
+  const empty = <Empty title={t('none')}><CommandLine command="p2p_admin runbook set uptime -- uptime" /></Empty>;
+  return (
+    <>
+      <h1>{t('title')}</h1>
+      {!isAllowed && <p class="note warn">{t('role')}</p>}
+      {list.error !== null && <ProblemBox error={list.error} />}
+      {list.data && <Table label={t('title')} rows={list.data.runbooks} columns={columns} id={({ name }) => name} empty={empty} />}
+    </>
+  );
+}
+
+export function RunbookPage({ name }: { name: string }) {
+  const { data: book, error, refresh, reload } = useDocument<Runbook>(path`/runbooks/${name}`);
+  useEvery(interval, refresh);
+  return (
+    <>
+      <p><a href={link(['runbooks'])}>← {t('title')}</a></p>
+      <h1>{name}</h1>
+      {error !== null && <ProblemBox error={error} />}
+      {book && <Starter book={book} />}
+      {book?.schedule && <ScheduleView book={book} schedule={book.schedule} changed={reload} />}
+      {book && <section><h2>{t('jobs')}</h2><Jobs runbook={name} /></section>}
+    </>
+  );
+}
+
+function Starter({ book }: { book: Runbook }) {
+  const [typed, setTyped] = useState(new Map<string, string>());
+  const [error, setError] = useState<unknown>(null);
+  // A forgotten value stays undefined, and is refused even if its pattern allows an empty one.
+  const params = Object.fromEntries(book.params.map((one) => [one.name, typed.get(one.name) ?? one.default ?? undefined]));
+  const selectors = Object.entries(book.select ?? {}).map(([key, terms]) => [key === 'status' ? key : key.replace(/s$/, ''), [terms].flat()] as const);
+  const allowed = allowedMachines('admin', `runbook:${book.name}`);
+  const selected = useList<{ nodes: { node_id: string }[] }>(allowed && `/cluster/nodes?${query({ fields: 'node_id', ...Object.fromEntries(selectors) })}`, 'nodes').data?.nodes ?? [];
+  const own = selected.map((node) => node.node_id).filter((id) => allowed?.has(id));
+  const isLimited = own.length > 0 && own.length < selected.length;
+  const words = wordsOf(parameter('nodes'));
+  const nodes = words.length === 0 && isLimited ? own : words;
+  const command = ['p2p_admin run --runbook', book.name, ...Object.entries(params).map((pair) => quoted(pair.join('='))), ...optionsOf('node', nodes)].join(' ');
+  const propose = (event: Event) => {
+    event.preventDefault();
+    setError(null);
+    const request = (names: string[]) => ({ runbook: book.name, params, ...(names.length > 0 ? { select: { nodes: names } } : {}) });
+    const start = (planned: string[]) => startJob(request(planned));
+    post<Plan>('/jobs', { ...request(nodes), dry_run: true }).then((plan) => confirmPlan(plan, { title: t('run', { n: plan.nodes.length }), effect: book.description ?? '', command, start }), setError);
+  };
+  return (
+    <form class="call" onSubmit={propose}>
+      {book.description && <p>{book.description}</p>}
+      {book.params.map(({ name, pattern }) => (
+        <label key={name} class="field">
+          <span>{name} <small>{t('pattern')} <code>{pattern}</code></small></span>
+          <input value={params[name] ?? ''} autocapitalize="off" spellcheck={false} onInput={(event) => setTyped(new Map(typed).set(name, event.currentTarget.value))} />
+        </label>
+      ))}
+      <label class="field">
+        <span>{t('nodes')} <small>{t('among')} <code>{(isLimited ? own : selectors.flatMap(([key, terms]) => optionsOf(key, terms))).join(' ') || '*'}</code></small></span>
+        <input value={parameter('nodes')} autocapitalize="off" spellcheck={false} onInput={(event) => setParameters({ nodes: event.currentTarget.value })} />
+      </label>
+      {isLimited && <small>{t('limited')}</small>}
+      <div class="row"><button class="primary">{t('plan')}</button></div>
+      <CommandLine command={command} />
+      {error !== null && <ProblemBox error={error} />}
+      {book.job && <details><summary>{t('definition')}</summary><pre tabIndex={0}>{JSON.stringify({ ...book.job, script: undefined }, null, 2)}{'\n'}{book.job.script}</pre></details>}
+    </form>
+  );
+}
+
+function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Schedule; changed: () => void }) {
+  const [error, setError] = useState<unknown>(null);
+  const verb = schedule.paused ? 'resume' : 'pause';
+  const toggle = () => {
+    setError(null);
+    post(path`/runbooks/${book.name}/${verb}`, {}).then(changed, setError);
+  };
+  const columns: Column<Run>[] = [
+    { id: 'due', title: t('due'), value: (run) => Date.parse(run.due), cell: (run) => dateAndTime(run.due) },
+    { id: 'result', title: t('result'), value: (run) => run.result, cell: (run) => <Status of={run.result} /> },
+    { id: 'job', title: t('job'), value: (run) => run.job_id, cell: ({ job_id: id }) => (id && book.job ? <a href={link(['run', id])}>{id}</a> : id) },
+    { id: 'reason', title: t('reason'), value: (run) => run.reason, cell: (run) => <span class="wrap long">{run.reason}</span> },
+  ];
+  return (
+    <section>
+      <h2>{t('schedule')}</h2>
+      <dl class="facts">
+        <div><dt>{schedule.zone}</dt><dd><code>{schedule.cron}</code></dd></div>
+        <div><dt>{t('next')}</dt><dd>{nextOf(schedule)}</dd></div>
+      </dl>
+      {schedule.problem && <p class="note bad">{schedule.problem}</p>}
+      <p><ActButton needs="admin" onClick={toggle}>{t(verb)}</ActButton></p>
+      {error !== null && <ProblemBox error={error} />}
+      <Table label={t('schedule')} rows={schedule.recent} columns={columns} id={(run) => run.due + run.result} empty={<p class="mute">{t('never')}</p>} />
+    </section>
+  );
+}
