@@ -30,7 +30,7 @@ class OneNode(harness.NodeCase):
         self.assertIn(text, answer.json["detail"])
 
     def test_a_parameter_with_quotes_and_backticks_arrives_unchanged(self):
-        file = self.node.folders.root / "received"
+        file = self.node.folders.home / "received"
         value = "it's \"a\" `id` $(id) $HOME \\n; größe\r\n*"
         for form in ("command", "script"):
             apply(self.node, book(job={form: f'printf %s "$P2P_PARAM_WORD $P2P_PARAM_ANY_TEXT" > {file}'},
@@ -92,9 +92,10 @@ class OneNode(harness.NodeCase):
         self.assertFalse(self.node.post("/runbooks/b/resume", {}).json["paused"])
 
     def test_a_retry_is_refused_after_an_edit_but_a_key_still_finds_its_job(self):
-        apply(self.node, book("flaky", {"command": "exit 3"}))
+        apply(self.node, book("flaky", {"command": "exit 3", "batch": 1}))
         body = {"runbook": "flaky", "key": "once"}
         job = ended(self.node, self.node.post("/jobs", body))["job_id"]
+        apply(self.node, book("flaky", {"batch": 1, "command": "exit 3"}, description="the same job"))
         self.assertEqual(ended(self.node, self.node.post(f"/jobs/{job}/retry", {}))["runbook"], "flaky")
         apply(self.node, book("flaky"))
         self.assertEqual(self.node.post("/jobs", body).json["job_id"], job)
@@ -130,7 +131,7 @@ class TwoNodes(ClusterCase):
         for select in ({"nodes": [first.id, second.id]}, {"role": "coordinator"}, {"nodes": ["unknown"]}):
             self.assertIn("does not select", plan(select))
 
-        runs, go = self.folders.root / "runs", self.folders.root / "go"
+        runs, go = self.folders.home / "runs", self.folders.home / "go"
         apply(first, book(job={"command": f"echo $P2P_PARAM_WORD >> {runs}; until [ -e {go} ]; do sleep 0.1; done",
                                "first": [second.id]}, params=[WORD]))
         job = first.post("/jobs", {"runbook": "note", "params": {"word": "kept"}})

@@ -112,6 +112,25 @@ class Rules(MachinesTest):
         self.ctl.run("p2p_admin label web-1 shift=night")
         self.assertIn("I am shop", self.ctl.run(attach, "echo I am $(id -un); exit\n").out)
 
+    def test_her_shell_ends_when_its_rule_expires(self):
+        rule = "shell --node web-1 --as shop --expires"
+        shell = self.ctl.start(f"{self.user('uma', rule + ' 1d')} shell web-1 --as shop", stdin=subprocess.PIPE,
+                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(shell.communicate, timeout=30)
+        shell.stdin.write(b"sleep 1009\n")
+        shell.stdin.flush()
+        wait_for("the shell", lambda: self.web.succeeds("pgrep -xf 'sleep 1009'"))
+        self.ctl.run(f"p2p_admin allow uma {rule} 1s")
+        self.assertNotEqual(shell.wait(30), 0)
+        wait_for("its end", lambda: not self.web.succeeds("pgrep -xf 'sleep 1009'"))
+
+    def test_a_runbook_lets_her_patch_although_no_other_rule_can(self):
+        self.web.run("rm -f /etc/apt/sources.list.d/* && dpkg -s dash | grep -v ^Status >/srv/Packages")
+        self.web.put("/etc/apt/sources.list", "deb [trusted=yes] file:/srv ./\n")
+        self.ctl.run("p2p_admin runbook set updates --patch --node web-1 --check 'touch /root/patched'")
+        self.ctl.run(f"{self.user('pat', 'runbook:updates --node web-1')} run --runbook updates --yes")
+        self.web.run("test -e /root/patched")
+
     def test_removing_a_rule_ends_her_job_and_her_shell(self):
         kim = self.user("kim", "run --node web-1 --as shop", "shell --node web-1 --as shop")
         job = self.ctl.start(f"{kim} run --node web-1 --as shop -- 'echo begun; sleep 1001'", stdout=subprocess.PIPE,

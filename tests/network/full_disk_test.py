@@ -52,6 +52,8 @@ class FullDisk(NetworkCase):
             for words in (("user", "add", "zoe"), ("user", "rm", "eve"), ("token", "join"), ("keys", "rotate", "gossip")):
                 self.refused(self.hub, words, "nothing was changed")
             self.refused(self.web, self.join, "nothing was changed")
+            self.refused(self.hub, ("runbook", "set", "note", "--", "true"), DISK_FULL)
+            self.assertEqual(self.hub.json("runbook", "ls")["runbooks"], [])
         self.hub.stop()
         self.hub.start("coordinator")
         self.assertEqual(self.hub.run("user", "ls", "-o", "name"), "eve\n")

@@ -150,13 +150,30 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void select_by_facts() {
-    Value& selection = std::as_const(spec_.select)["where"].is_null() ? spec_.runbook.select : spec_.select;
-    if (std::as_const(selection)["where"].is_null()) return plan();
-    parts_.resolve_where(*origin_.by, selection, then([this, &selection](const Value& resolved) {
-      selection = resolved["select"];
-      for (const auto& [member, remark] : resolved.as_object())
-        if (member != "select" && std::as_const(remarks_)[member].size() == 0) remarks_.set(member, remark);
-      select_by_facts();
+    if (std::as_const(spec_.select)["where"].is_null()) return select_by_runbook_facts();
+    parts_.resolve_where(*origin_.by, spec_.select, then([this](const Value& resolved) {
+      spec_.select = resolved["select"];
+      remarks_.set("lacking", resolved["lacking"]).set("stale_facts", resolved["stale_facts"]);
+      if (const Value* doubts = resolved.find("where_warnings")) remarks_.set("where_warnings", *doubts);
+      select_by_runbook_facts();
+    }));
+  }
+
+  /// Clients look for remarks only about their own conditions, so these become warnings.
+  void select_by_runbook_facts() {
+    if (std::as_const(spec_.runbook.select)["where"].is_null()) return plan();
+    parts_.resolve_where(*origin_.by, spec_.runbook.select, then([this](const Value& resolved) {
+      spec_.runbook.select = resolved["select"];
+      std::vector<std::string> lacking;
+      for (const Value& row : resolved["lacking"].as_array()) lacking.push_back(text_in(row["node_id"]));
+      if (!lacking.empty())
+        warn_once(names_text(lacking, 10) +
+                  ": left out, because a fact by which the runbook selects is unknown there");
+      if (const auto stale = resolved["stale_facts"].get<std::vector<std::string>>(); !stale.empty())
+        warn_once(names_text(stale, 10) + ": the facts by which the runbook selects are outdated");
+      for (const std::string& doubt : resolved["where_warnings"].get<std::vector<std::string>>())
+        warn_once(doubt);
+      plan();
     }));
   }
 

@@ -63,7 +63,7 @@ Result<std::vector<std::string>> within_runbook(const JobSpec& spec, std::vector
   });
   std::erase_if(nodes, [&](const std::string& id) { return !allowed.contains(id); });
   if (outside.empty() && !nodes.empty()) return nodes;
-  return fail(Errc::node_not_found,
+  return fail(outside.empty() ? Errc::node_not_found : Errc::invalid_params,
               "runbook " + spec.runbook.name + ": it does not select " +
                   (outside.empty() ? "any of these machines" : names_text(outside, 10)),
               Value{{"hint", "choose among " + names_text(*own, 10)}});

@@ -15,7 +15,7 @@ namespace p2p {
 /// The ids that the spec selects among the rows of GET /cluster/nodes; node_not_found if there are none. `where` must have been
 /// resolved.
 [[nodiscard]] Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const Value& rows);
-/// Those of `nodes` that the job's runbook selects. node_not_found if there is none, or if another one was asked for by name.
+/// Those of `nodes` that the job's runbook selects. node_not_found if there is none; invalid_params if another one was named.
 [[nodiscard]] Result<std::vector<std::string>> within_runbook(const JobSpec& spec,
                                                               std::vector<std::string> nodes,
                                                               const Value& rows);

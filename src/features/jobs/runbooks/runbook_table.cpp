@@ -87,7 +87,9 @@ Result<Value> RunbookChange::apply(RunbookTable& table, const std::string& user,
     const bool is_same = stored.definition() == runbook.definition();
     (is_same ? unchanged : stored.name.empty() ? added : changed).emplace_back(name);
     if (is_same) continue;
+    Value job = stored.job == runbook.job ? stored.job : runbook.job;  // its digest depends on the order
     stored = runbook;
+    stored.job = std::move(job);
     stored.updated_by = user;
     stored.updated_at = rfc3339(now);
   }
