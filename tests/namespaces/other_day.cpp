@@ -1,5 +1,6 @@
 // Preloaded (LD_PRELOAD), it lets a program live two days ahead by the wall clock, or DAYS_AHEAD, which may be negative.
 // With DAYS_AHEAD_FILE the number is read from that file each time, so a test can change the clock of a running program.
+// There it may also be seconds, as in "90s".
 // The clock that measures spans is left alone. Not libfaketime: that shifts absolute timers of that other clock too, and
 // Asio's then never fire.
 #include <fcntl.h>
@@ -10,18 +11,20 @@
 #include <unistd.h>
 
 namespace {
-time_t days_in(const char* path) {
+time_t seconds_in(const char* path) {
   char text[16] = {};
   const int file = ::open(path, O_RDONLY | O_CLOEXEC);
   const bool is_read = file >= 0 && ::read(file, text, sizeof text - 1) > 0;
   if (file >= 0) ::close(file);
-  return is_read ? ::strtol(text, nullptr, 10) : 0;
+  char* unit = text;
+  const time_t number = is_read ? ::strtol(text, &unit, 10) : 0;
+  return *unit == 's' ? number : number * 24 * 3600;
 }
 
 time_t ahead() {
   static const char* const days = ::getenv("DAYS_AHEAD");
   static const char* const file = ::getenv("DAYS_AHEAD_FILE");
-  if (file != nullptr) return days_in(file) * 24 * 3600;
+  if (file != nullptr) return seconds_in(file);
   return (days == nullptr ? 2 : ::atoi(days)) * 24 * 3600;
 }
 }  // namespace

@@ -17,7 +17,7 @@ foreach(test ${tests})
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endforeach()
 set_tests_properties(network.seeded PROPERTIES SKIP_RETURN_CODE 77 PROCESSORS 2)
-foreach(name quorum quorum_failover quorum_history dial_out_faults service_store)
+foreach(name quorum quorum_failover quorum_history dial_out_faults service_store schedules)
   p2p_long_test(network.${name}.long 3600 ${CMAKE_COMMAND} -E env P2P_LONG_TESTS=1
     ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
 endforeach()
