@@ -34,14 +34,17 @@ slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing a
 slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotation api.stop api.stream format load.mixed
   network.certificates network.remove network.restart network.restore network.rules)
 slow(190 network.quorum_exclusive)
-slow(120 network.exclusive)
 slow(30 api.config_set browser.jobs guide.watch-certificates network.masking network.quorum_jobs)
 slow(135 network.exclusive)
-slow(30 browser.jobs network.quorum_jobs)
+slow(100 network.notify network.schedules)
+slow(50 api.notify api.schedules network.runbooks)
 slow(20 api.cluster_figures api.events api.examples api.host_crash api.system network.audit network.channels
   network.full_disk)
 slow(15 api.vars api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages openapi.tools)
 slow(10 api.host_hostile network.python_failover)
+
+# With five coordinators, a change misses its time limit on a small share of a core.
+set_tests_properties(network.quorum PROPERTIES PROCESSORS 2)
 
 # Estimates, which only decide the order within the part `machines`.
 takes(400 machines.ansible)
