@@ -1,9 +1,11 @@
 #include "background_jobs.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <optional>
 #include <ranges>
+#include <utility>
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -56,8 +58,13 @@ std::vector<pid_t> all_pids() {
   return pids;
 }
 
+/// The number of a leader that has ended is given to a new process only once its group and its session are empty.
+bool is_reused(pid_t ended_leader) { return job_of(ended_leader, ended_leader).has_value(); }
+
+/// Most commands leave nothing, which the kernel can tell without a search.
 std::vector<Job> jobs_of(pid_t group) {
   std::vector<Job> jobs;
+  if ((::kill(-group, 0) != 0 && errno == ESRCH) || is_reused(group)) return jobs;
   for (const pid_t pid : all_pids())
     if (::getpgid(pid) == group)
       if (std::optional<Job> job = job_of(pid, group)) jobs.push_back(*std::move(job));
@@ -179,7 +186,20 @@ FilterState filter_state(pid_t group) {
   return state;
 }
 
+std::optional<int> CommandProcesses::reap_leader() {
+  siginfo_t info{};
+  if (!status_ && ::waitid(P_PID, static_cast<id_t>(leader_), &info, WEXITED | WNOHANG) == 0 &&
+      info.si_pid != 0)
+    status_ = info.si_code == CLD_EXITED ? info.si_status : -info.si_status;
+  return status_;
+}
+
+void CommandProcesses::forget_reused_leader() {
+  if (status_ && is_reused(leader_)) std::erase(sessions_, std::exchange(leader_, 0));
+}
+
 void CommandProcesses::signal(int signal) {
+  forget_reused_leader();
   std::vector<Job> jobs = jobs_of_sessions(sessions_, leader_);
   const auto is_in_group = [this](const Job& job) { return job.group == leader_; };
   const bool signals_group = leader_ > 0 && std::ranges::none_of(jobs, [&](const Job& job) {
@@ -199,6 +219,7 @@ void CommandProcesses::signal(int signal) {
 }
 
 bool CommandProcesses::any_is_alive() {
+  forget_reused_leader();
   return !std::ranges::all_of(jobs_of_sessions(sessions_, leader_), &Job::runs_on_always);
 }
 

@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,8 +34,8 @@ struct EndedJob {
 enum class Filters { spare, kill };
 
 /// Kills jobs and adds them to `ended`. Returns whether filters were spared. `group` is the pid of the command's program,
-/// which has ended and must not be reaped yet: its pid names the group. `pause(ms)` waits, and returns false when there is
-/// no more time.
+/// which has ended. Reap it first, or the group is never empty and /proc is always searched. `pause(ms)` waits, and returns
+/// false when there is no more time.
 [[nodiscard]] bool end_background_jobs(pid_t group, Filters filters, std::int64_t settle_ms,
                                        const std::function<bool(int ms)>& pause,
                                        std::vector<EndedJob>& ended);
@@ -54,13 +55,18 @@ enum class FilterState {
 class CommandProcesses {
  public:
   CommandProcesses() = default;
-  /// `leader`: the pid of the command's program, which must not be reaped while this is used.
+  /// `leader`: the pid of the command's program, which only `reap_leader` may reap.
   explicit CommandProcesses(pid_t leader) : leader_(leader), sessions_{leader} {}
 
   void signal(int signal);
   [[nodiscard]] bool any_is_alive();
+  /// Its exit status, or the negative signal; nothing if it has not ended. Does not wait, and may be called again.
+  std::optional<int> reap_leader();
 
  private:
+  void forget_reused_leader();
+
+  std::optional<int> status_;
   pid_t leader_ = 0;
   std::vector<pid_t> sessions_;  // remembered, because su may end before the processes of its session
 };

@@ -9,7 +9,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/eventfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/secret_mask.hpp"
@@ -92,7 +91,10 @@ void Command::run() {
     const std::int64_t deadline = started + request_.timeout_ms * ns_per_ms;
     phase_ends_ns_ = deadline;
     wait_for_end();
-    if (outcome_.end == CommandOutcome::End::ended && end_jobs(Filters::spare)) wait_for_filters(deadline);
+    if (outcome_.end == CommandOutcome::End::ended) {
+      processes_.reap_leader();
+      if (end_jobs(Filters::spare)) wait_for_filters(deadline);
+    }
     end_group();
   }
   for (const bool is_stderr : {false, true}) sink.write(is_stderr, {});
@@ -255,13 +257,11 @@ void Command::end_group() {
     drain_pipes();  // what background jobs wrote before they ended
   else
     processes_.signal(SIGKILL);
+  guard_.forget(pid_);
   discard_further_output(std::move(out_pipe_), environment_);
   discard_further_output(std::move(err_pipe_), environment_);
-  guard_.forget(pid_);
-  siginfo_t info{};
   // A process that SIGKILL has not ended yet hangs in the kernel. It is not waited for.
-  if (::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG) != 0 || info.si_pid == 0) return;
-  outcome_.return_code = info.si_code == CLD_EXITED ? info.si_status : -info.si_status;
+  outcome_.return_code = processes_.reap_leader();
 }
 
 bool Command::end_jobs(Filters filters) {

@@ -30,7 +30,7 @@ class CommandGuard {
   /// start.
   [[nodiscard]] int ensure_running();
   void watch(pid_t group);
-  /// Call before the group's leader is reaped, since its pid may be reused then.
+  /// Call as soon as the group is empty, since its number may be reused then.
   void forget(pid_t group);
   /// For tests; -1 when no guard runs.
   [[nodiscard]] pid_t pid() const;

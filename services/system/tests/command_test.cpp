@@ -16,6 +16,7 @@
 
 #include "../spawned_process.hpp"
 #include "../steady.hpp"
+#include "child_kit.hpp"
 
 namespace system_service {
 namespace {
@@ -133,6 +134,14 @@ TEST(Command, is_ended_at_its_time_limit) {
   EXPECT_EQ(outcome.end, End::timed_out);
   EXPECT_EQ(outcome.return_code, -SIGTERM);
   EXPECT_GE(outcome.duration_ms, 50);
+}
+
+TEST(Command, a_new_process_with_the_number_of_an_ended_command_is_not_its_background_job) {
+  const Child stranger("echo here; sleep 1000");
+  ASSERT_EQ(stranger.line(), "here");
+  std::vector<EndedJob> ended;
+  EXPECT_FALSE(end_background_jobs(stranger.pid(), Filters::kill, 0, [](int) { return false; }, ended));
+  EXPECT_TRUE(ended.empty());
 }
 
 TEST(Command, background_jobs_end_with_the_command) {
