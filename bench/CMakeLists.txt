@@ -10,11 +10,12 @@ target_link_libraries(p2p_bench_redis_hit PRIVATE p2p_cache PkgConfig::hiredis)
 add_executable(p2p_bench_hub_clients hub_clients.cpp)
 target_link_libraries(p2p_bench_hub_clients PRIVATE p2p_tunnel p2p_peer)
 
+add_executable(p2p_bench_delay_line delay_line.cpp)
 add_executable(p2p_bench_raw_epoll raw_epoll.cpp)
 add_executable(p2p_bench_http_load http_load.cpp)
 add_executable(p2p_bench_raw_frames raw_frames.cpp)
 target_include_directories(p2p_bench_raw_frames PRIVATE ${PROJECT_SOURCE_DIR})
-foreach(program p2p_bench_raw_epoll p2p_bench_http_load p2p_bench_raw_frames)
+foreach(program p2p_bench_delay_line p2p_bench_raw_epoll p2p_bench_http_load p2p_bench_raw_frames)
   target_link_libraries(${program} PRIVATE p2p_options)
 endforeach()
 

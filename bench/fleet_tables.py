@@ -6,12 +6,13 @@ opens a new TLS connection for each command. Every run's output or files are che
 import contextlib
 import filecmp
 import os
+import shlex
 import signal
 import statistics
 
 from ansible_tables import PYTHON, SSH_OPTIONS
 from file_tables import random_file
-from harness import BUILD, goal
+from harness import BUILD, chosen_rows, goal
 from network import Network
 
 SIZES = {True: {"machines": 100, "rounds": 3}, False: {"machines": 10, "rounds": 3}}
@@ -22,16 +23,16 @@ STOPWATCH = 'began=$EPOCHREALTIME; "$@" >"$0" || exit; echo "$began $EPOCHREALTI
 
 
 class Fleet:
-    def __init__(self, stack, place, machines):
+    def __init__(self, stack, place, machines, round_trip_ms=0):
         self.network, self.place = Network(stack, place), place
+        self.client = self.network.add_client("laptop", 252, round_trip_ms) if round_trip_ms else self.network.client
         self.workers = self.network.workers(machines)
         for host in self.network.nodes:   # a clean stop takes seconds for each node
             stack.callback(os.kill, host.node_pid, signal.SIGKILL)
         options = f"{self.network.ssh} {SSH_OPTIONS} -oControlPath={place}/%h.ssh"
         self.ssh = ["ssh", *options.split()]
         for host in self.workers:
-            self.network.client.run(*self.ssh, host.address, "true")
-            stack.callback(self.network.client.run, *self.ssh, "-O", "exit", host.address, check=False)
+            self.keep_connection(self.client, host)
         addresses = ",".join(host.address for host in self.workers)
         self.clush = ["clush", "-S", "-f", machines, "-o", options.replace("%", "%%"), "-w", addresses]
         (place / "ansible.cfg").write_text(f"[defaults]\nforks = {machines}\ninterpreter_python = {PYTHON}\ntimeout = 120\n"
@@ -40,27 +41,33 @@ class Fleet:
                                            "transfer_method = piped\nusetty = false\n")
         self.ansible = ["env", f"ANSIBLE_CONFIG={place}/ansible.cfg", "LANG=C.UTF-8", "ansible", "all", "-i", addresses + ","]
 
+    def keep_connection(self, client, host):
+        client.run(*self.ssh, host.address, "true")
+        self.network.stack.callback(client.run, *self.ssh, "-O", "exit", host.address, check=False)
+
     def commands(self, command):
         return {OURS: [BUILD / "p2p_admin", "run", "--node", "web-*", "--", *command.split()],
                 "clush": [*self.clush, command], "Ansible": [*self.ansible, "-m", "raw", "-a", command]}
 
-    def seconds(self, argv, has_worked):
+    def seconds(self, argv, has_worked, client):
         """`has_worked` gets the command's output."""
         output = self.place / "output"
-        ran = self.network.client.run("env", "LC_NUMERIC=C", "bash", "-c", STOPWATCH, output, *argv, input="")
+        ran = client.run("env", "LC_NUMERIC=C", "bash", "-c", STOPWATCH, output, *argv, input="")
         began, ended = ran.stdout.split()
         if not has_worked(output.read_text()):
             raise SystemExit(f"{argv}: the work was not done:\n{output.read_text()[-2000:]}")
         return float(ended) - float(began)
 
-    def compare(self, title, commands, has_worked, rounds):
+    def compare(self, title, commands, has_worked, rounds, client=None):
         """Returns the median of each tool's time, and of its ratio to ours. The first turn is not counted."""
-        turns = [{name: self.seconds(argv, has_worked) for name, argv in commands.items()} for _ in range(rounds + 1)][1:]
+        commands = {name: argv for name, argv in commands.items() if name != "Ansible" or "P2P_BENCH_ROWS" not in os.environ}
+        turns = [{name: self.seconds(argv, has_worked, client or self.client) for name, argv in commands.items()}
+                 for _ in range(rounds + 1)][1:]
         rows = {name: {"seconds": statistics.median(turn[name] for turn in turns),
                        "ratio": statistics.median(turn[name] / turn[OURS] for turn in turns)} for name in commands}
         print(f"\n{title}: median of {rounds} turns")
         for name, row in rows.items():
-            print(f"  {name:<12}{row['seconds']:>9.4f} s{row['ratio']:>9.2f}x", flush=True)
+            print(f"  {name:<22}{row['seconds']:>9.4f} s{row['ratio']:>9.2f}x", flush=True)
         return {"case": title, "rows": rows}
 
 
@@ -68,7 +75,7 @@ def has_lines(word, count):
     return lambda output: sum(line.split()[-1:] == [word] for line in output.splitlines()) == count
 
 
-def one_machine_table(fleet):
+def one_machine_table(fleet, rounds):
     host = fleet.workers[0]
     commands = {OURS: [BUILD / "p2p_admin", "run", "--node", host.name, "--", "echo", "hi"],
                 "ssh": [*fleet.ssh, host.address, "echo hi"]}
@@ -97,16 +104,21 @@ def copy_table(fleet, rounds):
         fleet.network.empty_disks()
         return arrived
 
+    copy = [*fleet.clush, "--copy", source, "--dest", target]
+    sync = [*fleet.clush, f"sync {target}{source.name} {target}"]   # a plain `sync` would also wait for the other machines
     commands = {OURS: [BUILD / "p2p_admin", "cp", source, f":{target}", "--node", "web-*"],
-                "clush": [*fleet.clush, "--copy", source, "--dest", target],
+                "clush": copy,
+                "clush with sync": ["sh", "-c", " && ".join(shlex.join(map(str, argv)) for argv in (copy, sync))],
                 "Ansible": [*fleet.ansible, "-m", "copy", "-a", f"src={source} dest={target}"]}
-    return fleet.compare(f"{FILE_BYTES // 10**6} MB to {len(fleet.workers)} machines", commands, has_arrived, rounds)
+    table = fleet.compare(f"{FILE_BYTES // 10**6} MB to {len(fleet.workers)} machines", commands, has_arrived, rounds)
+    return table | {"goals": [goal("clush with sync beside cp", table["rows"]["clush with sync"]["ratio"], 2, "x", ">=")]}
 
 
 def fleet_tables(place, full):
     if os.geteuid() != 0:
         print("\nfleet: not measured, because its network namespaces need root")
         return []
+    rows = chosen_rows({"one": one_machine_table, "run": run_table, "output": output_table, "cp": copy_table})
     with contextlib.ExitStack() as stack:
-        fleet, rounds = Fleet(stack, place, SIZES[full]["machines"]), SIZES[full]["rounds"]
-        return [one_machine_table(fleet), *(table(fleet, rounds) for table in (run_table, output_table, copy_table))]
+        fleet = Fleet(stack, place, int(os.environ.get("P2P_BENCH_MACHINES", SIZES[full]["machines"])))
+        return [row(fleet, SIZES[full]["rounds"]) for row in rows]

@@ -24,6 +24,14 @@ CORES = sorted(os.sched_getaffinity(0))
 SECRET = "6f1d0c9b7a5e48332c1f0e9d8b7a6c5d4e3f2a1b"   # of the nodes that are measured, made for nothing else
 
 
+def chosen_rows(rows):
+    """The values of `rows` that P2P_BENCH_ROWS names, or all."""
+    names = os.environ.get("P2P_BENCH_ROWS", ",".join(rows)).split(",")
+    if set(names) - set(rows):
+        sys.exit(f"P2P_BENCH_ROWS: expected some of {','.join(rows)}")
+    return [row for name, row in rows.items() if name in names]
+
+
 def free_port():
     with socket.socket() as s:
         s.bind(("127.0.0.1", 0))

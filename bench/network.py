@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import subprocess
 
-from harness import BUILD, CORES, process, wait_until
+from harness import BUILD, CORES, HERE, process, wait_until
 
 NETWORK = "10.78.0"
 
@@ -13,7 +13,7 @@ NETWORK = "10.78.0"
 class Host:
     """Its `disk` appears at place/target. It has its own /run, and its own home directory for root."""
 
-    def __init__(self, stack, place, name, number, switch=None):
+    def __init__(self, stack, place, name, number, switch=None, round_trip_ms=0):
         self.stack, self.name, self.address, self.disk = stack, name, f"{NETWORK}.{number}", place / name
         self.node_pid = None
         self.pid = stack.enter_context(process(["unshare", "--net", "--mount", "sleep", "infinity"], CORES)).pid
@@ -32,9 +32,22 @@ class Host:
         if switch is None:
             self.ip("link add name br0 type bridge", "link set br0 up")
             return
-        switch.ip(f"link add name port{number} type veth peer name eth0 netns {self.pid}", f"link set port{number} master br0 up")
+        if round_trip_ms:
+            self.add_long_link(switch, f"port{number}", round_trip_ms)
+        else:
+            switch.ip(f"link add name port{number} type veth peer name eth0 netns {self.pid}")
+        switch.ip(f"link set port{number} master br0 up")
         self.ip("link set lo up", f"address add {self.address}/24 dev eth0", "link set eth0 up",
                 f"route add default via {NETWORK}.254")
+
+    def add_long_link(self, switch, port, round_trip_ms):
+        # The tree that is measured may be older than this program.
+        program = shutil.which("p2p_bench_delay_line", path=f"{BUILD}:{HERE.parent}/build/release") or "p2p_bench_delay_line"
+        argv = ["nice", "-n", "-10", *self.enter, program, round_trip_ms // 2]
+        if not self.stack.enter_context(process(argv, CORES, stdout=subprocess.PIPE)).stdout.readline():
+            raise SystemExit(f"{program} did not start")
+        self.ip("link set near name eth0 txqueuelen 10000", f"link set far name {port} txqueuelen 10000",
+                f"link set {port} netns {switch.pid}")
 
     def run(self, *argv, check=True, **options):
         ran = subprocess.run([*self.enter, *map(str, argv)], env=self.env, capture_output=True, text=True, check=False, **options)
@@ -87,16 +100,20 @@ class Network:
             subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", place / key], check=True)
         self.ssh = f"-F none -i {place}/user -oStrictHostKeyChecking=no -oUserKnownHostsFile=/dev/null -oLogLevel=ERROR"
         self.switch = Host(stack, place, "switch", 254)
-        self.client = Host(stack, place, "client", 253, self.switch)
         self.ctl = self.add("ctl", "coordinator")
-        admin = ["env", f"P2P_STATE_DIR={place}/state", BUILD / "p2p_admin", "--coord", "127.0.0.1:8001"]
-        wait_until("the coordinator", lambda: self.ctl.run(*admin, "health", check=False).returncode == 0, 60, 0.2)
-        claim = self.ctl.run(*admin, "user", "add", "bench", "--role", "admin", "-q").stdout.split()[-1]
-        self.client.run(BUILD / "p2p_admin", "login", f"{self.ctl.address}:8001", "--claim", claim)
+        self.admin = ["env", f"P2P_STATE_DIR={place}/state", BUILD / "p2p_admin", "--coord", "127.0.0.1:8001"]
+        wait_until("the coordinator", lambda: self.ctl.run(*self.admin, "health", check=False).returncode == 0, 60, 0.2)
+        self.client = self.add_client("client", 253)
 
-    def add(self, name, role, *flags):
+    def add_client(self, name, number, round_trip_ms=0):
+        host = Host(self.stack, self.place, name, number, self.switch, round_trip_ms)
+        claim = self.ctl.run(*self.admin, "user", "add", name, "--role", "admin", "-q").stdout.split()[-1]
+        host.run(BUILD / "p2p_admin", "login", f"{self.ctl.address}:8001", "--claim", claim)
+        return host
+
+    def add(self, name, role, *flags, round_trip_ms=0):
         number = len(self.nodes) + 1
-        host = Host(self.stack, self.place, name, number, self.switch)
+        host = Host(self.stack, self.place, name, number, self.switch, round_trip_ms)
         host.node_pid = host.serve(BUILD / "p2p_admin", role, "--listen", "0.0.0.0", "--port", 8000 + number, "--node-id", name,
                                    "--state-dir", self.place / "state", "--services-dir", host.env["HOME"], *flags)
         host.run("mkdir", "/run/sshd")
