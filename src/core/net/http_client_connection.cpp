@@ -61,6 +61,10 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
     request += "\r\n";
     request += new_request.body;
     parser.emplace(new_listener);
+    if (new_request.method.empty()) {
+      request.clear();
+      drop();  // only a new connection shows that the server can be reached
+    }
     // If an idle connection is readable, the server has closed it, or sent something unrequested.
     if (socket != nullptr && socket->socket().is_readable()) drop();
     if (socket != nullptr) return send();
@@ -80,6 +84,7 @@ struct HttpClientConnection::Impl : std::enable_shared_from_this<Impl> {
   }
 
   void send() {
+    if (request.empty()) return std::exchange(listener, nullptr)->on_response_end({});
     socket->write_all(request, [self = shared_from_this()] {
       empty_buffer(self->request);
       self->read();
@@ -151,6 +156,14 @@ void HttpClientConnection::pause() {
 
 void HttpClientConnection::resume() {
   if (std::exchange(impl_->reading, Impl::Reading::running) == Impl::Reading::paused) impl_->read();
+}
+
+StreamSocket HttpClientConnection::release() {
+  if (impl_->socket == nullptr || impl_->socket->socket().is_readable()) return {};
+  StreamSocket socket = std::exchange(impl_->socket, nullptr)->release();
+  const int never = 0;  // the new owner's peer may stop reading for any time
+  (void)::setsockopt(socket.fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &never, sizeof never);
+  return socket;
 }
 
 void HttpClientConnection::close() {

@@ -17,7 +17,7 @@
 namespace p2p {
 
 struct HttpClientRequest {
-  std::string_view method = "GET";
+  std::string_view method = "GET";  ///< empty: only connects, and then reports the end
   std::string_view target = "/";
   std::string_view host{};  ///< for the header Host; empty: the server's address
   /// Further header lines, each ending with \r\n; Host and Content-Length are added.
@@ -62,6 +62,8 @@ class HttpClientConnection {
   void resume();
   /// Closes the connection without further callbacks. The next request connects again.
   void close();
+  /// Gives up the connection between two requests; empty if there is none. The next request connects again.
+  [[nodiscard]] StreamSocket release();
 
  private:
   struct Impl;

@@ -68,6 +68,20 @@ TEST(HttpClientConnection, sends_the_next_request_on_the_same_connection) {
   EXPECT_EQ(server.server.counters().accepted, 1U);
 }
 
+TEST(HttpClientConnection, can_connect_ahead_of_a_request_and_give_up_the_connection_afterwards) {
+  HttpHarness server;
+  HttpClientConnection session(server.loop, server.at);
+  RecordedResponse first, second;
+  first.on_end = [&] { session.send({.target = "/second"}, second); };
+  session.send({.method = ""}, first);
+  ASSERT_TRUE(server.until([&] { return second.ended(); }));
+  EXPECT_TRUE(first.end.has_value());
+  EXPECT_EQ(first.body + second.body, "/second");
+  EXPECT_EQ(server.server.counters().accepted, 1U);
+  EXPECT_GE(session.release().fd(), 0);
+  EXPECT_LT(session.release().fd(), 0);
+}
+
 TEST(HttpClientConnection, reconnects_if_the_server_has_closed_the_connection) {
   HttpHarness server;
   HttpClientConnection session(server.loop, server.at);
