@@ -39,6 +39,7 @@ void JobCommands::start(const std::string& job, CommandRequest request, std::str
     output->finish();
   }));
   all_.push_back(std::move(running));
+  note_start(job);
 }
 
 bool JobCommands::cancel(const std::string& job) {
@@ -64,7 +65,16 @@ std::vector<std::string> JobCommands::running_jobs() const {
   return jobs;
 }
 
-void JobCommands::wake_readers() const {
+void JobCommands::await_start(const std::string& job, std::function<void()> wake) {
+  early_readers_.emplace(job, std::move(wake));
+}
+
+void JobCommands::note_start(const std::string& job) {
+  while (const auto reader = early_readers_.extract(job)) reader.mapped()();
+}
+
+void JobCommands::wake_readers() {
+  for (const auto& [job, wake] : std::exchange(early_readers_, {})) wake();
   for (const auto& each : all_)
     if (each->ticket) each->output->wake_reader();
 }

@@ -10,7 +10,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -61,7 +63,10 @@ class JobCommands {
   [[nodiscard]] bool has_unreported() const;
   [[nodiscard]] std::vector<std::string> running_jobs() const;
   /// Lets readers that wait for output respond, which shows their callers that this node is reachable.
-  void wake_readers() const;
+  void wake_readers();
+  /// `wake` is called once, by `note_start` for this job or by `wake_readers`.
+  void await_start(const std::string& job, std::function<void()> wake);
+  void note_start(const std::string& job);
   /// `find` knows every command that was started within this time: since the node started, unless it has dropped outcomes.
   [[nodiscard]] std::int64_t known_for_ms() const { return (steady_ns() - forgotten_until_ns_) / ns_per_ms; }
 
@@ -71,6 +76,7 @@ class JobCommands {
   CommandPool& pool_;
   std::list<std::shared_ptr<Running>> all_;  // the oldest first
   std::deque<std::string> cancelled_early_;
+  std::multimap<std::string, std::function<void()>> early_readers_;
   std::int64_t forgotten_until_ns_ = steady_ns();
 };
 

@@ -65,6 +65,10 @@ Value chunk_item(OutputBuffer::Part part, Value ended, bool attaches) {
   }
   Value item{{"next", part.next}};
   item.set("chunks", std::move(chunks));
+  Value ahead = Value::array();
+  for (const OutputBuffer::Offer& offer : part.ahead)
+    ahead.push_back(Value{{"after", offer.after}, {"max_bytes", offer.max}, {"next", offer.next}});
+  if (ahead.size() > 0) item.set("ahead", std::move(ahead));
   if (!last_line.empty()) item.set("last_line", as_utf8(last_line.substr(0, max_last_line_bytes)));
   if (!ended.is_null()) item.set("ended", std::move(ended));
   if (attaches)

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t chunk_overhead = 128;                      // bytes that even a short chunk costs
 constexpr std::size_t max_merged_bytes = std::size_t{32} << 10;  // short writes share a chunk up to this size
+constexpr std::size_t offer_bytes = std::size_t{384} << 10;
 
 std::uint64_t count_lines(std::string_view bytes) {
   std::uint64_t count = bytes.ends_with('\n') ? 0 : 1;
@@ -55,7 +56,25 @@ OutputBuffer::Part OutputBuffer::read(std::uint64_t after, std::size_t max) {
   part.is_end = is_finished_ && part.next == end_;
   read_end_ = part.next;
   cost_at_read_end_ = stored == chunks_.end() ? cost_ : stored->cost_before;
+  if (max > 0) part.ahead = offers(stored, part.next);
   return part;
+}
+
+/// An offer ends where the total cost passes a multiple of `offer_bytes`. The last chunk may still grow.
+std::vector<OutputBuffer::Offer> OutputBuffer::offers(std::deque<Stored>::const_iterator from,
+                                                      std::uint64_t after) const {
+  std::vector<Offer> all;
+  while (from != chunks_.end()) {
+    const std::uint64_t boundary = (from->cost_before / offer_bytes + 1) * offer_bytes;
+    const auto to = std::ranges::lower_bound(from, chunks_.end(), boundary, {}, &Stored::cost_before);
+    const bool is_last = to == chunks_.end();
+    if (is_last && !is_finished_) break;
+    const std::uint64_t begin = from->cost_before + (after - from->chunk.offset);
+    all.push_back({after, (is_last ? cost_ : to->cost_before) - begin, is_last ? end_ : to->chunk.offset});
+    after = all.back().next;
+    from = to;
+  }
+  return all;
 }
 
 OutputBuffer::LinePosition OutputBuffer::after_lines(std::uint64_t lines) const {

@@ -33,15 +33,21 @@ struct OutputChunk {
 class OutputBuffer final : public CommandSink {
  public:
   /// Memory for each command. What is not unread is kept for a reader that asks again after a crash.
-  static constexpr std::size_t max_bytes = std::size_t{8} << 20;
-  static constexpr std::size_t max_unread_bytes = std::size_t{3} << 20;
+  static constexpr std::size_t max_bytes = std::size_t{12} << 20;
+  /// Twice a reader's window, so that the responses to one window can offer the next.
+  static constexpr std::size_t max_unread_bytes = std::size_t{6} << 20;
   static constexpr std::size_t max_line_bytes = std::size_t{1} << 20;  ///< longer lines take several chunks
   /// As long as the job's node waits for this one after a restart.
   static constexpr std::int64_t default_grace_ms = 60'000;
 
   explicit OutputBuffer(std::int64_t grace_ms = default_grace_ms);
 
+  /// The arguments of a read that would return at once, and where it would end.
+  struct Offer {
+    std::uint64_t after = 0, max = 0, next = 0;
+  };
   struct Part {
+    std::vector<Offer> ahead;  ///< consecutive, from `next`; all parts agree on where offers end
     std::vector<OutputChunk> chunks;
     std::string bytes;       ///< of all chunks
     std::uint64_t next = 0;  ///< the offset at which to continue
@@ -84,6 +90,7 @@ class OutputBuffer final : public CommandSink {
   };
 
   void add(bool is_stderr, std::string bytes, bool continues = false);
+  [[nodiscard]] std::vector<Offer> offers(std::deque<Stored>::const_iterator from, std::uint64_t after) const;
   void split_long_line(bool is_stderr);
   [[nodiscard]] bool is_abandoned() const;
   [[nodiscard]] std::size_t stored_cost() const;

@@ -131,13 +131,14 @@ class Run : public p2p::BaseService {
                             std::optional<Value> credential, std::optional<Value> patch,
                             std::optional<Value> restart, std::vector<std::string> secrets);
 
-  SERVICE_METHOD(read_command, (job, after = 0, max_bytes = 65536, attach = false, release = false),
+  SERVICE_METHOD(read_command,
+                 (job, after = 0, max_bytes = 65536, attach = false, release = false, await_start = false),
                  description =
                      "Returns the output of a job's command on this node from byte offset `after`, and how "
                      "the command ended. Waits up to 5 s for new output or the end",
                  public = true, role = "admin", idempotent = true, timeout = 60, broadcastable = false);
   Task<Value> read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach,
-                           bool release);
+                           bool release, bool await_start);
 
   SERVICE_METHOD(follow_command, (job, after = 0),
                  description =

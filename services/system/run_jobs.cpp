@@ -23,12 +23,14 @@ constexpr std::size_t max_command = std::size_t{96}
 constexpr std::size_t max_script = std::size_t{1} << 20;  // bytes
 constexpr std::int64_t max_timeout_ms = std::int64_t{366} * 24 * 3600 * 1000;
 constexpr std::size_t max_job_id = 255;
-constexpr std::int64_t max_read_bytes = std::int64_t{1} << 20;
+constexpr std::int64_t max_read_bytes = std::int64_t{2} << 20;
 /// About 128 items of follow_command can be in transit when a call ends. The next call asks for them again, so all of them
 /// together must fit into what OutputBuffer keeps after it was read.
 constexpr std::size_t max_line_item_bytes = std::size_t{4} << 10;
 /// Output that comes in quick succession is read together, and so is the end of a short command.
 constexpr Duration pause_for_output = 2_ms;
+/// The first read waits longer, since the end would take another round trip.
+constexpr Duration pauses_for_end[] = {1_ms, 2_ms, 4_ms, 13_ms};
 constexpr Duration pause_for_access_table = 250_ms;
 constexpr int max_revocation_checks = 40;
 
@@ -262,6 +264,7 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
                         .restart = std::move(restart).value_or(Value()),
                         .secrets = std::move(secrets)};
     co_await start_detached(std::move(order));
+    job_commands_.note_start(job);
     co_return started;
   }
   request.working_dir = std::move(working_dir);
@@ -299,7 +302,14 @@ Task<> Run::wake_command_readers() {
 }
 
 Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t max_bytes, bool attach,
-                              bool release) {
+                              bool release, bool await_start) {
+  if (await_start && job_commands_.find(job) == nullptr && detached_for(job) == nullptr) {
+    const auto start = std::make_shared<Signal>(*this);
+    job_commands_.await_start(job.substr(0, max_job_id), [weak = std::weak_ptr(start)] {
+      if (const std::shared_ptr<Signal> signal = weak.lock()) signal->set();
+    });
+    co_await *start;
+  }
   const auto offset = static_cast<std::uint64_t>(std::max<std::int64_t>(0, after));
   const auto max = static_cast<std::size_t>(std::clamp<std::int64_t>(max_bytes, 0, max_read_bytes));
   if (DetachedCommands* const detached = detached_for(job)) {
@@ -314,9 +324,11 @@ Task<Value> Run::read_command(std::string job, std::int64_t after, std::int64_t 
   CommandReader reader(*this, *running->output);
   const Signal& arrival = reader.arrival();
   OutputBuffer::Part part = running->output->read(offset, max);
-  if (part.chunks.empty() && !part.is_end && max > 0) {
-    co_await arrival;
-    if (!running->output->is_finished()) co_await sleep(pause_for_output);
+  if ((part.chunks.empty() || await_start) && !part.is_end && max > 0) {
+    if (part.chunks.empty()) co_await arrival;
+    if (!await_start && !running->output->is_finished()) co_await sleep(pause_for_output);
+    for (const Duration pause : pauses_for_end)
+      if (await_start && !running->output->is_finished()) co_await sleep(pause);
     part = running->output->read(offset, max);
   }
   if (part.is_end) running->is_end_read = true;

@@ -60,6 +60,7 @@ struct CommandCalls {
   std::function<bool(const std::string& node)> dials_out = [](const std::string&) { return false; };
   ResolveVar resolve_var{};
   std::multiset<std::string> open_calls{};  ///< a node for each call of the kinds that limit theirs
+  std::size_t bytes_read_ahead = 0;         ///< by all ReadWindows
 };
 
 class MachineCall {

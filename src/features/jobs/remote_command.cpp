@@ -20,6 +20,7 @@ constexpr seconds time_to_start_for_other{240};
 constexpr int max_starts = 5;
 constexpr std::int64_t env_level = 3;       // the protocol level from which start_command takes `env`
 constexpr std::int64_t detached_level = 4;  // and `user`, `input` and `reboot`
+constexpr std::int64_t await_start_level = 10;
 constexpr unsigned max_halvings = 4;
 
 /// Whether the method has certainly not run, so that the error is final.
@@ -74,7 +75,17 @@ RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, const JobNode& no
       where_(std::move(where)),
       node_(node.id),
       reads_chunks_(node.protocol_level >= 2),
+      reads_with_start_(node.protocol_level >= await_start_level),
       listener_(listener),
+      window_(
+          calls,
+          [this](Value params) {
+            return request("read_command", std::move(params.set("job", where_.job).set("attach", true)),
+                           read_time);
+          },
+          [this] {
+            if (state_ == State::reading_ahead) schedule(State::pausing, {}, &RemoteCommand::read_ahead);
+          }),
       is_lost_(node.certainty == Certainty::lost),
       read_until_(reads_chunks_ ? node.output_bytes : node.lines),
       first_start_(now()),
@@ -118,7 +129,8 @@ void RemoteCommand::release() {
 }
 
 void RemoteCommand::proceed() {
-  if (state_ == State::waiting_for_room) schedule(State::pausing, {}, &RemoteCommand::read);
+  if (state_ == State::waiting_for_room) schedule(State::pausing, {}, &RemoteCommand::read_ahead);
+  if (state_ == State::reading_ahead) window_.fill(read_until_);
   if (state_ == State::reading && !reads_chunks_) schedule_items();
 }
 
@@ -185,6 +197,8 @@ void RemoteCommand::send_start() {
   ++starts_;
   wants_items = false;
   call("start_command", *std::move(params), start_time);
+  if (!is_calling_ || !reads_with_start_) return;
+  if (const std::size_t room = listener_.room(); room > 0) window_.read_with_start(room);
 }
 
 /// The command's end is the confirmation. Until then the stop is repeated with the reads.
@@ -194,9 +208,13 @@ void RemoteCommand::send_stop() {
                     [](const Result<Value>&) {});
 }
 
+void RemoteCommand::repeat_stop() {
+  if (wants_stop_ && (!stop_sent_at_ || now() - *stop_sent_at_ >= pause_between_stops)) send_stop();
+}
+
 void RemoteCommand::read() {
   state_ = State::reading;
-  if (wants_stop_ && (!stop_sent_at_ || now() - *stop_sent_at_ >= pause_between_stops)) send_stop();
+  repeat_stop();
   wants_items = !reads_chunks_;
   Value params{{"job", where_.job}, {"after", read_until_}};
   if (!reads_chunks_) return call("follow_command", std::move(params), {});
@@ -207,8 +225,19 @@ void RemoteCommand::read() {
        read_time);
 }
 
-void RemoteCommand::read_when_there_is_room() {
-  if (listener_.room() > 0) return schedule(State::pausing, {}, &RemoteCommand::read);
+/// An error of the other node is confirmed by an ordinary read, since the window's may have overtaken the start.
+void RemoteCommand::read_ahead() {
+  while (const std::optional<Result<Value>> item = window_.take(read_until_)) {
+    if (!*item) return item->error().code() == Errc::timeout ? on_read_failed(item->error()) : read();
+    on_item(**item);
+    if (end_) return end(*end_);
+  }
+  repeat_stop();
+  state_ = State::reading_ahead;
+  const bool has_room = listener_.room() > 0;
+  if (has_room && timeouts_ == 0) window_.fill(read_until_);
+  if (!window_.is_empty()) return;
+  if (has_room) return read();
   schedule(State::waiting_for_room, keepalive_interval, &RemoteCommand::read);
 }
 
@@ -248,9 +277,13 @@ void RemoteCommand::on_result(Result<Value> result) {
   if (state_ == State::probing) return on_probe(result);
   if (state_ == State::starting) return on_start(result);
   if (result && timeouts_ > 0 && now() - called_at_ < pause_between_tries) --timeouts_;
-  if (result && reads_chunks_) on_item(*result);
+  if (result && reads_chunks_) {
+    const std::uint64_t before = read_until_;
+    on_item(*result);
+    window_.note(*result, read_until_ - before, now() - called_at_);
+  }
   if (end_) return end(*end_);
-  if (result) return read_when_there_is_room();
+  if (result) return schedule(State::pausing, {}, &RemoteCommand::read_ahead);
   on_read_failed(result.error());
 }
 
@@ -259,8 +292,10 @@ void RemoteCommand::on_start(const Result<Value>& result) {
     if (const std::string warning = text_in((*result)["warning"]); !warning.empty())
       listener_.on_warning(where_.index, warning);
     on_confirmed();
-  } else if (!has_surely_not_run(result.error()) ||
-             (!start_error_.empty() && is_unreachable(result.error()))) {
+    return schedule(State::pausing, {}, &RemoteCommand::read_ahead);
+  }
+  window_.clear();
+  if (!has_surely_not_run(result.error()) || (!start_error_.empty() && is_unreachable(result.error()))) {
     start_error_ = result.error().message();
     unreachable_since_ = called_at_;
   } else {
@@ -345,6 +380,7 @@ void RemoteCommand::end(CommandEnd end) {
     end.is_busy = false;
   }
   state_ = State::ended;
+  window_.clear();
   params_ = Value();
   listener_.on_end(where_.index, std::move(end));
 }

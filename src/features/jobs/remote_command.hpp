@@ -17,6 +17,7 @@
 #include <string>
 
 #include "jobs/machine_call.hpp"
+#include "jobs/read_window.hpp"
 
 namespace p2p {
 
@@ -47,7 +48,7 @@ class RemoteCommand final : public MachineCall, private RpcCall {
   void proceed() override;
 
  private:
-  enum class State { probing, starting, reading, waiting_for_room, pausing, ended };
+  enum class State { probing, starting, reading, reading_ahead, waiting_for_room, pausing, ended };
 
   [[nodiscard]] CallRequest request(const char* method, Value params, std::chrono::nanoseconds timeout) const;
   void call(const char* method, Value params, std::chrono::nanoseconds timeout);
@@ -56,7 +57,8 @@ class RemoteCommand final : public MachineCall, private RpcCall {
   void send_start();
   void send_stop();
   void read();
-  void read_when_there_is_room();
+  void read_ahead();
+  void repeat_stop();
   void schedule(State state, std::chrono::milliseconds pause, void (RemoteCommand::*step)());
   void schedule_items();
   void take_items();
@@ -78,7 +80,9 @@ class RemoteCommand final : public MachineCall, private RpcCall {
   const Where where_;
   const std::string node_;
   const bool reads_chunks_;  // else it follows a stream of lines
+  const bool reads_with_start_;
   RemoteCommandListener& listener_;
+  ReadWindow window_;
   Value params_;  // of the start
   std::string start_error_;
   State state_ = State::starting;

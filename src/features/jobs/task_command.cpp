@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::chrono::seconds longest_wait_for_output{5};
 /// Output that comes in quick succession is read together, and so is the end of a short command.
-constexpr std::chrono::milliseconds pause_to_collect_output{2};
+constexpr std::chrono::milliseconds pause_to_collect_output{2}, pause_of_first_read{20};
 
 Value unstarted_end(const std::string& why, bool is_cancelled = false) {
   return Value{{"status", is_cancelled ? "cancelled" : "failed"},
@@ -149,11 +149,11 @@ Value TaskCommand::read(std::uint64_t after, std::size_t max_bytes) {
     arrival.notify_one();
   });
   system_service::OutputBuffer::Part part = output_->read(after, max_bytes);
-  if (part.chunks.empty() && !part.is_end && max_bytes > 0) {
+  if ((part.chunks.empty() || after == 0) && !part.is_end && max_bytes > 0) {
     std::unique_lock lock(mutex);
-    arrival.wait_for(lock, longest_wait_for_output, [&] { return has_news; });
+    arrival.wait_for(lock, longest_wait_for_output, [&] { return has_news || !part.chunks.empty(); });
     lock.unlock();
-    (void)std::shared_future(end_).wait_for(pause_to_collect_output);
+    (void)std::shared_future(end_).wait_for(after == 0 ? pause_of_first_read : pause_to_collect_output);
     part = output_->read(after, max_bytes);
   }
   output_->notify(&arrival, {});
