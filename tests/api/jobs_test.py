@@ -53,6 +53,22 @@ class Jobs(ClusterCase):
             self.assertIn("the list is empty", answer.json["detail"])
         self.assertEqual([self.first.get(route).json["total"] for route in ("/jobs", "/deployments")], [0, 0])
 
+    def test_one_request_starts_and_follows_a_job_and_both_are_audited(self):
+        body = {"command": "echo one", "select": {"nodes": [self.others[0].id]}, "strict_select": True, "key": "once"}
+        for _ in range(2):
+            rows = [json.loads(line) for line in self.first.post("/jobs?follow=1", body).body.splitlines() if line]
+            self.assertEqual([row["text"] for row in rows if "text" in row], ["one"])
+            self.assertEqual((rows[-1]["job"]["job_id"], rows[-1]["job"]["status"]), (rows[0]["job_id"], "done"))
+        self.assertTrue(rows[0]["repeated"])
+        until(lambda: all(action in self.first.get("/audit").body for action in (b"job.start", b"job.read")), "both records")
+
+    def test_a_wrong_format_or_a_strict_selector_without_effect_starts_nothing(self):
+        self.assertEqual(self.first.post("/jobs?follow=1&format=xml", {"command": "true"}).status, 400)
+        for select in ({"nodes": ["*", "!typo"]}, {"nodes": [self.first.id, "typo"]}, {"tags": ["!typo"]}):
+            answer = self.first.post("/jobs", {"command": "true", "select": select, "strict_select": True})
+            self.assertIn("typo", answer.json["detail"])
+        self.assertEqual(self.first.get("/jobs").json["total"], 0)
+
     def test_any_node_shows_a_job_and_its_output(self):
         job = self.start("echo $((6 * 7))")
         every = [self.first, *self.others]

@@ -68,6 +68,12 @@ class WhatWasTyped(RunCase):
 
 
 class Output(RunCase):
+    def test_one_request_checks_the_selectors_starts_the_job_and_brings_its_output(self):
+        done = self.on_one("--verbose", "--", "echo hi")
+        self.assertEqual(self.texts(done), ["hi"])
+        requests = [line.split("?")[0] for line in done.err.splitlines() if line.startswith(("GET ", "POST /jobs"))]
+        self.assertEqual(requests, ["POST /jobs"])
+
     def test_a_reader_that_starts_late_gets_more_than_the_job_keeps(self):
         words = ["run", "--node", self.ids[0], "--raw", "--", "head -c 150000000 /dev/zero"]
         with start(self.folders, *words, env=self.environment()) as process:

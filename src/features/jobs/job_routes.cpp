@@ -19,11 +19,12 @@ namespace {
 /// and new connections. They have the same `reader`, or else resume after a position.
 class ReadRecord {
  public:
-  ReadRecord(const Request& request, const Value& params)
-      : event_(make_audit_event(request, "job.read", std::string(request.path_params[0].substr(0, 300)))) {
+  ReadRecord(const Request& request, std::string_view job, const Value& params)
+      : event_(make_audit_event(request, "job.read", std::string(job.substr(0, 300)))) {
     const std::string reader = params["reader"].get<std::string>().substr(0, 255);
     const std::int64_t after = params["after"].get<std::int64_t>();
     event_.outcome = "ok";
+    event_.call = 0;  // in POST /jobs, job.start has ended the request's record
     reading_ =
         "job " + event_.object + ' ' + request.caller->subject + ' ' + request.caller->jti + ' ' + reader;
     starts_over_ = reader.empty() && after == 0;
@@ -75,21 +76,6 @@ RouteHandler within_scopes(const Jobs& jobs, RouteHandler handler) {
       };
 }
 
-void start_job(JobIntake& intake, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const Result<Value> body = json::parse(request.http.body, api.settings.json);
-  Result<JobSpec> spec = body ? read_job_spec(*body) : fail(body.error());
-  if (!spec) return respond_error(api, request, exchange, spec.error());
-  const auto client = std::make_shared<ClientWatch>();
-  exchange.set_listener(client.get());
-  intake.submit(*std::move(spec),
-                {request.caller, text_in((*body)["key"]), make_audit_event(request, {}, {}),
-                 [client] { return client->is_gone; }},
-                [&exchange, respond = responder(api, request, exchange)](const Result<Value>& job) {
-                  exchange.set_listener(nullptr);
-                  respond(job);
-                });
-}
-
 void retry_job(Jobs& jobs, JobIntake& intake, ApiContext& api, const Request& request,
                HttpExchange& exchange) {
   const Result<Value> body = read_body(api, request);
@@ -131,8 +117,9 @@ Value output_document(Value result) {
   return Value{{"output", Value(std::move(rows))}, {"next", std::move(next)}};
 }
 
-void follow_output(ApiContext& api, const Request& request, HttpExchange& exchange, const std::string& job,
-                   std::vector<std::string> keepers, Value params, bool events) {
+/// `first_row` may be empty.
+void follow_output(const Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange,
+                   const Value& document, Value params, bool events, std::string_view first_row = {}) {
   if (const auto admitted = api.streams.admit(job_streams); !admitted)
     return respond_error(api, request, exchange, admitted.error());
   const bool has_bytes = params["format"] == Value("bytes");
@@ -140,6 +127,11 @@ void follow_output(ApiContext& api, const Request& request, HttpExchange& exchan
   const char* const text_type = events ? "text/event-stream" : "application/x-ndjson";
   begin_stream(api, request, exchange, has_bytes ? "application/octet-stream" : text_type);
   if (request.http.method == "HEAD") return exchange.end();
+  if (!first_row.empty()) exchange.send(first_row);
+  const std::string job = text_in(document["job_id"]);
+  std::vector<std::string> keepers = possible_keepers(jobs, api, job);
+  if (const auto known = std::ranges::find(keepers, text_in(document["node_id"])); known != keepers.end())
+    std::iter_swap(keepers.begin(), known);
   params.set("job", job).set("follow", true);
   follow_job(api, exchange,
              {.job = job,
@@ -151,30 +143,78 @@ void follow_output(ApiContext& api, const Request& request, HttpExchange& exchan
              events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson, *request.caller);
 }
 
-void job_output(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const auto query = parse_query(api, request, exchange);
-  if (!query) return;
+/// The parameters of system.read_job.
+Result<Value> read_job_params(const Query& query) {
   Value params = Value::object();
-  if (const std::string_view after = query->get("after"); !after.empty()) {
+  if (const std::string_view after = query.get("after"); !after.empty()) {
     if (after.size() > 18 || !std::ranges::all_of(after, [](char c) { return c >= '0' && c <= '9'; }))
-      return respond_error(api, request, exchange,
-                           Error(Errc::invalid_request,
-                                 "after: expected a number: the position of an output row, or the value of "
-                                 "`next` in the previous response"));
+      return fail(Errc::invalid_request,
+                  "after: expected a number: the position of an output row, or the value of "
+                  "`next` in the previous response");
     params.set("after", std::stoll(std::string(after)));
   }
   for (const char* name : {"node", "reader"})
-    if (query->has(name)) params.set(name, query->get(name));
-  const std::string_view format = query->get("format");
-  const bool follows = is_on(query->get("follow"));
-  if (!format.empty() && format != "lines" && format != "chunks" && (format != "bytes" || !follows))
-    return respond_error(
-        api, request, exchange,
-        Error(Errc::invalid_request, "format: expected lines, chunks or bytes; bytes requires follow=1"));
-  if (!format.empty() && format != "lines") params.set("format", format);
-  const ReadRecord record(request, params);
-  if (!follows)
-    return call_keeper(jobs, api, request, "read_job", std::move(params),
+    if (query.has(name)) params.set(name, query.get(name));
+  const std::string_view format = query.get("format");
+  if (format.empty() || format == "lines") return params;
+  if (format != "chunks" && (format != "bytes" || !is_on(query.get("follow"))))
+    return fail(Errc::invalid_request, "format: expected lines, chunks or bytes; bytes requires follow=1");
+  return params.set("format", format);
+}
+
+/// `strict_select` is a condition for this request, and no part of the job.
+Result<JobSpec> read_submission(Jobs& jobs, Value body) {
+  bool is_strict = false;
+  if (auto read = read_job_flag(body, "strict_select", is_strict); !read) return fail(read.error());
+  if (body.is_object())
+    std::erase_if(body.make_object(), [](const auto& member) { return member.first == "strict_select"; });
+  Result<JobSpec> spec = read_job_spec(body);
+  if (!spec || !is_strict) return spec;
+  const Value& select = spec->select;
+  const Result<NodeSelector> terms = read_selector(
+      Value{{"nodes", select["nodes"]}, {"tags", select["tags"]}, {"labels", select["labels"]}});
+  if (!terms) return fail(terms.error());
+  const std::vector<NodeSelector::Unmatched> unmatched = terms->unmatched(jobs.read_machines());
+  if (unmatched.empty()) return spec;
+  return invalid_job("strict_select: '" + unmatched.front().term +
+                     "', or a part of it, matches no node; correct or remove it");
+}
+
+void start_job(Jobs& jobs, JobIntake& intake, ApiContext& api, const Request& request,
+               HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const Result<Value> params = read_job_params(*query);
+  const Result<Value> body = params ? json::parse(request.http.body, api.settings.json) : params;
+  Result<JobSpec> spec = body ? read_submission(jobs, *body) : fail(body.error());
+  if (!spec) return respond_error(api, request, exchange, spec.error());
+  const auto client = std::make_shared<ClientWatch>();
+  exchange.set_listener(client.get());
+  const bool follows = is_on(query->get("follow")) && !spec->is_dry_run;
+  intake.submit(*std::move(spec),
+                {request.caller, text_in((*body)["key"]), make_audit_event(request, {}, {}),
+                 [client] { return client->is_gone; }},
+                [&jobs, &api, &exchange, client, follows, params = *params,
+                 copy = copy_request(request)](const Result<Value>& job) {
+                  exchange.set_listener(nullptr);
+                  if (!job) return respond_error(api, **copy, exchange, job.error());
+                  // The job runs, so the limit of streams must not look like a refusal.
+                  if (!follows || client->is_gone || !api.streams.admit(job_streams))
+                    return respond_json(api, **copy, exchange, *job);
+                  ReadRecord(**copy, text_in((*job)["job_id"]), params).write(api);
+                  follow_output(jobs, api, **copy, exchange, *job, params, false, json::dump(*job) + '\n');
+                });
+}
+
+void job_output(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const Result<Value> read = read_job_params(*query);
+  if (!read) return respond_error(api, request, exchange, read.error());
+  const Value& params = *read;
+  const ReadRecord record(request, request.path_params[0], params);
+  if (!is_on(query->get("follow")))
+    return call_keeper(jobs, api, request, "read_job", params,
                        [&api, record, respond = responder(api, request, exchange)](Result<Value> rows) {
                          if (!rows) return respond(rows);
                          record.write(api);
@@ -184,15 +224,10 @@ void job_output(Jobs& jobs, ApiContext& api, const Request& request, HttpExchang
   call_keeper(
       jobs, api, request, "get_job", Value::object(),
       [&jobs, &api, &exchange, record, params, copy = copy_request(request),
-       job = std::string(request.path_params[0]),
        wants_events = request.headers.accept.contains("text/event-stream")](const Result<Value>& found) {
         if (!found) return respond_error(api, **copy, exchange, found.error());
         record.write(api);
-        std::vector<std::string> keepers = possible_keepers(jobs, api, job);
-        if (const auto known = std::ranges::find(keepers, text_in((*found)["node_id"]));
-            known != keepers.end())
-          std::iter_swap(keepers.begin(), known);
-        follow_output(api, **copy, exchange, job, std::move(keepers), params, wants_events);
+        follow_output(jobs, api, **copy, exchange, *found, params, wants_events);
       });
 }
 
@@ -244,7 +279,7 @@ void job_packages(Jobs& jobs, ApiContext& api, const Request& request, HttpExcha
     const auto is_node = [&](const Value& row) { return row["node_id"] == Value(node); };
     if (!node.empty() && std::ranges::none_of((*job)["nodes"].as_array(), is_node))
       return self->respond(fail(Errc::node_not_found, "node: the job does not include this machine"));
-    ReadRecord(self->copy.request, self->params).write(self->api);
+    ReadRecord(self->copy.request, self->copy.request.path_params[0], self->params).write(self->api);
     self->report.emplace(*std::move(job), node, static_cast<std::size_t>(limit));
     read_packages(self);
   });
@@ -255,10 +290,14 @@ void job_packages(Jobs& jobs, ApiContext& api, const Request& request, HttpExcha
 std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
   // clang-format off
   std::vector<Route> routes{
-      {.verb = "POST", .pattern = "/jobs", .handler = bound(&start_job, intake), .policy = job_policy,
+      {.verb = "POST", .pattern = "/jobs",
+       .handler = std::bind_front(&start_job, std::ref(jobs), std::ref(intake)), .policy = job_policy,
+       .query = {"follow", "format", "reader"},
        .doc = {.id = "startJob", .tag = "Administration", .summary = "Start or plan a job on many nodes",
                .description = "The job is saved to disk before the response is sent, and continues if the "
-                              "client disconnects.",
+                              "client disconnects. With `follow=1`, the job is the first line of the stream of its "
+                              "output.",
+               .parameters = {{"format", "job_format"}, {"reader", "job_reader"}},
                .body = "JobRequest", .example = R"({"command": "uptime"})", .response = "Job",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::overloaded, Errc::unavailable,
                           Errc::conflict, Errc::audit_unavailable}}},

@@ -75,28 +75,52 @@ struct P2PClient::Impl final : HttpResponseListener {
     if (timeout.count() > 0) deadline = loop.clock().now() + timeout;
   }
 
-  /// Sends one request and waits for its response; `lines` gets the body if it has the type `media_type`.
+  Impl& last_used() { return was_sent_to_coordinator ? *coordinator->impl_ : *this; }
+
+  /// Sends one request and waits for its response; `lines` gets the body if it has the type `media_type`. Without `lines`,
+  /// such a response is held after its first line.
   Result<ClientResponse> exchange(const ClientRequest& request, std::string_view media_type = {},
                                   std::optional<LineBuffer> lines = std::nullopt) {
     if (cancelled) return fail(interrupted_error());
+    if (std::exchange(held, std::nullopt)) session.close();
     response = {};
     wanted_type = media_type;
     line_buffer = std::move(lines);
     ended.reset();
-    Executor::TimerId timer = 0;
-    if (deadline) timer = loop.post_at(*deadline, [this] { end(fail(timeout_error())); });
-    const Instant sent_at = heard_at = loop.clock().now();
-    request.max_silence.count() > 0 ? watch_silence(request.max_silence) : probe_when_silent();
+    const Instant sent_at = loop.clock().now();
     session.send({.method = request.method,
                   .target = request.target,
                   .headers = request.headers,
                   .body = request.body},
                  *this);
+    Result<ClientResponse> result = await_response(request);
+    if (settings.on_response && !request.method.empty())
+      settings.on_response(request, response.status, loop.clock().now() - sent_at);
+    return result;
+  }
+
+  Result<ClientResponse> continue_stream(const ClientRequest& request, LineHandler take) {
+    Held rest = std::exchange(held, std::nullopt).value_or(Held{.end = Result<void>()});
+    line_buffer.emplace(std::move(take), settings.line_limit, request.has_byte_rows);
+    ended.reset();
+    const Executor::TimerId timer = loop.post_at(loop.clock().now(), [&] {  // `end` needs a running loop
+      cancelled ? end(fail(interrupted_error())) : on_response_body(rest.bytes);
+      if (!ended) rest.end ? finish(*rest.end) : session.resume();
+    });
+    Result<ClientResponse> result = await_response(request);
+    loop.cancel(timer);
+    return result;
+  }
+
+  Result<ClientResponse> await_response(const ClientRequest& request) {
+    Executor::TimerId timer = 0;
+    if (deadline) timer = loop.post_at(*deadline, [this] { end(fail(timeout_error())); });
+    heard_at = loop.clock().now();
+    request.max_silence.count() > 0 ? watch_silence(request.max_silence) : probe_when_silent();
     loop.run();
     if (timer != 0) loop.cancel(timer);
     loop.cancel(std::exchange(silence_timer, 0));
     probe.cancel();
-    if (settings.on_response) settings.on_response(request, response.status, loop.clock().now() - sent_at);
     if (!*ended) return fail(std::move(ended->error()));
     return std::move(response);
   }
@@ -134,11 +158,19 @@ struct P2PClient::Impl final : HttpResponseListener {
     response.status = head.status;
     response.received = loop.clock().wall();
     response.fields = head.fields;
-    streaming = line_buffer && head.status < 400 && !wanted_type.empty() &&
-                head.field("content-type").starts_with(wanted_type);
+    streaming =
+        head.status < 400 && !wanted_type.empty() && head.field("content-type").starts_with(wanted_type);
   }
   void on_response_body(std::string_view piece) override {
-    if (!streaming) {
+    if (held) return (void)held->bytes.append(piece);
+    if (const std::size_t size = streaming && !line_buffer ? piece.find('\n') : piece.npos;
+        size != piece.npos) {
+      response.body += piece.substr(0, size);
+      held = Held{.bytes = std::string(piece.substr(size + 1))};
+      session.pause();
+      return finish({});
+    }
+    if (!streaming || !line_buffer) {
       heard_at = loop.clock().now();
       response.body += piece;
       if (response.body.size() > settings.response_limit) end(fail(too_large_error()));
@@ -153,6 +185,7 @@ struct P2PClient::Impl final : HttpResponseListener {
     }
   }
   void on_response_end(Result<void> result) override {
+    if (held) return (void)held->end.emplace(std::move(result));
     if (!result && is_date_error(result.error())) {
       clock_request = add_clock_remark(loop, server, std::move(result.error()),
                                        [this](const Error& error) { finish(fail(error)); });
@@ -161,7 +194,8 @@ struct P2PClient::Impl final : HttpResponseListener {
     finish(std::move(result));
   }
   void finish(Result<void> result) {
-    if (result && streaming) line_buffer->finish();
+    if (result) has_responded = true;
+    if (result && streaming && line_buffer) line_buffer->finish();
     if (!result && result.error().code() == Errc::node_unreachable)
       result = fail(unreachable_error(result.error()));
     if (!result && result.error().code() == Errc::parse_error)
@@ -237,7 +271,7 @@ struct P2PClient::Impl final : HttpResponseListener {
                                    const LineHandler& take) {
     const Result<ClientRequest> with_headers = add_headers(request);
     if (!with_headers) return fail(with_headers.error());
-    if (!take) return exchange(*with_headers);
+    if (!take) return exchange(*with_headers, media_type);
     return exchange(*with_headers, media_type, LineBuffer(take, settings.line_limit, request.has_byte_rows));
   }
 
@@ -300,9 +334,16 @@ struct P2PClient::Impl final : HttpResponseListener {
     if (document) settings.on_nodes(*document);  // else the next token brings them
   }
 
+  /// A request without a method only connects. The kernel would accept a plain connection also for a frozen node.
+  [[nodiscard]] ClientRequest sign_of_life() const {
+    return {.method = server.tls != nullptr && !has_responded ? "" : "GET",
+            .target = "/livez",
+            .without_token = true};
+  }
+
   Result<Value> exchange_credential() {
     if (!has_responded)  // a signature is for one server: connect first
-      if (auto connected = exchange({.target = "/livez"}); !connected) return fail(connected.error());
+      if (auto connected = exchange(sign_of_life()); !connected) return fail(connected.error());
     const std::string issuer = identity->uri;
     const Result<Secret> credential = settings.make_credential(issuer);
     if (!credential) return fail(credential.error());
@@ -396,6 +437,12 @@ struct P2PClient::Impl final : HttpResponseListener {
   std::string wanted_type;
   std::optional<LineBuffer> line_buffer;
   std::optional<Result<void>> ended;
+  /// What has arrived of an open stream after its first line.
+  struct Held {
+    std::string bytes{};
+    std::optional<Result<void>> end{};
+  };
+  std::optional<Held> held;
   const std::function<void()>* on_cancel = nullptr;
   std::unique_ptr<P2PClient> coordinator;  // once a node has named it
   bool was_sent_to_coordinator = false;    // the last request
@@ -472,6 +519,23 @@ Result<ClientResponse> P2PClient::stream(ClientRequest request, std::string_view
   return impl_->send(request, media_type, take);
 }
 
+Result<ClientResponse> P2PClient::open_stream(const ClientRequest& request, std::string_view media_type) {
+  return impl_->send(request, media_type);
+}
+
+bool P2PClient::has_open_stream() const { return impl_->last_used().held.has_value(); }
+
+Result<ClientResponse> P2PClient::continue_stream(const ClientRequest& request, LineHandler take) {
+  Impl& from = impl_->last_used();
+  from.deadline = impl_->deadline;
+  return from.continue_stream(request, std::move(take));
+}
+
+Result<void> P2PClient::reach() {
+  const Result<ClientResponse> response = send(impl_->sign_of_life());
+  return response ? Result<void>() : fail(response.error());
+}
+
 Result<ChannelAccess> P2PClient::channel_access(const std::string& node) {
   QueryBuilder target("/channels");
   if (!node.empty()) target.add("node", node);
@@ -481,7 +545,13 @@ Result<ChannelAccess> P2PClient::channel_access(const std::string& node) {
     return fail(Error(Errc::not_found, address() + " runs an earlier release, which lacks this command")
                     .with("hint", "upgrade the node"));
   if (!listed) return fail(listed.error());
-  const Impl& to = impl_->was_sent_to_coordinator ? *impl_->coordinator->impl_ : *impl_;
+  return unchecked_channel_access();
+}
+
+StreamSocket P2PClient::release_connection() { return impl_->last_used().session.release(); }
+
+ChannelAccess P2PClient::unchecked_channel_access() const {
+  const Impl& to = impl_->last_used();
   ServerAddress checked(to.server);
   checked.check_server = [address = to.settings.address,
                           uri = to.identity->uri](const TlsPeer& peer) -> Result<void> {

@@ -124,10 +124,22 @@ class P2PClient {
   /// A response with another type than `media_type` is returned as a whole instead.
   [[nodiscard]] Result<ClientResponse> stream(ClientRequest request, std::string_view media_type,
                                               LineHandler take);
+  /// Like `stream`, but returns with the stream's first line as the body. The stream stays open for `continue_stream`,
+  /// until another request closes it.
+  [[nodiscard]] Result<ClientResponse> open_stream(const ClientRequest& request, std::string_view media_type);
+  [[nodiscard]] bool has_open_stream() const;
+  /// Reads the rest of that stream as if it were the response to `request`, which is not sent.
+  [[nodiscard]] Result<ClientResponse> continue_stream(const ClientRequest& request, LineHandler take);
+  /// Makes sure that the node responds. A new TLS connection shows that without a request. Errors as for `send`.
+  [[nodiscard]] Result<void> reach();
 
   /// What open_channel needs: the node that may open channels to `node`, and a valid token for it. An empty `node` means
   /// any node. Not to be called from a LineHandler.
   [[nodiscard]] Result<ChannelAccess> channel_access(const std::string& node = {});
+  /// The same without a request, for the node that has responded last, which may refuse channels.
+  [[nodiscard]] ChannelAccess unchecked_channel_access() const;
+  /// The idle connection to that node, for open_channel; empty if there is none.
+  [[nodiscard]] StreamSocket release_connection();
 
   /// Waits, and returns false when cancelled meanwhile.
   [[nodiscard]] bool wait(std::chrono::milliseconds pause);

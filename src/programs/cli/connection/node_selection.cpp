@@ -25,14 +25,6 @@ namespace {
 constexpr int selection_level = 2;
 constexpr std::size_t max_names_in_warning = 10;
 
-/// The selectors whose entries can be mistyped without an error.
-Result<NodeSelector> names_and_tags(const Invocation& args) {
-  NodeSelector select{
-      .nodes = args.values_of("node"), .tags = args.values_of("tag"), .labels = args.values_of("label")};
-  if (auto valid = select.check(); !valid) return fail(Errc::invalid_params, "--" + valid.error().message());
-  return select;
-}
-
 /// The rows of /cluster/nodes; null when the token may not read them.
 Result<Value> fetch_node_rows(P2PClient& client) {
   Result<Value> document = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
@@ -113,6 +105,13 @@ std::string fact_warnings(const Value& response) {
 }
 
 }  // namespace
+
+Result<NodeSelector> names_and_tags(const Invocation& args) {
+  NodeSelector select{
+      .nodes = args.values_of("node"), .tags = args.values_of("tag"), .labels = args.values_of("label")};
+  if (auto valid = select.check(); !valid) return fail(Errc::invalid_params, "--" + valid.error().message());
+  return select;
+}
 
 Result<void> check_labels_and_facts(const Invocation& args, CliContext& cli, P2PClient& client) {
   if (!args.has("label") && !args.has("where")) return {};

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "bridge/node_selector.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
 
@@ -15,6 +16,9 @@ enum class UnknownNodes {
   warn,
   allow  ///< the command reports each of them itself
 };
+
+/// The selectors whose entries can be mistyped without an error. invalid_params for an invalid range.
+[[nodiscard]] Result<NodeSelector> names_and_tags(const Invocation& args);
 
 /// Checks the selectors against the nodes of the cluster.
 ///

@@ -288,9 +288,9 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_any(const Invocation& arg
 Result<void> NodeSession::check_connection() {
   const auto left = client_->time_left();
   client_->set_timeout(std::min(left.value_or(other_node_wait), other_node_wait));
-  const Result<ClientResponse> response = client_->send({.target = "/livez", .without_token = true});
+  Result<void> reached = client_->reach();
   client_->set_timeout(left.value_or(std::chrono::milliseconds(0)));
-  return response ? Result<void>() : fail(response.error());
+  return reached;
 }
 
 void NodeSession::refresh_nodes() {
@@ -341,8 +341,7 @@ bool NodeSession::fail_over() {
 
 Result<void> NodeSession::allow(std::chrono::milliseconds longest) {
   if (has_limit_) return {};
-  const Result<ClientResponse> response = client_->send({.target = "/livez", .without_token = true});
-  if (!response) return fail(response.error());
+  if (auto reached = client_->reach(); !reached) return reached;
   client_->set_timeout(longest);
   return {};
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json.hpp"
 #include "base/random.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
 #include "cli/output/cells.hpp"
@@ -17,6 +18,12 @@ namespace {
 constexpr std::chrono::seconds pause_before_reconnect{1};
 constexpr std::chrono::minutes time_for_reconnect{5};  // or the time limit of a reboot
 constexpr std::chrono::seconds max_silence{35};        // the node sends a keep-alive every 15 s
+
+/// The node recognises a reader that reconnects by this.
+const std::string& job_reader_name() {
+  static const std::string name = std::to_string(SystemRandom().next());
+  return name;
+}
 
 Error lost_error(const std::string& job, Error why) {
   return std::move(why).with("hint", "the job continues; to reattach: p2p_admin jobs attach " + job);
@@ -75,7 +82,6 @@ class JobReader {
   JobInput* input_;  // may be null
   const std::chrono::milliseconds longest_outage_;
   const std::string id_;
-  const std::string name_ = std::to_string(SystemRandom().next());
   JobOutput output_;
   bool wants_chunks_;
   const bool needs_chunks_;
@@ -89,7 +95,7 @@ class JobReader {
 QueryBuilder JobReader::query(std::int64_t after, std::string_view format) const {
   QueryBuilder query(job_path(id_) + "/output");
   query.add("after", std::to_string(after));
-  if (wants_chunks_) query.add("format", std::string(format)).add("reader", name_);
+  if (wants_chunks_) query.add("format", std::string(format)).add("reader", job_reader_name());
   return query;
 }
 
@@ -145,9 +151,11 @@ Result<void> JobReader::read_stream(P2PClient& client) {
                               .headers = fmt::format("Accept: {}\r\n", type),
                               .max_silence = max_silence,
                               .has_byte_rows = true};
-  const Result<ClientResponse> response = client.stream(request, type, [this](std::string_view row) {
+  const auto take = [this](std::string_view row) {
     return take_row(first_byte_row(row).value_or(ByteRow{}));
-  });
+  };
+  const Result<ClientResponse> response =
+      client.has_open_stream() ? client.continue_stream(request, take) : client.stream(request, type, take);
   if (!response) return fail(response.error());
   if (response->status >= 400) return fail(parse_response(*response, client.address()).error());
   return {};
@@ -300,6 +308,15 @@ Result<Value> await_job(P2PClient& client, const std::string& job, std::chrono::
       return document;
     if (!client.wait(interval)) return fail(interrupted_error());
   }
+}
+
+Result<Value> post_followed_job(P2PClient& client, const Value& body) {
+  const Result<ClientResponse> response =
+      client.open_stream({.method = "POST",
+                          .target = "/jobs?follow=1&format=bytes&reader=" + job_reader_name(),
+                          .body = json::dump(body)},
+                         "application/octet-stream");
+  return response ? parse_response(*response, client.address()) : fail(response.error());
 }
 
 Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session, const Value& job,

@@ -16,6 +16,10 @@ enum class OnInterrupt { cancel_job, leave_job };
 [[nodiscard]] Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session,
                                      const Value& job, OnInterrupt on_interrupt, JobInput* input = nullptr);
 
+/// POST /jobs, with the output in the same response, where `follow_job` finds it. Returns the job. Earlier releases
+/// refuse it with invalid_request.
+[[nodiscard]] Result<Value> post_followed_job(P2PClient& client, const Value& body);
+
 /// Prints the output so far. Returns 0, or 7 when some of it is missing.
 [[nodiscard]] Result<int> print_job_log(const Invocation& args, CliContext& cli, NodeSession& session,
                                         const Value& job);

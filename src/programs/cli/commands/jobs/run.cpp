@@ -135,11 +135,15 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   return Value{{"command", line}};
 }
 
-/// On a protected context, and when all nodes are meant without having been named: asks, and then runs on exactly the
-/// nodes that were shown.
+/// On a protected context, and when all nodes are meant without having been named.
+bool needs_confirmation(const Invocation& args, const NodeSession& session, const Value& body) {
+  return !args.has("yes") && !args.has("dry-run") && (body["select"].is_null() || session.is_protected());
+}
+
+/// Asks if that is needed, and then runs on exactly the nodes that were shown.
 Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
   const bool names_nodes = !body["select"].is_null();
-  if (args.has("yes") || args.has("dry-run") || (names_nodes && !session.is_protected())) return {};
+  if (!needs_confirmation(args, session, body)) return {};
   QueryBuilder query("/cluster/nodes");
   add_selectors(args, query);
   const Result<Value> rows = fetch_list(session.client(), query, node_list);
@@ -212,32 +216,82 @@ bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const
   return !off.empty();
 }
 
+/// `follows`: the response also carries the output.
+Result<Value> send_job(P2PClient& client, const Value& body, bool follows) {
+  // The node checks all machines before it responds to an upgrade.
+  client.set_timeout(body["upgrade"].is_null() ? time_for_request : std::chrono::seconds(0));
+  Result<Value> job = follows ? post_followed_job(client, body) : client.post("/jobs", body);
+  const bool may_adapt = body["strict_select"].is_null();  // to an earlier release
+  if (may_adapt && follows && !job && job.error().code() == Errc::invalid_request)
+    job = client.post("/jobs", body);
+  if (may_adapt && !job && is_unknown_member(job.error())) job = submit_to_older_node(client, body);
+  client.set_timeout(time_for_request);
+  return job ? job : fail(with_start_hint(client, job.error(), body));
+}
+
+Result<void> check_run_selectors(const Invocation& args, CliContext& cli, NodeSession& session) {
+  if (auto known = check_labels_and_facts(args, cli, session.client()); !known) return known;
+  return check_selection(args, cli, session);
+}
+
+/// Saves the requests that check the selectors: the node starts the job only if there is nothing to say about them. After
+/// a refusal, which is also the response of earlier releases, they are checked here, and the job is sent again.
+Result<int> start_with_strict_selectors(const Invocation& args, CliContext& cli, NodeSession& session,
+                                        const Value& body) {
+  Result<void> checked;
+  bool is_strict = !body["select"].is_null(), follows = !args.has("detach");
+  const auto post = [&](P2PClient& client, const Value& request) -> Result<Value> {
+    if (std::exchange(is_strict, false)) {
+      Result<Value> job = send_job(client, Value(request).set("strict_select", true), follows);
+      if (job || (job.error().code() != Errc::invalid_request && job.error().code() != Errc::invalid_params))
+        return job;
+      follows = follows && job.error().code() != Errc::invalid_request;
+      checked = check_run_selectors(args, cli, session);
+      if (!checked) return job;
+    }
+    return send_job(client, request, follows);
+  };
+  // Whatever fails here has certainly not started the job.
+  P2PClient& client = session.client();
+  if (auto token = client.authorization(); !token) return fail(token.error());
+  if (client.server().tls != nullptr && client.server_uri().empty())
+    if (auto reached = client.reach(); !reached) return fail(reached.error());
+  const Result<int> status = start_and_follow(args, cli, session, body, {.post = post});
+  return checked ? status : fail(checked.error());
+}
+
+Result<int> check_and_start(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
+  if (auto valid = names_and_tags(args); !valid) return fail(valid.error());
+  const bool may_warn = args.has("where") || std::ranges::any_of(args.all("tag"), is_pattern);
+  if (!may_warn && !args.has("stdin") && !needs_confirmation(args, session, body))
+    return start_with_strict_selectors(args, cli, session, body);
+  if (auto known = check_run_selectors(args, cli, session); !known) return fail(known.error());
+  if (auto agreed = confirm_job(args, cli, session, body); !agreed) return fail(agreed.error());
+  // Input needs requests between the start and the output.
+  const auto post = [&](P2PClient& client, const Value& request) {
+    return send_job(client, request, !args.has("detach") && !args.has("stdin"));
+  };
+  return start_and_follow(args, cli, session, body, {.post = post});
+}
+
 Result<int> run_job(const Invocation& args, CliContext& cli) {
   if (args.has("runbook")) return run_runbook(args, cli);
   Result<Value> body = job_body(args, cli);
   if (!body) return fail(body.error());
   const bool has_warned = warn_of_ignored_input(args, cli, false);
-  Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
+  Result<std::unique_ptr<NodeSession>> session = NodeSession::open_unchecked(args, cli, false);
   if (!session) return fail(session.error());
   if (const std::string user = as_user(args, **session); !user.empty()) body->set("as", user);
   (*session)->client().set_timeout(time_for_request);
-  if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
-  if (auto agreed = confirm_job(args, cli, **session, *body); !agreed) return fail(agreed.error());
-  Result<int> status = start_and_follow(args, cli, **session, *body);
-  if (!has_warned) warn_of_ignored_input(args, cli, true);  // the program before the pipe may be slow
+  Result<int> status = check_and_start(args, cli, **session, *body);
+  if (status && !has_warned)
+    warn_of_ignored_input(args, cli, true);  // the program before the pipe may be slow
   return status;
 }
 
 }  // namespace
 
-Result<Value> post_job(P2PClient& client, const Value& body) {
-  // The node checks all machines before it responds to an upgrade.
-  client.set_timeout(body["upgrade"].is_null() ? time_for_request : std::chrono::seconds(0));
-  Result<Value> job = client.post("/jobs", body);
-  if (!job && is_unknown_member(job.error())) job = submit_to_older_node(client, body);
-  client.set_timeout(time_for_request);
-  return job ? job : fail(with_start_hint(client, job.error(), body));
-}
+Result<Value> post_job(P2PClient& client, const Value& body) { return send_job(client, body, false); }
 
 Result<Value> post_retry(P2PClient& client, const std::string& id, const Value& options) {
   client.set_timeout(time_for_request);
