@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "base/json.hpp"
+
 namespace p2p {
 
-void JobFeed::end(Value document) {
+void JobFeed::end(const Value& document) {
   {
     const std::lock_guard lock(mutex_);
-    end_ = std::move(document);
+    end_ = std::make_shared<const std::string>(json::dump(document));
   }
   wake();
 }
@@ -21,7 +23,7 @@ void JobFeed::wake() {
   for (const auto& [reader, callback] : callbacks) callback();
 }
 
-Value JobFeed::end_document() const {
+std::shared_ptr<const std::string> JobFeed::end_document() const {
   const std::lock_guard lock(mutex_);
   return end_;
 }

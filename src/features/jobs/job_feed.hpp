@@ -29,13 +29,13 @@ class JobFeed {
   explicit JobFeed(std::shared_ptr<const JobLog> rows) : log(std::move(rows)) {}
 
   /// The job has ended, and its log is complete. Called again when a lost node reports its outcome.
-  void end(Value document);
+  void end(const Value& document);
   /// The node stops: readers get the error `draining`.
   void stop();
   void wake();
 
-  /// The document of a job that has ended; else null. Any thread.
-  [[nodiscard]] Value end_document() const;
+  /// The document of a job that has ended, as JSON, which takes far less memory; else null. Any thread.
+  [[nodiscard]] std::shared_ptr<const std::string> end_document() const;
   [[nodiscard]] bool is_stopping() const noexcept { return is_stopping_; }
 
   /// Keeps the log from its present beginning until the next follower comes, or until `until`.
@@ -64,7 +64,7 @@ class JobFeed {
   };
 
   mutable std::mutex mutex_;  // protects the next two
-  Value end_;
+  std::shared_ptr<const std::string> end_;
   std::vector<Follower> followers_;
   std::atomic<bool> is_stopping_ = false;
 };

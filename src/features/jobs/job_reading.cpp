@@ -46,7 +46,7 @@ std::vector<Value> JobReading::next() {
   std::vector<Value> rows;
   while (rows.empty()) {
     // Read before the log: then all rows are in it.
-    Value end = query_.follow ? feed_->end_document() : Value();
+    const auto end = query_.follow ? feed_->end_document() : nullptr;
     Result<JobLog::Part> part = feed_->log->read(position_, row_begin_);
     if (!part) throw std::move(part.error());
     if (part->begin > position_) {
@@ -58,8 +58,12 @@ std::vector<Value> JobReading::next() {
     }
     add_part(*part, rows);
     if (!part->rows.empty()) continue;
-    has_ended_ = !end.is_null();
-    if (has_ended_) rows.push_back(Value{{"job", std::move(end)}});
+    if (end == nullptr) break;
+    Result<Value> job = json::parse(*end, {.depth = 128, .values = end->size(), .string = end->size()});
+    if (!job) throw std::move(job.error());
+    rows.push_back(Value::object());
+    rows.back().set("job", *std::move(job));
+    has_ended_ = true;
     break;
   }
   if (query_.follow) feed_->set_position(this, position_);
@@ -148,7 +152,7 @@ void JobReading::notify(std::function<void()> callback) {
     return;
   }
   const bool has_news =
-      feed_->is_stopping() || feed_->log->end() > position_ || !feed_->end_document().is_null();
+      feed_->is_stopping() || feed_->log->end() > position_ || feed_->end_document() != nullptr;
   feed_->callbacks[this] = callback;
   if (has_news) callback();
 }
