@@ -3,7 +3,7 @@
     check HASH...      refuses what cannot work, and changes nothing; prints nothing if there is nothing to do
     install HASH...    installs the packages, and returns to the old ones unless the nodes run well
     rollback HASH...   returns to the version that these packages have replaced
-    finish             deletes the version that was kept for that
+    finish             deletes the version that was kept for that, and lets the nodes write files that it cannot read
     work               what the unit p2p-admin-upgrade runs
 
 Later releases call the first four in the same way.
@@ -86,6 +86,7 @@ def rollback(options: argparse.Namespace, folder: Path) -> bool:
 
 def finish(_options: argparse.Namespace, _folder: Path) -> bool:
     old = FORMAT.in_folder(attempt.PREVIOUS)
+    nodes.allow_new_format()
     for package in old:
         package.path.unlink()
     say(f"deleted {old[0].version}" if old else "no earlier version was kept")

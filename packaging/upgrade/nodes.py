@@ -114,6 +114,19 @@ class Node:
         return document
 
 
+def allow_new_format() -> None:
+    """Creates `format_permit_file` of state/cluster_keys.hpp as the owner of the directory, whose links root must not follow."""
+    owner, user, group = STATE.stat(), os.geteuid(), os.getegid()
+    try:
+        os.setegid(owner.st_gid)
+        os.seteuid(owner.st_uid)
+        (STATE / "format-4.allowed").touch(0o600)
+    finally:
+        os.seteuid(user)
+        os.setegid(group)
+    run("sync", STATE)
+
+
 def _units(state: str) -> list[str]:
     listed = run("systemctl", "list-units", "--plain", "--no-legend", f"--state={state}", "p2p-admin@*.service")
     return [line.split()[0] for line in listed.splitlines()]

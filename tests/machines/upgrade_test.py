@@ -48,7 +48,9 @@ class Rollout(UpgradeCase):
             self.assert_works(machine, first)
         self.upgrade(f"/root/new.deb --node web-1 {QUICK}")
         self.assertEqual(workers[0].read("/etc/p2p_admin/config.toml"), settings)
+        workers[0].run("rm /var/lib/p2p_admin/format-4.allowed")
         self.assertIn(f"web-1 | deleted {first}", self.upgrade("finish --node web-1 --yes"))
+        workers[0].run("cd /var/lib/p2p_admin && test $(stat -c %u:%a format-4.allowed) = $(stat -c %u:600 .)")
         self.assertIn("deleted by `upgrade finish`", self.upgrade(f"rollback --node web-1 {QUICK}", code=7))
 
 

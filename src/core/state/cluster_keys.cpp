@@ -119,7 +119,7 @@ Result<std::string> cluster_id_of(const StateDir& state, const Result<Secret>& t
   return id.as_string();
 }
 
-bool has_newest_format(const Secret& text) {
+bool names_newest_format(const Secret& text) {
   return json::parse(text.reveal()).value_or(Value())["format"] == Value(newest_format);
 }
 
@@ -141,7 +141,7 @@ Result<FileChange> format_with_several_coordinators(const StateDir& state, bool 
   const Result<Secret> text = state.read(id_file);
   const Result<std::string> id = cluster_id_of(state, text);
   if (!id) return fail(id.error());
-  if (has_newest_format(*text)) return FileChange{std::string(id_file), text->clone()};
+  if (names_newest_format(*text)) return FileChange{std::string(id_file), text->clone()};
   return format_with_several_coordinators(*id, uses_etcd);
 }
 
@@ -149,8 +149,20 @@ Result<void> raise_format_for_copies(const StateDir& state) {
   const Result<Secret> text = state.read(id_file);
   const Result<std::string> id = cluster_id_of(state, text);
   if (!id) return fail(id.error());
-  if (has_newest_format(*text)) return {};
+  if (names_newest_format(*text)) return {};
   return state.write(id_file, id_file_of(*id, newest_format).reveal());
+}
+
+bool has_newest_format(const StateDir& state) {
+  return names_newest_format(state.read(id_file).value_or(Secret()));
+}
+
+bool allow_journals(const StateDir& state) {
+  return has_newest_format(state) || (state.read(format_permit_file) && raise_format_for_copies(state));
+}
+
+FileChange newest_format_file(const std::string& cluster_id) {
+  return {std::string(id_file), id_file_of(cluster_id, newest_format)};
 }
 
 Result<std::vector<FileChange>> files_of_keys(const ClusterKeys& keys) {
@@ -211,6 +223,7 @@ Result<ClusterKeys> load_cluster_keys(const StateDir& state, Random& random) {
   auto gossip = load_gossip_keys(state, random);
   if (!gossip) return fail(std::move(gossip.error()));
   if (start == Start::first) {
+    if (auto written = state.write(format_permit_file, ""); !written) return fail(std::move(written.error()));
     id = cluster_id_of(state, state.read_or_create(
                                   id_file, [&] { return id_file_of(hex(random_bytes(random, id_bytes))); }));
   }

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/random.hpp"
@@ -38,6 +39,16 @@ struct ClusterKeys {
 [[nodiscard]] Result<FileChange> format_with_several_coordinators(const StateDir& state, bool uses_etcd);
 /// Raises the format to 4 for good. Earlier releases refuse it, because they would forget numbers of copies and stores.
 [[nodiscard]] Result<void> raise_format_for_copies(const StateDir& state);
+
+/// Exists if no rollback to release 1.2.0 has to remain possible: a later release has created the directory, or
+/// `upgrade finish` has run.
+inline constexpr std::string_view format_permit_file = "format-4.allowed";
+[[nodiscard]] bool has_newest_format(const StateDir& state);
+/// Whether files may be written that release 1.2.0 cannot read. If so, it raises the format to 4 for good, so ask only when
+/// that pays.
+[[nodiscard]] bool allow_journals(const StateDir& state);
+/// cluster.json with format 4.
+[[nodiscard]] FileChange newest_format_file(const std::string& cluster_id);
 
 /// The files that hold `keys`, for StateDir::write_together. invalid_params when `load_cluster_keys` would not
 /// accept them.

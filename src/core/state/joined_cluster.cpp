@@ -104,6 +104,9 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
   if (!own_id) return fail(own_id.error());
   auto own = files_of_own_cluster(state);
   if (!own) return fail(std::move(own.error()));
+  if (own_id->empty()) files->push_back({std::string(format_permit_file), Secret()});
+  if (has_newest_format(state))  // its journals stay
+    *std::ranges::find(*files, "cluster.json", &FileChange::name) = newest_format_file(joined.cluster_id);
 
   const bool again = *own_id == joined.cluster_id;
   if (again && find_file(*own, ca_key_file) != nullptr)

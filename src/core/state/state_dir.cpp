@@ -177,6 +177,24 @@ Result<void> StateDir::write(std::string_view name, std::string_view bytes) cons
   return replace(*at, bytes);
 }
 
+Result<void> StateDir::append(std::string_view name, std::size_t size, std::string_view bytes) const {
+  const auto held = lock_for_one_file(name);
+  if (!held) return fail(held.error());
+  const auto at = locate(name, false);
+  if (!at) return fail(at.error());
+  const std::string& path = at->path.native();
+  const UniqueFd file(
+      ::openat(at->folder.get(), at->name.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (!file) return system_failure(path, "open");
+  const auto end = static_cast<off_t>(size);
+  if (::lseek(file.get(), 0, SEEK_END) != end)
+    return fail(Errc::unavailable, path + ": was changed by another program; try again");
+  Result<void> written = write_all(file.get(), bytes, path);
+  if (written) written = sync_file(file.get(), path);
+  if (!written && ::ftruncate(file.get(), end) != 0) return system_failure(path, "truncate");
+  return written;
+}
+
 Result<Secret> StateDir::read_or_create(std::string_view name, const std::function<Secret()>& make) const {
   const auto held = lock();
   if (!held) return fail(held.error());

@@ -50,6 +50,9 @@ class StateDir {
   /// Creates or replaces the file and its directories. Durable when this returns.
   [[nodiscard]] Result<void> write(std::string_view name, std::string_view bytes) const;
 
+  /// For Journal: extends a file that has `size` bytes. Durable when this returns; a crash may leave a part of `bytes`.
+  [[nodiscard]] Result<void> append(std::string_view name, std::size_t size, std::string_view bytes) const;
+
   /// The content. If the file is missing, the result of `make` is written first; of several nodes that start
   /// at once, one creates it and all read the same.
   [[nodiscard]] Result<Secret> read_or_create(std::string_view name,
