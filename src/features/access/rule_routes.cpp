@@ -82,22 +82,27 @@ Value with_new_rule_warnings(const NodeContext& node, Value row) {
 }
 
 void respond_rules(ApiContext& api, const Request& request, HttpExchange& exchange,
-                   std::span<const User> users) {
+                   std::span<const User> users, bool only_counts = false) {
   const ClusterViewPtr machines = api.node.peers().machines();
-  Value rows = Value::array();
+  RuleDescriber describer(*machines);
+  std::string text = R"({"rules":[)";  // as values, the names would take many times the memory
   for (const User& user : users)
-    for (const Rule& rule : user.rules) rows.push_back(describe_rule(user, rule, *machines));
-  respond_json(api, request, exchange, Value{{"rules", std::move(rows)}});
+    for (const Rule& rule : user.rules) {
+      if (!text.ends_with('[')) text += ',';
+      text += json::dump(describer.row(user, rule, only_counts));
+    }
+  respond_text(api, request, exchange, text.append("]}"), "application/json");
 }
 
 void list_rules(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   if (control == nullptr) return respond_error(api, request, exchange, no_users());
-  if (!query->has("user")) return respond_rules(api, request, exchange, control->table()->users);
+  const bool only_counts = query->get("counts") == "1" || query->get("counts") == "true";
+  if (!query->has("user")) return respond_rules(api, request, exchange, control->table()->users, only_counts);
   const Result<User> user = user_named(*control, query->get("user"));
   if (!user) return respond_error(api, request, exchange, user.error());
-  respond_rules(api, request, exchange, {&*user, 1});
+  respond_rules(api, request, exchange, {&*user, 1}, only_counts);
 }
 
 void list_own_rules(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -259,12 +264,13 @@ void ask_can(AccessControl* control, ApiContext& api, const Request& request, Ht
 
 constexpr std::string_view rule_list_schema = R"({"type": "object", "required": ["rules"], "properties": {
   "rules": {"type": "array", "items": {"type": "object",
-    "required": ["id", "user", "action", "nodes", "labels", "as", "ports", "machines", "warnings"], "properties": {
+    "required": ["id", "user", "action", "nodes", "labels", "as", "ports", "warnings"], "properties": {
     "id": {"type": "string"}, "user": {"type": "string"}, "action": {"type": "string"},
     "nodes": {"type": "array", "items": {"type": "string"}}, "labels": {"type": "array", "items": {"type": "string"}},
     "as": {"type": ["string", "null"]}, "ports": {"type": "array", "items": {"type": "integer"}},
     "created": {"type": "string"}, "created_by": {"type": "string"}, "expires": {"type": ["string", "null"]},
-    "machines": {"type": "array", "items": {"type": "string"}, "description": "The machines that it selects now"},
+    "machines": {"type": "array", "items": {"type": "string"}, "description": "The machines that it selects now; absent only with `counts`"},
+    "machine_count": {"type": "integer"},
     "warnings": {"type": "array", "items": {"type": "string"}}}}}}})";
 constexpr std::string_view rule_change_schema = R"({"type": "object", "required": ["rule"], "properties": {
   "rule": {"type": "object", "description": "As in the list of rules"}, "added": {"type": "boolean"},
@@ -278,7 +284,7 @@ std::vector<Route> rule_routes(const NodeContext& node, AccessControl* control) 
   // clang-format off
   return {
       {.verb = "GET", .pattern = "/admin/rules", .handler = bound(&list_rules, control),
-       .policy = policies::manage_access, .query = {"user"},
+       .policy = policies::manage_access, .query = {"user", "counts"},
        .doc = {.id = "listRules", .tag = "Access", .summary = "List the rules of all users",
                .parameters = {{"user", "user_name"}}, .response = rule_list_schema,
                .errors = {Errc::not_found, Errc::unavailable}}},

@@ -5,7 +5,6 @@
 #include <set>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "feature/feature.hpp"
 #include "model/value_text.hpp"
@@ -49,32 +48,47 @@ Rights::Holders rule_holders(const AccessTable& table) {
 }
 
 Value describe_rule(const User& user, const Rule& rule, const ClusterView& machines) {
+  return RuleDescriber(machines).row(user, rule, false);
+}
+
+RuleDescriber::RuleDescriber(const ClusterView& view) : view_(view) {
+  for (const ClusterMember& member : view.members()) machines_.push_back(rule_machine_of(member));
+}
+
+Value RuleDescriber::row(const User& user, const Rule& rule, bool only_counts) {
+  std::vector<bool>& selection = selections_[{rule.nodes, rule.labels}];
+  while (selection.size() < machines_.size()) selection.push_back(rule.selects(machines_[selection.size()]));
   std::vector<std::string> warnings = rule.warnings(), older;
-  Value selected = Value::array();
-  for (const ClusterMember& member : machines.members()) {
-    const RuleMachine machine = rule_machine_of(member);
-    if (!rule.selects(machine)) continue;
-    selected.push_back(member.id);
-    if (!rule.has_effect_on(machine)) older.push_back(member.id);
-    if (member.role() == "coordinator" && rule.amounts_to_root())
-      warnings.push_back("it includes the coordinator " + member.id + ", which controls the whole cluster");
+  const bool is_root = rule.amounts_to_root();
+  Array selected;
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < machines_.size(); ++i) {
+    if (!selection[i]) continue;
+    const RuleMachine& machine = machines_[i];
+    ++count;
+    if (!only_counts) selected.emplace_back(machine.id);
+    if (machine.lacks_runbooks && !rule.has_effect_on(machine)) older.push_back(machine.id);
+    if (is_root && view_.members()[i].role() == "coordinator")
+      warnings.push_back("it includes the coordinator " + machine.id + ", which controls the whole cluster");
   }
-  if (selected.size() == 0)
+  if (count == 0)
     warnings.emplace_back(
         "no machine matches this rule at the moment; check its node names and labels, unless it is meant for "
         "machines that will match later");
   if (!older.empty())
-    warnings.push_back(fmt::format("this rule has no effect on {} until p2p_admin is upgraded there",
-                                   fmt::join(older, ", ")));
+    warnings.push_back(
+        fmt::format("this rule has no effect on {} until p2p_admin is upgraded there", names_text(older)));
   if (user.role == Role::admin) warnings.push_back(user.name + " is an administrator, and needs no rules");
-  return rule.to_value()
-      .set("id", rule.id)
+  Value described = rule.to_value();
+  described.set("id", rule.id)
       .set("user", user.name)
       .set("created", rfc3339(rule.created))
       .set("created_by", rule.created_by)
       .set("expires", rule.expires ? Value(rfc3339(*rule.expires)) : Value())
-      .set("machines", std::move(selected))
+      .set("machine_count", count)
       .set("warnings", Value(Array(warnings.begin(), warnings.end())));
+  if (!only_counts) described.set("machines", std::move(selected));
+  return described;
 }
 
 Array secrets_on(const NodeContext& node, const Rights::Nodes& ids) {

@@ -3,6 +3,7 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -20,6 +21,20 @@ namespace p2p {
 
 /// A row of GET /admin/rules, with the machines that the rule selects now and its warnings.
 [[nodiscard]] Value describe_rule(const User& user, const Rule& rule, const ClusterView& machines);
+
+/// `describe_rule` for many rules. `view` outlives it.
+class RuleDescriber {
+ public:
+  explicit RuleDescriber(const ClusterView& view);
+  /// `only_counts`: the row has `machine_count`, but no `machines`.
+  [[nodiscard]] Value row(const User& user, const Rule& rule, bool only_counts);
+
+ private:
+  const ClusterView& view_;
+  std::vector<RuleMachine> machines_;
+  std::map<std::pair<std::vector<std::string>, std::vector<std::string>>, std::vector<bool>>
+      selections_;  // by names and labels
+};
 
 /// A row of POST /auth/can. `needed`: the role that allows `act` without a rule.
 [[nodiscard]] Value describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act,

@@ -92,15 +92,25 @@ Result<int> add_rule(const Invocation& args, CliContext& cli) {
 }
 
 /// A user who is not an administrator gets her own.
-Result<Value> fetch_rules(const Invocation& args, P2PClient& client) {
-  if (args.has("USER")) return client.get("/admin/rules?user=" + percent_encoded(args.text("USER")));
-  const Result<Value> session = client.get("/auth/session");
-  if (!session) return session;
-  return client.get((*session)["role"] == Value("admin") ? "/admin/rules" : "/auth/rules");
+Result<Value> fetch_rules(const Invocation& args, P2PClient& client, bool only_counts) {
+  QueryBuilder query("/admin/rules");
+  if (args.has("USER")) {
+    query.add("user", args.text("USER"));
+  } else if (const Result<Value> session = client.get("/auth/session");
+             !session || (*session)["role"] != Value("admin")) {
+    return session ? client.get("/auth/rules") : session;
+  }
+  if (!only_counts) return client.get(query.text());
+  const Result<Value> counted = client.get(QueryBuilder(query).add("counts", "1").text());
+  if (!counted)  // release 1.2.0 does not know the parameter
+    return counted.error().code() == Errc::invalid_request ? client.get(query.text()) : counted;
+  Value rules = (*counted)["rules"];
+  for (Value& rule : rules.make_array()) rule.set("machines", rule["machine_count"]);
+  return Value{{"rules", std::move(rules)}};
 }
 
 Result<int> list_rules(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Value> document = fetch_rules(args, session.client());
+  const Result<Value> document = fetch_rules(args, session.client(), !is_machine_readable(cli.output));
   if (!document) return fail(document.error());
   print_list(cli, rule_list, *document);
   if (!is_machine_readable(cli.output))
