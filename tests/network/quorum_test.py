@@ -203,7 +203,7 @@ class Resources(QuorumCase):
         self.assertEqual(join_as("new", token, self.laptop, self.hub2).status, 200)
 
     def test_the_store_stays_bounded_by_many_joins(self):
-        count = 9_990 if IS_LONG else 150  # the cluster records 10,000 uses of tokens, including those of its coordinators
+        count = 10_000 if IS_LONG else 150
         self.start_three()
         token = self.hub.run("token", "join", "--uses", count, "--ttl", "24h", "-q").strip()
         with concurrent.futures.ThreadPoolExecutor(3) as pool:

@@ -227,6 +227,7 @@ Result<void> AccessFeature::open_table() {
                                   enrolment_ ? &enrolment_->ca() : nullptr, node_.clock, node_.random);
   if (!opened) return fail(std::move(opened.error()));
   store_ = *std::move(opened);
+  store_->series_uses = [this] { return inventory_->series_uses(); };
   store_->use_authority(tls_->ca_certificate(), tls_->outgoing_ca());
   if (auto named = check_own_name(); !named) return named;
   // A node that has the CA's key needs no join token, so it returns after a removal by starting again, unless it was one

@@ -42,6 +42,10 @@ void AccessFeature::add_shared_documents() {
   etcd_->add(std::string(InventorySync::shared_name),
              {.read = [this] { return inventory_->shared_document(); },
               .apply = std::bind_front(&InventorySync::adopt, &*inventory_)});
+  etcd_->add(std::string(InventorySync::shared_changes_name),
+             {.read = [] { return std::string(); },
+              .apply = [this](std::string_view) { return inventory_->adopt_changes(); }});
+  etcd_->all_read_journals = [this] { return inventory_->all_read_journals(); };
   etcd_->add(std::string(shared_seed_name),
              {.read = [this] { return std::string(read_jwt_seed(node_.state).value_or(Secret()).reveal()); },
               .apply = std::bind_front(&AccessFeature::adopt_signing_key, this)});

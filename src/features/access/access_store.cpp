@@ -79,6 +79,8 @@ void AccessStore::publish() {
 
 /// Together with the gossip keys, which the next start needs.
 Result<void> AccessStore::write(const Copy& first) {
+  if (ca_ != nullptr && first.table.has_series())
+    if (auto raised = raise_format_for_copies(state_); !raised) return raised;
   std::vector<Secret> keys;
   keys.reserve(first.table.gossip_keys.size());
   for (const std::string& key : first.table.gossip_keys) keys.emplace_back(key);
@@ -163,7 +165,8 @@ Result<bool> AccessStore::accept(std::string_view document) {
 }
 
 Result<std::vector<std::string>> AccessStore::merge() {
-  MergedTable merged = merge_tables(copies_.front().table, copies_.back().table, writer_, clock_.wall());
+  MergedTable merged =
+      merge_tables(copies_.front().table, copies_.back().table, writer_, clock_.wall(), series_uses());
   merged.table.drop_expired(clock_.wall());
   Result<Copy> copy = signed_copy(merged.table);
   if (!copy) return fail(std::move(copy.error()));

@@ -53,6 +53,11 @@ class AccessStore final : public TableStore {
     outgoing_ca_ = outgoing == nullptr ? std::nullopt : std::optional(outgoing->clone());
   }
 
+  /// As for `merge_tables`.
+  std::function<std::vector<AccessTable::SpentToken>()> series_uses = [] {
+    return std::vector<AccessTable::SpentToken>();
+  };
+
   /// What this node enforces.
   [[nodiscard]] AccessTablePtr table() const { return table_.get(); }
   [[nodiscard]] std::uint64_t version() const override { return table()->version; }

@@ -426,12 +426,28 @@ void Enrolment::join_now(const Value& request, const RequestOrigin& from, const 
   });
 }
 
+/// In a large cluster, the uses between a token's first and its last are only counted, so that the access table stays small.
+AccessTable::SpentToken Enrolment::use_for(const Admission& admission) {
+  const AccessTablePtr table = parts_.access_table();
+  AccessTable::SpentToken use = use_of(*admission.tokens.find(admission.token_id));
+  use.node_id = admission.machine.name;
+  use.epoch = table->node_epoch(use.node_id);
+  for (const AccessTable::SpentToken& known : table->spent_tokens)
+    if (known.id == use.id && known.uses_left == use.uses_left && known.node_id == use.node_id &&
+        known.epoch == use.epoch)
+      return known;  // the request is repeated
+  if (use.uses_left == 0 || !table->uses_left(use.id) || !parts_.inventory->all_read_journals()) return use;
+  if (start_id_.empty()) start_id_ = fmt::format("{:016x}", parts_.random.next());
+  use.series = use.id + start_id_;
+  use.uses = table->uses_in(use.series) + 1;
+  return use;
+}
+
 Result<Value> Enrolment::admit(Admission admission, const Value& request, const RequestOrigin& from) {
   const Result<ClusterKeys> keys = load_cluster_keys(parts_.state, parts_.random);
   if (!keys) return fail(keys.error());
-  AccessTable::SpentToken use = use_of(*admission.tokens.find(admission.token_id));
-  use.node_id = admission.machine.name;
-  use.epoch = parts_.access_table()->node_epoch(use.node_id);
+  AccessTable::SpentToken use = use_for(admission);
+  admission.machine.token_use = {use.series, use.uses};
   const CallRight right =
       admission.tokens.find(admission.token_id)->terms.forbids_calls ? CallRight::no_calls : CallRight::calls;
   const Result<std::string> certificate =

@@ -146,6 +146,7 @@ class Enrolment {
   [[nodiscard]] Result<Admission> check_join(const Value& request, const RequestOrigin& from,
                                              const std::string& worker) const;
   [[nodiscard]] Result<void> check_role(const Value& request, const JoinTerms& terms) const;
+  [[nodiscard]] AccessTable::SpentToken use_for(const Admission& admission);
   [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const RequestOrigin& from);
   [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
                                                     const RequestOrigin& from, std::uint64_t epoch,
@@ -156,6 +157,7 @@ class Enrolment {
   ClusterCa ca_;
   EnrolmentRegister tokens_;
   Parts parts_;
+  std::string start_id_;  // random; names the series of this start
   std::set<std::string> held_tokens_;
   std::vector<Job> held_requests_;  // each has a connection, and those are limited
 };

@@ -100,8 +100,13 @@ void Inventory::touch(const ClusterView& view, WallTime wall) {
       known->second.last_seen = wall;
 }
 
-void Inventory::store(Machine machine) {
+void Inventory::revise(Machine& machine) {
   machine.revision = ++revision_;
+  unsaved_.insert(machine.name);
+}
+
+void Inventory::store(Machine machine) {
+  revise(machine);
   away_since_.erase(machine.name);
   const std::string name = machine.name;
   machines_.insert_or_assign(name, std::move(machine));
@@ -134,13 +139,13 @@ bool Inventory::observe(const ClusterView& view, const ServicesOf& services_of, 
     const MachineState state = machine_state_of(member);
     if (machine.state != MachineState::online || state == MachineState::online) continue;
     machine.state = state;
-    machine.revision = ++revision_;
+    revise(machine);
   }
   touch(view, wall);
   return has_entered;
 }
 
-Result<void> Inventory::enrol(Machine joining, WallTime wall) {
+Result<void> Inventory::enrol(Machine joining, WallTime wall, const std::function<Result<void>()>& save) {
   const Machine* const known = find(joining.name);
   if (known == nullptr && is_full())
     return fail(Errc::conflict, fmt::format("the inventory is full ({} machines)", max_machines),
@@ -155,13 +160,21 @@ Result<void> Inventory::enrol(Machine joining, WallTime wall) {
     joining.replaced_at = known->state == MachineState::joining ? known->replaced_at
                           : known->dropped_at != WallTime()     ? known->dropped_at
                                                                 : wall;
-  presumed_permanent_.erase(joining.name);
   if (known != nullptr && known->is_expected()) {
     joining.tags = known->tags;
     joining.last_seen = known->last_seen;
     joining.endpoint.port = known->endpoint.port;
   }
+  const std::string name = joining.name;
+  auto earlier = machines_.extract(name);
   store(std::move(joining));
+  if (auto saved = save ? save() : Result<void>(); !saved) {
+    machines_.erase(name);
+    machines_.insert(std::move(earlier));
+    --revision_;
+    return saved;
+  }
+  presumed_permanent_.erase(name);
   return {};
 }
 
@@ -174,6 +187,7 @@ void Inventory::drop(const std::string& name, MachineState state, WallTime wall)
   if (state == MachineState::forgotten) {
     dropped.joined_with = known->joined_with;
     dropped.shares_name = known->shares_name;
+    dropped.token_use = known->token_use;
   }
   if (const auto instance = known->tags.find("inst");
       state == MachineState::removed && instance != known->tags.end())
@@ -199,6 +213,7 @@ void Inventory::drop_oldest(bool is_ephemeral) {
   if (dropped <= max_dropped) return;
   horizon_ = std::max(horizon_, oldest->revision);
   label_horizon_ = std::max(label_horizon_, oldest->labels.serial);
+  unsaved_.insert(oldest->name);
   machines_.erase(machines_.find(oldest->name));
 }
 
@@ -243,6 +258,12 @@ void Inventory::set_issuer(std::string_view name, const std::string& issuer) {
   store(std::move(moved));
 }
 
+void Inventory::set_reads_journals(std::string_view name, bool reads) {
+  const auto known = machines_.find(name);
+  if (known != machines_.end() && std::exchange(known->second.reads_journals, reads) != reads)
+    revise(known->second);
+}
+
 void Inventory::seed(Machine machine) {
   if (find(machine.name) == nullptr && !is_full()) store(std::move(machine));
 }
@@ -251,6 +272,8 @@ void Inventory::recover(Machine machine) {
   if (machine.is_dropped()) return;
   machine.labels = machine.suspended_labels = {};
   machine.joined_with.clear();  // it is not signed, and could prevent a revocation
+  machine.token_use = {};
+  machine.reads_journals = false;
   const Machine* const known = find(machine.name);
   if (known == nullptr) return seed(std::move(machine));
   if (!machine.is_ephemeral || presumed_permanent_.erase(machine.name) == 0) return;

@@ -55,6 +55,9 @@ struct Machine {
   SignedLabels suspended_labels{};
   /// When it was dropped, and when an earlier machine of this name was dropped or replaced. Zero: never, or unknown.
   WallTime dropped_at{}, replaced_at{};
+  /// The `series` and `uses` of the AccessTable::SpentToken with which it has joined; the first is empty if it has its own row.
+  std::pair<std::string, int> token_use{};
+  bool reads_journals = false;  ///< of a coordinator: its state has format 4
 
   [[nodiscard]] bool is_dropped() const noexcept {
     return state == State::forgotten || state == State::removed;
@@ -87,8 +90,7 @@ struct LabelNotary {
 
 class Inventory {
  public:
-  static constexpr std::size_t max_machines =
-      20'000;  ///< entries; about 500 bytes each, written at every change
+  static constexpr std::size_t max_machines = 20'000;  ///< entries; about 500 bytes each
   /// Of permanent and of ephemeral machines each. A worker that has missed more gets all entries again.
   static constexpr std::size_t max_dropped = 2'000;
   static constexpr std::size_t max_text = 4096;  ///< bytes of a tag; the list of services is the longest
@@ -121,8 +123,9 @@ class Inventory {
   /// Enters new members and updates the others. True when a machine has become expected.
   bool observe(const ClusterView& view, const ServicesOf& services_of, WallTime wall);
   /// Reserves the name for a machine that gets a certificate. A machine that it replaces stays expected, but
-  /// loses its labels: those of `joining` are signed instead.
-  [[nodiscard]] Result<void> enrol(Machine joining, WallTime wall = {});
+  /// loses its labels: those of `joining` are signed instead. If `save` fails, the change is undone.
+  [[nodiscard]] Result<void> enrol(Machine joining, WallTime wall = {},
+                                   const std::function<Result<void>()>& save = {});
   /// `state`: forgotten or removed. The machine loses its labels.
   void drop(const std::string& name, Machine::State state, WallTime wall = {});
   /// Replaces the labels of a machine that has an entry.
@@ -133,6 +136,7 @@ class Inventory {
                                                           bool lacks_hubs = false);
   void set_hostname(std::string_view name, const std::string& hostname);
   void set_issuer(std::string_view name, const std::string& issuer);
+  void set_reads_journals(std::string_view name, bool reads);
   /// Enters a machine from the time before the inventory, unless there is an entry of this name.
   void seed(Machine machine);
   /// Takes back an entry that this coordinator has lost by a restore. If gossip has shown the machine first, only the
@@ -148,6 +152,11 @@ class Inventory {
 
   // On a worker, and for the file.
 
+  /// As `changes`, with the entries that were changed or deleted since `mark_saved`. `touch` does not count.
+  [[nodiscard]] Value unsaved_changes() const;
+  [[nodiscard]] std::size_t unsaved_count() const noexcept { return unsaved_.size(); }
+  void mark_saved() noexcept { unsaved_.clear(); }
+
   /// Takes over the result of `changes`. Returns the names of machines that the coordinator has lost; they are kept. An
   /// invalid document changes nothing. Labels replace those of the copy only if they are genuine and newer, or come
   /// from this node's own file.
@@ -159,6 +168,11 @@ class Inventory {
 
  private:
   void store(Machine machine);
+  void revise(Machine& machine);
+  [[nodiscard]] Value document_with(Array rows, bool is_complete) const;
+  /// Deletes the entries that are not among the coordinator's `rows` and that it has deleted; returns those that it has lost.
+  [[nodiscard]] std::vector<std::string> prune(const std::map<std::string, Machine, std::less<>>& rows,
+                                               bool is_complete);
   void resume_labels(Machine& returned) const;
   void drop_oldest(bool is_ephemeral);
   /// Gives them a serial number greater than `after`.
@@ -171,6 +185,7 @@ class Inventory {
   std::uint64_t horizon_ = 0;        // entries of dropped machines up to this revision may be deleted
   std::uint64_t label_horizon_ = 0;  // the highest serial number of the labels of those entries
   LabelNotary notary_;
+  std::set<std::string> unsaved_;
   std::map<std::string, Instant> away_since_;  // of ephemeral machines
   std::set<std::string> presumed_permanent_;   // entered from gossip during this start, without a join
 };

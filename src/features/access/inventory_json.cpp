@@ -65,6 +65,8 @@ Value Machine::document() const {
   if (!suspended_labels.values.empty()) row.set("suspended_labels", suspended_labels.document());
   if (dropped_at != WallTime()) row.set("dropped_at", inventory_seconds(dropped_at));
   if (replaced_at != WallTime()) row.set("replaced_at", inventory_seconds(replaced_at));
+  if (!token_use.first.empty()) row.set("series", token_use.first).set("use", token_use.second);
+  if (reads_journals) row.set("reads_journals", true);
   return row;
 }
 
@@ -88,23 +90,28 @@ Result<Machine> Machine::read(const Value& document) {
   if (!labels) return fail(std::move(labels.error()));
   Result<SignedLabels> suspended = SignedLabels::read(document["suspended_labels"]);
   if (!suspended) return fail(std::move(suspended.error()));
-  return Machine{.name = name,
-                 .hostname = hostname,
-                 .endpoint = *endpoint,
-                 .tags = *std::move(tags),
-                 .state = static_cast<State>(state - machine_states.begin()),
-                 .is_ephemeral = document["ephemeral"] == Value(true),
-                 .last_seen = WallTime(std::chrono::seconds(document["last_seen"].as_int())),
-                 .revision = static_cast<std::uint64_t>(document["revision"].as_int()),
-                 .labels = *std::move(labels),
-                 .joined_with = document["joined_with"].get<std::string>("").substr(0, Inventory::max_text),
-                 .shares_name = document["shares_name"] == Value(true),
-                 .issuer = document["issuer"].is_string()
-                               ? document["issuer"].as_string().substr(0, Inventory::max_text)
-                               : "",
-                 .suspended_labels = *std::move(suspended),
-                 .dropped_at = optional_inventory_time(document["dropped_at"]),
-                 .replaced_at = optional_inventory_time(document["replaced_at"])};
+  return Machine{
+      .name = name,
+      .hostname = hostname,
+      .endpoint = *endpoint,
+      .tags = *std::move(tags),
+      .state = static_cast<State>(state - machine_states.begin()),
+      .is_ephemeral = document["ephemeral"] == Value(true),
+      .last_seen = WallTime(std::chrono::seconds(document["last_seen"].as_int())),
+      .revision = static_cast<std::uint64_t>(document["revision"].as_int()),
+      .labels = *std::move(labels),
+      .joined_with = document["joined_with"].get<std::string>("").substr(0, Inventory::max_text),
+      .shares_name = document["shares_name"] == Value(true),
+      .issuer =
+          document["issuer"].is_string() ? document["issuer"].as_string().substr(0, Inventory::max_text) : "",
+      .suspended_labels = *std::move(suspended),
+      .dropped_at = optional_inventory_time(document["dropped_at"]),
+      .replaced_at = optional_inventory_time(document["replaced_at"]),
+      .token_use = {document["series"].is_string()
+                        ? document["series"].as_string().substr(0, Inventory::max_text)
+                        : "",
+                    is_count(document["use"], INT32_MAX) ? static_cast<int>(document["use"].as_int()) : 0},
+      .reads_journals = document["reads_journals"] == Value(true)};
 }
 
 Array Inventory::retired() const {
@@ -124,9 +131,24 @@ Array Inventory::retired() const {
 
 Value Inventory::changes(std::uint64_t since) const {
   const bool is_complete = since == 0 || since < horizon_ || since > revision_;
-  Value rows = Value::array();
-  for (const auto& [name, machine] : machines_)
-    if (is_complete || machine.revision > since) rows.push_back(machine.document());
+  Array rows;
+  if (is_complete || since < revision_)
+    for (const auto& [name, machine] : machines_)
+      if (is_complete || machine.revision > since) rows.push_back(machine.document());
+  return document_with(std::move(rows), is_complete);
+}
+
+Value Inventory::unsaved_changes() const {
+  Array rows, deleted;
+  for (const std::string& name : unsaved_)
+    if (const Machine* const machine = find(name))
+      rows.push_back(machine->document());
+    else
+      deleted.emplace_back(name);
+  return document_with(std::move(rows), false).set("deleted", std::move(deleted));
+}
+
+Value Inventory::document_with(Array rows, bool is_complete) const {
   return {{"revision", static_cast<std::int64_t>(revision_)},
           {"horizon", static_cast<std::int64_t>(horizon_)},
           {"label_horizon", static_cast<std::int64_t>(label_horizon_)},
@@ -154,17 +176,36 @@ Result<std::vector<std::string>> Inventory::merge(const Value& changes, bool is_
   horizon_ = static_cast<std::uint64_t>(changes["horizon"].as_int());
   if (const Value& serial = changes["label_horizon"]; is_count(serial, max_revision))
     label_horizon_ = static_cast<std::uint64_t>(serial.as_int());
-  const bool is_complete = changes["complete"] == Value(true);
-  std::vector<std::string> lost;
-  for (auto& [name, machine] : machines_) {
-    if (merged.contains(name) || merged.size() >= max_machines) continue;
-    // The coordinator deletes only entries of dropped machines, and only up to the horizon.
-    if (machine.revision <= horizon_ && (is_complete || machine.is_dropped())) continue;
-    if (is_complete && machine.is_dropped()) continue;
-    if (is_complete) lost.push_back(name);
-    merged.emplace(name, std::move(machine));
+  const Value& deleted = changes["deleted"];
+  for (std::size_t i = 0; deleted.is_array() && i < deleted.size(); ++i)
+    if (deleted[i].is_string() && machines_.erase(deleted[i].as_string()) > 0)
+      unsaved_.insert(deleted[i].as_string());
+  for (auto& [name, machine] : merged) {
+    machines_.insert_or_assign(name, std::move(machine));
+    unsaved_.insert(name);
   }
-  machines_ = std::move(merged);
+  if (deleted.is_array() && machines_.size() <= max_machines) return std::vector<std::string>();
+  return prune(merged, changes["complete"] == Value(true));
+}
+
+std::vector<std::string> Inventory::prune(const std::map<std::string, Machine, std::less<>>& rows,
+                                          bool is_complete) {
+  std::vector<std::string> lost;
+  std::size_t kept = rows.size();
+  std::erase_if(machines_, [&](const auto& entry) {
+    const auto& [name, machine] = entry;
+    if (rows.contains(name)) return false;
+    // The coordinator deletes only entries of dropped machines, and only up to the horizon.
+    const bool is_old = machine.revision <= horizon_;
+    const bool is_deleted = is_complete ? is_old || machine.is_dropped() : is_old && machine.is_dropped();
+    if (is_deleted || kept >= max_machines) {
+      unsaved_.insert(name);
+      return true;
+    }
+    ++kept;
+    if (is_complete) lost.push_back(name);
+    return false;
+  });
   return lost;
 }
 

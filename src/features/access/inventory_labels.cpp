@@ -42,7 +42,7 @@ Result<void> Inventory::set_labels(std::string_view name, Labels values, WallTim
   if (auto done = sign_labels(machine, std::move(values), machine.labels.serial, wall); !done) return done;
   machine.joined_with.clear();
   machine.suspended_labels = {};
-  machine.revision = ++revision_;
+  revise(machine);
   return {};
 }
 
@@ -59,7 +59,7 @@ Result<void> Inventory::recover_labels(std::string_view name, SignedLabels offer
     return done;
   machine.joined_with.clear();
   machine.suspended_labels = {};
-  machine.revision = ++revision_;
+  revise(machine);
   return {};
 }
 
@@ -98,6 +98,7 @@ bool Inventory::take_labels(std::string_view name, const SignedLabels& labels) {
   Machine offered = known->second;
   offered.labels = labels;
   known->second.labels = newer_labels(offered, known->second.labels);
+  unsaved_.insert(known->first);
   return known->second.labels == labels && labels_of(known->second) == labels.values;
 }
 

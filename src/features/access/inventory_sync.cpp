@@ -11,6 +11,7 @@
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
 #include "net/host_port.hpp"
+#include "state/cluster_keys.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
@@ -40,15 +41,31 @@ bool are_all_hubs_off(const ClusterView& view, const AccessTablePtr& table) {
   });
 }
 
+Result<void> merge_journal(Inventory& inventory, const Result<Array>& entries, bool is_own_file) {
+  if (!entries) return fail(entries.error());
+  for (const Value& changes : *entries)
+    if (auto merged = inventory.merge(changes, is_own_file); !merged) return fail(std::move(merged.error()));
+  return {};
+}
+
 /// Returns whether a release without labels has written it.
 Result<bool> merge_inventory_file(Inventory& inventory, std::string_view text,
                                   const std::string& cluster_id) {
-  const Result<Value> document = json::parse(text, InventorySync::route.response_limits);
-  if (!document) return fail(document.error());
-  if ((*document)["format"] != Value(inventory_format)) return fail(Errc::invalid_params, "unknown format");
-  if ((*document)["cluster_id"] != Value(cluster_id)) return false;  // the machine has joined another cluster
-  if (auto merged = inventory.merge(*document, true); !merged) return fail(std::move(merged.error()));
-  return (*document)["label_horizon"].is_null();
+  const Result<Array> entries = Journal::parse(text, InventorySync::route.response_limits);
+  if (!entries) return fail(entries.error());
+  const Value& document = entries->front();
+  if (document["format"] != Value(inventory_format)) return fail(Errc::invalid_params, "unknown format");
+  if (document["cluster_id"] != Value(cluster_id)) return false;  // the machine has joined another cluster
+  if (auto merged = merge_journal(inventory, entries, true); !merged) return fail(std::move(merged.error()));
+  return document["label_horizon"].is_null();
+}
+
+bool have_same_node_epochs(const AccessTablePtr& one, const AccessTablePtr& other) {
+  return one == other ||
+         (one != nullptr && other != nullptr &&
+          std::ranges::equal(one->removed_nodes, other->removed_nodes, [](const auto& a, const auto& b) {
+            return a.node_id == b.node_id && a.epoch.current == b.epoch.current;
+          }));
 }
 
 /// What an audit record says about the machine that is its object; nothing if it is not about enrolment.
@@ -95,6 +112,7 @@ Result<void> InventorySync::load() {
       text ? merge_inventory_file(inventory_, text->reveal(), parts_.cluster_id) : fail(text.error());
   if (stored) {
     is_from_earlier_release_ = *stored;
+    begin_journal_when_due();
     return {};
   }
   const std::string what = fmt::format(
@@ -149,38 +167,104 @@ std::string InventorySync::shared_text_of(const Inventory& inventory) {
   return json::dump(document.set("machines", std::move(rows)));
 }
 
-Result<void> InventorySync::adopt(std::string_view document) {
-  const Result<Value> changes = json::parse(document, route.response_limits);
-  if (!changes) return fail(changes.error());
-  if (auto merged = inventory_.merge(*changes); !merged) return fail(std::move(merged.error()));
-  changed();
-  return write(inventory_);
+std::string_view InventorySync::shared_changes() const {
+  if (parts_.store == nullptr) return {};
+  const StoredDocuments& all = parts_.store->documents();
+  const auto whole = all.find(shared_name), changes = all.find(shared_changes_name);
+  if (whole == all.end() || changes == all.end() || changes->second.revision < whole->second.revision)
+    return {};
+  return changes->second.text;
 }
 
-Result<void> InventorySync::write(const Inventory& inventory) {
-  Value document = inventory.changes(0);
-  document.set("format", inventory_format).set("cluster_id", parts_.cluster_id);
-  const std::string text = json::dump(document) + '\n';
-  if (text.size() > StateDir::max_file_bytes)
+Result<void> InventorySync::adopt(std::string_view document) {
+  if (auto merged = merge_journal(inventory_, Journal::parse(document, route.response_limits), false);
+      !merged)
+    return merged;
+  adopted_changes_.clear();
+  changed();
+  return adopt_changes();
+}
+
+Result<void> InventorySync::adopt_changes() {
+  const std::string_view all = shared_changes();
+  if (!all.starts_with(adopted_changes_)) adopted_changes_.clear();
+  if (const std::string_view added = all.substr(adopted_changes_.size()); !added.empty()) {
+    changed();
+    if (auto merged = merge_journal(inventory_, Journal::parse(added, route.response_limits), false); !merged)
+      return merged;
+    adopted_changes_ += added;
+  }
+  return is_unsaved_ ? write(inventory_) : Result<void>();
+}
+
+void InventorySync::begin_journal_when_due() {
+  if (uses_journal_ || inventory_.machines().size() < min_for_journal) return;
+  uses_journal_ = allow_journals(parts_.state);
+  if (uses_journal_) poll_at_ = {};  // tells the writer
+}
+
+bool InventorySync::all_read_journals() const {
+  const AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
+  return uses_journal_ && table != nullptr &&
+         std::ranges::all_of(table->coordinators(), [this](const auto& each) {
+           const Machine* const machine = inventory_.find(each.node_id);
+           return each.node_id == parts_.node_id || (machine != nullptr && machine->reads_journals);
+         });
+}
+
+std::vector<AccessTable::SpentToken> InventorySync::series_uses() const {
+  std::vector<AccessTable::SpentToken> all;
+  for (const auto& [name, machine] : inventory_.machines())
+    if (const auto& [series, number] = machine.token_use; !series.empty())
+      all.push_back({.id = {},
+                     .until = {},
+                     .node_id = name,
+                     .epoch = machine.labels.epoch,
+                     .series = series,
+                     .uses = number});
+  return all;
+}
+
+/// A new writer may have entries that the store lacks, so it begins with all of them.
+Result<void> InventorySync::share(const Inventory& inventory, const std::string& change) {
+  // Each commit hashes all changes, and each whole document is parsed by all coordinators. This balances the two.
+  const std::size_t room = (std::size_t{32} << 10) + 24 * inventory.machines().size();
+  ControlStore& store = *parts_.store;
+  if (!change.empty() && store.term() == shared_term_ && shared_changes().size() + change.size() < room &&
+      all_read_journals())
+    return store.commit(shared_changes_name, std::string(shared_changes()) + change + '\n');
+  Result<void> committed = store.commit(shared_name, shared_text_of(inventory));
+  if (committed) shared_term_ = store.term();
+  return committed;
+}
+
+Result<void> InventorySync::write(Inventory& inventory, bool is_whole) {
+  begin_journal_when_due();
+  const bool is_part =
+      !is_whole && uses_journal_ && inventory.unsaved_count() < inventory.machines().size() / 2;
+  std::string change = is_part ? json::dump(inventory.unsaved_changes()) : std::string(), whole;
+  const bool appends = is_part && journal_.has_room(change.size());
+  if (!appends)
+    whole =
+        json::dump(inventory.changes(0).set("format", inventory_format).set("cluster_id", parts_.cluster_id));
+  if (whole.size() >= StateDir::max_file_bytes)
     return fail(Errc::too_large,
                 "the inventory exceeds 16 MiB and cannot be saved; remove machines that no longer exist: "
                 "p2p_admin forget NODE");
-  ControlStore* const store =
-      parts_.is_coordinator && parts_.store != nullptr && parts_.store->is_shared() ? parts_.store : nullptr;
-  if (auto committed =
-          store != nullptr ? store->commit(shared_name, shared_text_of(inventory)) : Result<void>();
-      !committed)
-    return committed;
-  if (auto written = parts_.state.write(parts_.file, text); !written)
-    return store != nullptr ? store->saved(shared_name, written) : written;
+  const bool is_shared = parts_.is_coordinator && parts_.store != nullptr && parts_.store->is_shared();
+  if (auto committed = is_shared ? share(inventory, change) : Result<void>(); !committed) return committed;
+  if (auto written = appends ? journal_.append(std::move(change)) : journal_.replace(std::move(whole));
+      !written)
+    return is_shared ? parts_.store->saved(shared_name, written) : written;
+  inventory.mark_saved();
   is_unsaved_ = false;
-  saved_at_ = parts_.clock.now();
+  if (!appends) saved_at_ = parts_.clock.now();
   save_error_.clear();
   return {};
 }
 
-void InventorySync::save() {
-  const Result<void> written = write(inventory_);
+void InventorySync::save(bool is_whole) {
+  const Result<void> written = write(inventory_, is_whole);
   if (written) return;
   is_unsaved_ = true;
   if (is_store_error(written.error())) return;  // the next writer makes the same observations
@@ -211,12 +295,12 @@ std::string InventorySync::problem() const {
 ClusterViewPtr InventorySync::view() const {
   ClusterViewPtr source = parts_.peers.members();
   AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
-  if (view_ == nullptr || source != view_source_ || table != view_table_) {
-    view_table_ = std::move(table);
+  if (view_ == nullptr || source != view_source_ || !have_same_node_epochs(table, view_table_)) {
     view_ = std::make_shared<const ClusterView>(
         inventory_.complete(*source, parts_.clock.now(), parts_.clock.wall()));
     view_source_ = std::move(source);
   }
+  view_table_ = std::move(table);
   return view_;
 }
 
@@ -227,6 +311,7 @@ void InventorySync::cluster_changed(bool was_announced) {
 }
 
 void InventorySync::tick() {
+  begin_journal_when_due();
   const ClusterViewPtr members = parts_.peers.members();
   if (parts_.is_coordinator) {
     observe();
@@ -242,7 +327,8 @@ void InventorySync::tick() {
     inventory_.touch(*members, parts_.clock.wall());
     request_when_due();
   }
-  if (is_unsaved_ || parts_.clock.now() - saved_at_ >= save_interval) save();
+  if (const bool is_due = parts_.clock.now() - saved_at_ >= save_interval; is_due || is_unsaved_)
+    save(is_due);
 }
 
 std::chrono::seconds InventorySync::spacing() const {
@@ -257,8 +343,9 @@ void InventorySync::observe() {
       inventory_.observe(*parts_.peers.members(), parts_.services_of, parts_.clock.wall());
   inventory_.set_hostname(parts_.node_id, parts_.hostname);
   inventory_.set_issuer(parts_.node_id, issuer_);
+  inventory_.set_reads_journals(parts_.node_id, uses_journal_);
   if (inventory_.revision() != before) changed();
-  if (has_entered) save();  // at once: a machine that was listed must not be lost by a crash
+  if (has_entered) save(false);  // at once: a machine that was listed must not be lost by a crash
 }
 
 void InventorySync::announce_when_due() {
@@ -271,9 +358,12 @@ void InventorySync::announce_when_due() {
 
 Result<void> InventorySync::enrol(Machine joining) {
   const std::string name = joining.name;
-  Inventory next = inventory_;
-  if (auto enrolled = next.enrol(std::move(joining), parts_.clock.wall()); !enrolled) return enrolled;
-  if (auto saved = commit(std::move(next)); !saved) return saved;
+  if (parts_.store != nullptr && !parts_.store->may_write()) return fail(parts_.store->refusal());
+  const bool is_known = inventory_.find(name) != nullptr || parts_.peers.members()->find(name) != nullptr;
+  Result<void> enrolled =
+      inventory_.enrol(std::move(joining), parts_.clock.wall(), [this] { return write(inventory_); });
+  if (is_known) view_ = nullptr;  // a new machine is not listed until it is online
+  if (!enrolled) return enrolled;
   // Gossip would otherwise keep the name for the address of the earlier machine.
   if (parts_.peers.members()->find(name) != nullptr) parts_.peers.forget(name);
   return {};
@@ -306,6 +396,7 @@ Result<Value> InventorySync::exchange(const std::string& worker, const Value& re
       parts_.log.warn("Inventory", "cannot sign the labels of {}: {}", machine.name, taken.error().message());
   }
   inventory_.set_hostname(worker, hostname.as_string());
+  inventory_.set_reads_journals(worker, request["reads_journals"] == Value(true));
   if (const Value& issuer = request["issuer"]; issuer.is_string())
     inventory_.set_issuer(worker, issuer.as_string());
   if (inventory_.revision() != before) changed();
@@ -433,6 +524,8 @@ void InventorySync::request_when_due() {
                 {"hostname", parts_.hostname},
                 {"lost", std::move(lost)}};
   if (!issuer_.empty()) request.set("issuer", issuer_);
+  if (uses_journal_ && table != nullptr && table->is_coordinator(parts_.node_id))
+    request.set("reads_journals", true);
   is_requesting_ = true;
   requested_at_ = now;
   // Changes come in series. The regular polls are further apart than a connection is kept.
@@ -480,7 +573,7 @@ void InventorySync::finish_request(const Result<Value>& response, const std::str
     // A standby may have to work with this copy after a crash.
     if (const AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
         is_unsaved_ && table != nullptr && table->is_coordinator(parts_.node_id) && !table->uses_etcd())
-      save();
+      save(false);
     return;
   }
   parts_.log.debug(

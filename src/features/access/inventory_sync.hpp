@@ -26,6 +26,7 @@
 #include "fleet/control_store.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_signer.hpp"
+#include "state/journal.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
@@ -41,6 +42,10 @@ class InventorySync {
  public:
   static constexpr std::string_view changed_event = "inventory";
   static constexpr std::string_view shared_name = "inventory";  ///< in the ControlStore
+  /// The changes since that document, one per line. They count only if they were committed after it.
+  static constexpr std::string_view shared_changes_name = "inventory.changes";
+  /// From this many entries on, a change is saved without the rest, if `allow_journals` agrees.
+  static constexpr std::size_t min_for_journal = 64;
   /// Bounds how wrong "last seen" is after a crash of this node.
   static constexpr std::chrono::minutes save_interval{5};
   static constexpr std::chrono::seconds poll_interval{60}, retry_pause{2};
@@ -94,7 +99,7 @@ class InventorySync {
   /// Another coordinator follows the writer as a worker does, until it becomes the writer.
   void set_coordinator(bool is_writer) noexcept { parts_.is_coordinator = is_writer; }
   /// Writes the file; a failure becomes the `problem`, and `tick` tries again.
-  void save();
+  void save(bool is_whole = true);
 
   [[nodiscard]] const Inventory& inventory() const noexcept { return inventory_; }
   /// Inventory::complete for the current members. The pointer changes only when the content does.
@@ -106,6 +111,11 @@ class InventorySync {
   [[nodiscard]] std::string shared_document() const { return shared_text_of(inventory_); }
   /// Takes over the `shared_document` of the writer.
   [[nodiscard]] Result<void> adopt(std::string_view document);
+  [[nodiscard]] Result<void> adopt_changes();
+  /// As in ControlStore.
+  [[nodiscard]] bool all_read_journals() const;
+  /// For `merge_tables`.
+  [[nodiscard]] std::vector<AccessTable::SpentToken> series_uses() const;
 
   /// On a worker: stores the labels that the coordinator has sent for this machine.
   [[nodiscard]] Result<void> take_own_labels(const Value& document);
@@ -125,7 +135,10 @@ class InventorySync {
  private:
   [[nodiscard]] LabelNotary notary() const;
   [[nodiscard]] static std::string shared_text_of(const Inventory& inventory);
-  [[nodiscard]] Result<void> write(const Inventory& inventory);
+  [[nodiscard]] Result<void> write(Inventory& inventory, bool is_whole = false);
+  [[nodiscard]] Result<void> share(const Inventory& inventory, const std::string& change);
+  [[nodiscard]] std::string_view shared_changes() const;
+  void begin_journal_when_due();
   [[nodiscard]] Result<void> commit(Inventory changed);
   void observe();
   void changed();
@@ -141,6 +154,10 @@ class InventorySync {
 
   Parts parts_;
   Inventory inventory_;
+  Journal journal_{parts_.state, parts_.file};
+  bool uses_journal_ = false;
+  std::string shared_term_;      // in which this node has last committed the whole inventory
+  std::string adopted_changes_;  // the `shared_changes` that it has merged
   mutable ClusterViewPtr view_,
       view_source_;                    // the result of `view`, and the gossip view that it was made from
   mutable AccessTablePtr view_table_;  // its epochs decide which labels count

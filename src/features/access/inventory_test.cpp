@@ -357,5 +357,28 @@ TEST_F(InventoryTest, after_any_history_exactly_the_machines_that_are_off_and_no
   }
 }
 
+TEST(InventoryJournal, whatever_happens_the_unsaved_changes_lead_to_the_same_inventory) {
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  Inventory live, replayed;
+  for (int step = 0; step < 8000; ++step) {
+    const std::string name = "m" + std::to_string(random() % 4000);
+    const bool was_known = live.find(name) != nullptr, can_save = random() % 8 != 0;
+    const auto save = [&] { return can_save ? Result<void>() : fail(Errc::unavailable, "full"); };
+    ASSERT_EQ(live.enrol({.name = name, .is_ephemeral = random() % 8 != 0}, {}, save).has_value(), can_save);
+    ASSERT_EQ(live.find(name) != nullptr, was_known || can_save);
+    if (random() % 2 == 0) {
+      ASSERT_TRUE(replayed.merge(live.unsaved_changes(), true));
+      live.mark_saved();
+    }
+    if (random() % 4 != 0)
+      live.drop(name, Machine::State::forgotten);
+    else
+      ASSERT_TRUE(live.set_labels(name, {{"step", std::to_string(step)}}, {}));
+  }
+  ASSERT_TRUE(replayed.merge(live.unsaved_changes(), true));
+  EXPECT_GT(live.changes(0)["horizon"].as_int(), 0) << "entries were deleted";
+  EXPECT_TRUE(replayed.changes(0) == live.changes(0));
+}
+
 }  // namespace
 }  // namespace p2p

@@ -57,6 +57,9 @@ class ControlStore {
     return {};
   }
 
+  /// Whether all coordinators have state format 4, so that what they share need not be readable by release 1.2.0.
+  std::function<bool()> all_read_journals = [] { return false; };
+
   /// Differs each time that the cluster grows to three coordinators; empty while the store is not shared.
   [[nodiscard]] virtual std::string_view group() const { return {}; }
   [[nodiscard]] bool is_shared() const { return !group().empty(); }

@@ -1,6 +1,7 @@
 #include "auth/access_merge.hpp"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -111,7 +112,7 @@ void add_revocations(AccessTable& table, const AccessTable& other) {
                node.is_forgotten = same.is_forgotten;
              node.epoch.merge(same.epoch);
            });
-  add_missing(table.spent_tokens, other.spent_tokens);
+  for (const AccessTable::SpentToken& use : other.spent_tokens) table.add_use(use);
   if (other.roster.is_newer_than(table.roster)) table.roster = other.roster;
   if (other.authority.serial > table.authority.serial) table.authority = other.authority;
   if (other.hub_list.serial > table.hub_list.serial) table.hub_list = other.hub_list;
@@ -175,12 +176,34 @@ void add_users(MergedTable& merged, const std::vector<User>& others, WallTime no
   }
 }
 
-/// Ends what this coordinator has granted for a token that, as it learns only now, was used up or revoked before.
-void undo_uses_of_spent_tokens(MergedTable& merged, const AccessTable& own, const AccessTable& other,
-                               WallTime now) {
-  AccessTable& table = merged.table;
+/// The uses in `own` of tokens that, as this coordinator learns only now, were used up or revoked before.
+std::vector<AccessTable::SpentToken> uses_of_spent_tokens(
+    MergedTable& merged, const AccessTable& own, const AccessTable& other,
+    const std::vector<AccessTable::SpentToken>& series_uses) {
+  std::vector<AccessTable::SpentToken> all;
   for (const AccessTable::SpentToken& use : own.spent_tokens) {
-    if (has_item(other.spent_tokens, use) || other.uses_left(use.id) != 0) continue;
+    if (other.has_use(use) || other.uses_left(use.id) != 0) continue;
+    all.push_back(use);
+    if (use.series.empty()) continue;
+    const int known = other.uses_in(use.series);
+    std::set<int> found{use.uses};
+    for (const AccessTable::SpentToken& earlier : series_uses) {
+      if (earlier.series != use.series || earlier.uses <= known || earlier.uses >= use.uses) continue;
+      all.emplace_back(earlier).id = use.id;
+      found.insert(earlier.uses);
+    }
+    if (const auto missing = use.uses - known - std::ssize(found); missing > 0)
+      merged.notes.push_back(fmt::format(
+          "{} of the machines that joined with the used-up token {} could not be removed, because the "
+          "inventory no longer has them (find them in the audit log, and remove them)",
+          missing, use.id));
+  }
+  return all;
+}
+
+void undo_token_uses(MergedTable& merged, const std::vector<AccessTable::SpentToken>& uses, WallTime now) {
+  AccessTable& table = merged.table;
+  for (const AccessTable::SpentToken& use : uses) {
     const User* const user = use.key.empty() ? nullptr : table.find_user_of_key(use.key);
     if (user != nullptr) {
       const std::string name = user->name;
@@ -238,10 +261,11 @@ bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
     return own != nullptr &&
            (own->epoch.follows(ended.epoch) || own->epoch.earlier.size() == Epoch::max_earlier);
   };
+  const auto same_until = std::ranges::mismatch(other.spent_tokens, table.spent_tokens).in1;
   return has_all(table.removed_api_keys, other.removed_api_keys,
                  [&](const std::string& id) { return has_item(table.removed_api_keys, id); }) &&
-         has_all(table.spent_tokens, other.spent_tokens,
-                 [&](const auto& use) { return has_item(table.spent_tokens, use); }) &&
+         has_all(table.spent_tokens, std::ranges::subrange(same_until, other.spent_tokens.end()),
+                 [&](const auto& use) { return table.has_use(use); }) &&
          has_all(table.revoked_tokens, other.revoked_tokens,
                  [&](const auto& token) { return table.is_revoked({{}, token.id}); }) &&
          has_all(table.revoked_subjects, other.revoked_subjects,
@@ -284,7 +308,7 @@ void add_removals(AccessTable& table, const AccessTable& other) {
 }
 
 MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const std::string& writer,
-                         WallTime now) {
+                         WallTime now, const std::vector<AccessTable::SpentToken>& series_uses) {
   MergedTable merged{own, {}};
   AccessTable& table = merged.table;
   AccessTable granted = other;
@@ -305,7 +329,7 @@ MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const
   merge_history(table, own, other);
   table.begin_version(writer);
   add_users(merged, granted.users, now);
-  undo_uses_of_spent_tokens(merged, own, other, now);
+  undo_token_uses(merged, uses_of_spent_tokens(merged, own, other, series_uses), now);
   merge_keys(table, own, other, now);
   return merged;
 }

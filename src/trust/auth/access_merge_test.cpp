@@ -1,6 +1,7 @@
 #include "auth/access_merge.hpp"
 
 #include <functional>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -154,6 +155,35 @@ TEST_F(AccessMerge, the_uses_of_a_token_in_both_tables_add_up) {
   EXPECT_EQ(merged(changed(backup, "second", join("a")), changed(backup, "first", join("b")))
                 .table.uses_left("join"),
             3);
+}
+
+TEST_F(AccessMerge, counted_uses_merge_like_single_ones_wherever_the_backup_was_made) {
+  constexpr int uses = 5;
+  const auto outcome = [&](bool counts, int saved, int lost, int later) {
+    std::vector<AccessTable::SpentToken> all;
+    const auto join = [&](AccessTable table, const std::string& start, int count) {
+      for (int i = 0; i < count && table.uses_left("join") != 0; ++i) {
+        const int left = table.uses_left("join").value_or(uses) - 1;
+        all.push_back(
+            {.id = "join", .until = backup_day, .uses_left = left, .node_id = start + std::to_string(left)});
+        if (counts && left != 0 && left != uses - 1) {
+          all.back().series = start;
+          all.back().uses = table.uses_in(start) + 1;
+        }
+        table = changed(table, start, [&](AccessTable& next) { return next.spend_token(all.back()); });
+      }
+      return table;
+    };
+    const AccessTable common = join(backup, "first", saved), other = join(common, "first", lost),
+                      own = join(common, "second", later);
+    const MergedTable result = merge_tables(own, other, "merger", backup_day, all);
+    EXPECT_TRUE(includes(other, common) && includes(result.table, own) && includes(result.table, other));
+    return std::pair(result.table.uses_left("join"), std::set(result.notes.begin(), result.notes.end()));
+  };
+  for (int saved = 0; saved < uses; ++saved)
+    for (int lost = 1; lost <= uses; ++lost)
+      for (int later = 1; later <= uses; ++later)
+        EXPECT_EQ(outcome(true, saved, lost, later), outcome(false, saved, lost, later));
 }
 
 TEST_F(AccessMerge, a_signing_key_that_one_table_has_dropped_does_not_return) {

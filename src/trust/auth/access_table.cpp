@@ -144,10 +144,32 @@ std::optional<int> AccessTable::uses_left(std::string_view token_id) const noexc
   int uses = 0, least = 0, most = 0;
   for (const SpentToken& spent : spent_tokens) {
     if (spent.id != token_id) continue;
-    least = uses++ == 0 ? spent.uses_left : std::min(least, spent.uses_left);
+    least = uses == 0 ? spent.uses_left : std::min(least, spent.uses_left);
+    uses += spent.uses;
     most = std::max(most, spent.uses_left);
   }
   return uses == 0 ? std::nullopt : std::optional(std::clamp(most + 1 - uses, 0, least));
+}
+
+int AccessTable::uses_in(std::string_view series) const noexcept {
+  const auto found = std::ranges::find(spent_tokens, series, &SpentToken::series);
+  return found == spent_tokens.end() ? 0 : found->uses;
+}
+
+bool AccessTable::has_use(const SpentToken& use) const noexcept {
+  return use.series.empty() ? std::ranges::find(spent_tokens, use) != spent_tokens.end()
+                            : uses_in(use.series) >= use.uses;
+}
+
+bool AccessTable::has_series() const noexcept {
+  return std::ranges::any_of(spent_tokens, [](const SpentToken& use) { return !use.series.empty(); });
+}
+
+void AccessTable::add_use(SpentToken use) {
+  if (has_use(use)) return;
+  if (!use.series.empty())
+    std::erase_if(spent_tokens, [&use](const SpentToken& earlier) { return earlier.series == use.series; });
+  spent_tokens.push_back(std::move(use));
 }
 
 std::uint64_t AccessTable::version_of(std::string_view writer) const noexcept {
@@ -323,7 +345,7 @@ void AccessTable::end_certificates_of(const std::string& node_id, WallTime now) 
 }
 
 Result<void> AccessTable::spend_token(SpentToken spent) {
-  if (std::ranges::find(spent_tokens, spent) != spent_tokens.end()) return {};
+  if (has_use(spent)) return {};
   // Revocations are limited by the number of tokens, and must remain possible.
   if (!spent.is_revoked && spent_tokens.size() >= max_spent / 2)
     return fail(Errc::conflict,
@@ -332,7 +354,7 @@ Result<void> AccessTable::spend_token(SpentToken spent) {
                             max_spent / 2));
   for (RemovedNode& node : removed_nodes)
     if (node.node_id == spent.node_id) node.is_forgotten = false;
-  spent_tokens.push_back(std::move(spent));
+  add_use(std::move(spent));
   return {};
 }
 

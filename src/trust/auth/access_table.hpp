@@ -107,6 +107,9 @@ struct AccessTable {
     std::string node_id{};    ///< the machine that has joined, ...
     std::uint64_t epoch = 0;  ///< ... and the epoch of its certificate
     std::string key{};        ///< the public key that has logged in
+    /// Not empty: this is the latest of `uses` uses of the token during one start of a coordinator, and stands for them all.
+    std::string series{};
+    int uses = 1;
     bool operator==(const SpentToken&) const = default;
   };
   struct VerificationKey {
@@ -212,6 +215,11 @@ struct AccessTable {
                                 std::optional<std::uint64_t> epoch) const noexcept;
   /// How often a join or claim token may still be used; nothing when it has neither been used nor revoked.
   [[nodiscard]] std::optional<int> uses_left(std::string_view token_id) const noexcept;
+  /// The `uses` of this series; 0: there is none.
+  [[nodiscard]] int uses_in(std::string_view series) const noexcept;
+  [[nodiscard]] bool has_use(const SpentToken& use) const noexcept;
+  /// Whether a coordinator of release 1.2.0 would lose uses of tokens.
+  [[nodiscard]] bool has_series() const noexcept;
 
   /// The last version of `writer` that this table includes; 0: none.
   [[nodiscard]] std::uint64_t version_of(std::string_view writer) const noexcept;
@@ -245,7 +253,8 @@ struct AccessTable {
   [[nodiscard]] Result<void> recover_with(const std::string& node_id, WallTime now);
   /// During a rotation of the CA: the machine with this login key trusts the new one.
   void mark_moved(const std::string& public_key);
-  /// As `remove_user`, `revoke_subject` and `remove_node`, but without limits, since a merge cannot refuse.
+  /// As `spend_token`, `remove_user`, `revoke_subject` and `remove_node`, but without limits, since a merge cannot refuse.
+  void add_use(SpentToken use);
   void end_user(const std::string& name, WallTime now);
   void end_tokens_of(const std::string& subject, WallTime now);
   void end_certificates_of(const std::string& node_id, WallTime now);

@@ -46,6 +46,7 @@ Value spent_row(const AccessTable::SpentToken& spent) {
   if (!spent.node_id.empty()) row.set("node_id", spent.node_id);
   if (spent.epoch != 0) row.set("epoch", count_value(spent.epoch));
   if (!spent.key.empty()) row.set("key", encoded(spent.key));
+  if (!spent.series.empty()) row.set("series", spent.series).set("uses", spent.uses);
   return row;
 }
 
@@ -170,7 +171,11 @@ AccessTable::SpentToken read_spent(Reader& reader, const Value& row) {
           .is_revoked = row["revoked"] == Value(true),
           .node_id = row["node_id"].is_null() ? std::string() : reader.text(row, "node_id"),
           .epoch = reader.count(row["epoch"]),
-          .key = row["key"].is_null() ? std::string() : reader.key(row["key"])};
+          .key = row["key"].is_null() ? std::string() : reader.key(row["key"]),
+          .series = row["series"].is_null() ? std::string() : reader.text(row, "series"),
+          .uses = row["series"].is_null() ? 1
+                                          : static_cast<int>(std::clamp<std::uint64_t>(
+                                                reader.count(row["uses"]), 1, AccessTable::max_spent))};
 }
 
 /// The members with which tables are merged.
@@ -192,9 +197,11 @@ void read_history(Reader& reader, const Value& document, AccessTable& table) {
   table.removed_rules =
       reader.optional_list<std::string>(document, "removed_rules", AccessTable::max_remembered,
                                         [&](const Value& row) { return reader.text(row, "id"); });
-  table.spent_tokens = reader.optional_list<AccessTable::SpentToken>(
-      document, "spent_tokens", AccessTable::max_spent,
-      [&](const Value& row) { return read_spent(reader, row); });
+  for (const char* list : {"spent_tokens", "token_series"})
+    for (AccessTable::SpentToken& use : reader.optional_list<AccessTable::SpentToken>(
+             document, list, AccessTable::max_spent - table.spent_tokens.size(),
+             [&](const Value& row) { return read_spent(reader, row); }))
+      table.spent_tokens.push_back(std::move(use));
 }
 
 Value roster_value(const AccessTable::Roster& roster) {
@@ -314,6 +321,9 @@ Secret AccessTable::serialise() const {
     if (verifying.until) row.set("until", time_value(*verifying.until));
     return row;
   };
+  // Workers of release 1.2.0 must not see a series: they take a table in which a row has changed for a diverged one.
+  Array single, series;
+  for (const SpentToken& use : spent_tokens) (use.series.empty() ? single : series).push_back(spent_row(use));
   Value document{{"format", table_format},
                  {"version", static_cast<std::int64_t>(version)},
                  {"users", list_of(users, [](const User& user) { return row_of(user); })},
@@ -321,12 +331,13 @@ Secret AccessTable::serialise() const {
                  {"removed_users", list_of(removed_users, removed_user)},
                  {"removed_api_keys", list_of(removed_api_keys, removed_key)},
                  {"removed_rules", list_of(removed_rules, removed_key)},
-                 {"spent_tokens", list_of(spent_tokens, spent_row)},
+                 {"spent_tokens", std::move(single)},
                  {"revoked_tokens", list_of(revoked_tokens, token)},
                  {"revoked_subjects", list_of(revoked_subjects, subject)},
                  {"removed_nodes", list_of(removed_nodes, node)},
                  {"token_keys", list_of(token_keys, key)},
                  {"gossip_keys", list_of(gossip_keys, encoded)}};
+  if (!series.empty()) document.set("token_series", std::move(series));
   if (!roster.members.empty()) document.set("coordinators", roster_value(roster));
   if (authority.serial != 0) document.set("authority", authority_value(authority));
   if (hub_list.serial != 0) document.set("hubs", hubs_value(hub_list));

@@ -292,6 +292,7 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
     request.set("role", "coordinator")
         .set("port", *order.coordinator_port)
         .set("etcd", order.etcd_version.has_value());
+  request.set("reads_journals", true);
   if (order.etcd_version) request.set("etcd_version", *order.etcd_version);
   const Result<JoinResponse> response =
       request_certificate(order, *token, request, own ? &*own : nullptr, cli);
