@@ -95,7 +95,8 @@ void add_problems_of_others(const Invocation& args, const CliContext& cli, P2PCl
   QueryBuilder query("/cluster/problems");
   add_selectors(args, query);
   const Result<Value> found = client.get(query.text());
-  const Result<Value> nodes = found ? client.get("/cluster/nodes") : fail(found.error());
+  const Result<Value> nodes =
+      found ? fetch_list(client, QueryBuilder("/cluster/nodes"), node_list) : fail(found.error());
   if (!nodes || !(*found)["problems"].is_array() || !(*nodes)["nodes"].is_array())
     return;  // an older node does not know them
   const Value status{

@@ -121,7 +121,7 @@ class StatusFetcher {
     if (!health) return health;
     Result<Value> cluster = client_.get("/cluster/status");
     if (!cluster) return cluster;
-    Result<Value> nodes = client_.get("/cluster/nodes");
+    Result<Value> nodes = fetch_list(client_, QueryBuilder("/cluster/nodes"), node_list);
     if (!nodes) return nodes;
     Result<Value> services = fetch_list(client_, QueryBuilder("/services"), service_list);
     if (!services) return services;

@@ -65,7 +65,7 @@ double rate_of(const Value& row) {
 }
 
 Result<Value> fetch_top(P2PClient& client, TopSampler& sampler) {
-  const Result<Value> nodes = client.get("/cluster/nodes");
+  const Result<Value> nodes = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!nodes) return nodes;
   const Result<Value> status = client.get("/cluster/status");
   if (!status) return status;

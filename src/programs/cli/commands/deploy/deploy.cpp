@@ -44,7 +44,7 @@ constexpr int dry_run_level = 2, same_nodes_level = 9,
 /// Whether the node that makes changes may be below this protocol level. Such a node refuses the unknown member.
 bool is_refused_as_unknown(P2PClient& client, const Error& error, int level = dry_run_level) {
   if (error.code() != Errc::invalid_params && error.code() != Errc::invalid_request) return false;
-  const Result<Value> known = client.get("/cluster/nodes");
+  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   return known && std::ranges::any_of((*known)["nodes"].as_array(), [level](const Value& row) {
            return (row["self"] == Value(true) || row["role"] == Value("coordinator")) &&
                   protocol_level_of(row) < level;
@@ -128,7 +128,7 @@ Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std
 Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const Package& package,
                                        const Value& plan) {
   if (package.private_paths.empty()) return std::string();
-  const Result<Value> known = client.get("/cluster/nodes");
+  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!known) return known.error().code() == Errc::forbidden ? Result<std::string>("") : fail(known.error());
   std::vector<std::string> older, paths;
   for (const Value& row : (*known)["nodes"].as_array()) {

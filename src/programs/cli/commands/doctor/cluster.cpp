@@ -8,6 +8,7 @@
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/commands/doctor/tunnels.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/lists.hpp"
 #include "cli/output/quorum_text.hpp"
 #include "service_layer/status/problem_list.hpp"
 
@@ -141,7 +142,8 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
 }
 
 bool check_cluster(P2PClient& node, DoctorReport& report, std::size_t max_names) {
-  const auto nodes = node.get("/cluster/nodes"), status = node.get("/cluster/status");
+  const auto nodes = fetch_list(node, QueryBuilder("/cluster/nodes"), node_list),
+             status = node.get("/cluster/status");
   if (!nodes || !status) return false;  // check_node has reported missing rights
   report_redis_of_node((*status)["cache"], report);
   const Value hubs = node.get("/cluster/hubs").value_or(Value());  // an older node has none

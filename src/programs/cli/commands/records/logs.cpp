@@ -18,6 +18,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
+#include "cli/output/lists.hpp"
 #include "cli/output/log_lines.hpp"
 #include "net/local_address.hpp"
 
@@ -196,7 +197,7 @@ Result<NodeLogs> fetch_logs(const Invocation& args, CliContext& cli, P2PClient& 
   if (logs.accounts.size() == 0 && !args.has("allow-empty")) return fail(no_node_matches());
   Array direct;
   if (std::ranges::any_of(logs.accounts.as_array(), is_read_directly)) {
-    const Result<Value> known = client.get("/cluster/nodes");
+    const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
     if (!known) return fail(known.error());
     for (const Value& account : logs.accounts.as_array())
       for (const Value& row : (*known)["nodes"].as_array())
