@@ -14,9 +14,15 @@ constexpr RoutePolicy refresh_facts_policy{.min_role = Role::operator_, .scope =
 Result<std::vector<std::string>> selected_machines(const ApiContext& api, const Query& query) {
   Result<NodeFilter> filter = NodeFilter::read(query, query.all("status"));
   if (!filter) return fail(std::move(filter.error()));
+  std::vector<std::string> ids;
+  if (const ClusterViewPtr machines = api.node.peers().machines();
+      filter->selector().empty() &&
+      machines->members().size() > FactQuery::max_rows) {  // each page comes here
+    for (const ClusterMember& member : machines->members()) ids.push_back(member.id);
+    return ids;
+  }
   filter->resolve(api.node);
   const Value rows = api.node.known_nodes();
-  std::vector<std::string> ids;
   for (const Value& row : rows.as_array())
     if (filter->matches(row)) ids.push_back(row["node_id"].as_string());
   return ids;

@@ -16,7 +16,7 @@ struct VarWorld {
 
   explicit VarWorld(int count = 2) {
     for (int i = 0; i < count; ++i) {
-      cluster.machines.push_back({"web-" + std::to_string(i), {{"env", "prod"}}});
+      cluster.machines.push_back({(i < 10 ? "web-" : "www-") + std::to_string(i), {{"env", "prod"}}});
       cluster.reports.emplace(cluster.machines.back().id, VarReport{.uses = {{"shop", "KEY"}}});
     }
   }

@@ -39,9 +39,11 @@ VarChange read_var_change(const Value& stored) {
 
 }  // namespace
 
+/// The machines are sorted by id, as in the view that they come from.
 bool VarChange::is_tried_on(const std::string& machine) const {
-  const auto found = std::ranges::find(machines, machine, &Machine::id);
-  return phase == Phase::trying && found != machines.end() && found->state != State::waiting;
+  const auto found = std::ranges::lower_bound(machines, machine, {}, &Machine::id);
+  return phase == Phase::trying && found != machines.end() && found->id == machine &&
+         found->state != State::waiting;
 }
 
 std::string VarChange::title() const { return fmt::format("{} version {}", var_names_text(entries), id); }
