@@ -222,7 +222,7 @@ std::vector<RouteTool> job_tools() {
            "Shows on which machines and in which batches start_job would run with the same arguments. "
            "Runs nothing. Example: {\"reboot\": {}, \"batch\": \"25%\"}",
        .only_reads = true,
-       .without = {"stdin", "attached", "retry_of", "dry_run"},
+       .without = {"stdin", "attached", "retry_of", "dry_run", "follow", "format", "reader"},
        .arguments = {select},
        .run = &only_plan},
       {.name = "start_job",
@@ -232,7 +232,7 @@ std::vector<RouteTool> job_tools() {
                       "`key`, repeating the "
                       "call starts no "
                       "second job. Example: {\"command\": \"uptime\", \"select\": {\"nodes\": [\"web-*\"]}}",
-       .without = {"stdin", "attached", "retry_of"},
+       .without = {"stdin", "attached", "retry_of", "follow", "format", "reader"},
        .arguments = {select, wait},
        .run = &request_and_watch<&judge_job>},
       {.name = "list_jobs",
