@@ -91,7 +91,8 @@ class Access(NetworkCase):
             for route, status in self.statuses(at, peers, options).items():
                 with self.subTest(coordinator=is_coordinator, route=route):
                     needs_ticket = route == ("POST", "/peer/pieces")
-                    if (is_coordinator or route in OF_ALL_NODES) and not needs_ticket:
+                    needs_two_coordinators = route == ("POST", "/peer/notify/queue")
+                    if (is_coordinator or route in OF_ALL_NODES) and not needs_ticket and not needs_two_coordinators:
                         self.assertNotIn(status, (0, 401, 403))
                     else:
                         self.assertEqual(status, 403)
