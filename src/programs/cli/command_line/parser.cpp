@@ -238,6 +238,10 @@ std::string corrected_line(const CommandApp& at, const std::string& word) {
 Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& extra) const {
   const std::span<const Command> available =
       at.command == nullptr ? commands() : std::span(at.command->subcommands);
+  if (at.command == find_command("notify set"))  // the word may be a secret URL
+    return Error(
+        Errc::invalid_params, "notify set: unexpected argument after the name",
+        Value{{"hint", "enter the URL at the prompt, or write: p2p_admin notify set NAME < url.txt"}});
   if (available.empty())
     return Error(Errc::invalid_params, "unexpected argument " + extra,
                  Value{{"hint", corrected_line(at, extra)}});
