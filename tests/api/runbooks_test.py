@@ -1,5 +1,7 @@
 """Runbooks in local mode: how they are stored, and which jobs they become."""
 
+import json
+
 import node as harness
 from cluster_kit import ClusterCase
 from wire import until
@@ -97,23 +99,66 @@ class OneNode(harness.NodeCase):
         job = ended(self.node, self.node.post("/jobs", body))["job_id"]
         apply(self.node, book("flaky", {"batch": 1, "command": "exit 3"}, description="the same job"))
         self.assertEqual(ended(self.node, self.node.post(f"/jobs/{job}/retry", {}))["runbook"], "flaky")
-        apply(self.node, book("flaky"))
-        self.assertEqual(self.node.post("/jobs", body).json["job_id"], job)
+        for param in (WORD, WORD | {"default": None}):
+            apply(self.node, book("flaky", params=[param]))
+            self.assertEqual(self.node.post("/jobs", body).json["job_id"], job)
         self.assert_refused(self.node.post(f"/jobs/{job}/retry", {}), "has been edited")
         for status in (200, 404):
             self.assertEqual(self.node.request("DELETE", "/runbooks/flaky", token=self.node.token()).status, status)
         self.assert_refused(self.node.post(f"/jobs/{job}/retry", {}), "has been removed")
+        self.assertEqual(self.node.post("/jobs", body).json["job_id"], job)
+        self.assertError(self.node.post("/jobs", body | {"key": "new"}), 404, "not_found")
+
+    def test_a_change_shows_its_differences_and_likely_mistakes(self):
+        job = {"script": "cd /\necho $P2P_PARAM_WORD\n", "select": {"nodes": [self.node.id]}}
+        good = book("night", job, params=[WORD], schedule={"cron": "0 0 29 2 *"})
+        self.assertEqual(apply(self.node, good)["warnings"], [])
+        for text, edit in (("all machines", {"select": {}}), ("--node m22", {"select": {"nodes": [self.node.id, "m22"]}}),
+                           ("selects no machine", {"select": {"labels": ["team=bd"]}}), ("ABSENT", {"vars": ["ABSENT"]}),
+                           ("not mention $P2P_PARAM_WORD", {"script": "ls"}), ("$P2P_PARAM_word", {"script": "$P2P_PARAM_word"})):
+            self.assertIn(text, str(apply(self.node, good | {"job": job | edit}, dry_run=True)["warnings"]))
+        change = apply(self.node, good | {"job": job | {"script": job["script"] + "id", "as": "root"}, "schedule": None})
+        self.assertEqual(change["differences"]["night"][:2], ['job.script: "..." -> "...id"', 'job.as: none -> "root"'])
+        self.assertEqual(change["warnings"], ["runbook night: it loses its schedule"])
 
     def test_no_token_poses_as_a_schedule_or_gains_commands_through_one(self):
-        for subject in ("schedule:note", "notify:mail"):
-            self.assertError(self.node.request("POST", "/auth/token", {"node_id": subject}), 422, "invalid_params")
         apply(self.node, book())
+        token = self.node.request("POST", "/auth/token", {"node_id": "schedule:note"}).json["access_token"]
+        self.assertNotIn("automatic", ended(self.node, self.node.request("POST", "/jobs", {"runbook": "note"}, token)))
         for token in (self.node.token("operator"), self.node.token(scopes=["admin:broadcast", "rpc:system/service_action"])):
             for path, body in (("/runbooks", {"runbooks": [book()]}), ("/jobs", {"runbook": "note"})):
                 self.assertError(self.node.request("POST", path, body, token), 403, "forbidden")
 
 
 class TwoNodes(ClusterCase):
+    def test_a_definition_of_a_later_release_is_kept_and_affects_no_other(self):
+        node, file = self.coordinator(), self.folders.state / "runbooks.json"
+        apply(node, book("later", schedule={"cron": "0 0 29 2 *"}))
+        node.post("/runbooks/later/pause", {})
+        node.stop()
+        table = json.loads(file.read_text())
+        later = table["runbooks"][0]["definition"]
+        later["approval"] = True
+        file.write_text(json.dumps(table))
+        node.start()
+        apply(node, book())
+        self.assertEqual(ended(node, node.post("/jobs", {"runbook": "note"}))["status"], "done")
+        for answer in (node.post("/jobs", {"runbook": "later"}), node.get("/cluster/problems")):
+            self.assertIn("runbook later: this release cannot read it", str(answer.json))
+        self.assertEqual(json.loads(file.read_text())["runbooks"][0]["definition"], later)
+        self.assertTrue(node.get("/runbooks/later").json["schedule"]["paused"])
+
+    def test_a_message_is_delivered_when_one_machine_sends_it(self):
+        first = self.coordinator()
+        self.wait_all_see([first, self.worker(first)])
+        job = {"command": f"mkdir {self.folders.home}/sent", "timeout_ms": 0}
+        apply(first, book(job=job), book("patient", job | {"wait_offline_ms": 60_000}))
+        self.assertIn("--wait-offline", first.post("/notify/receivers", {"name": "mail", "runbook": "patient"}).json["detail"])
+        first.post("/notify/receivers", {"name": "mail", "runbook": "note", "on": ["failed"]})
+        self.assertEqual([first.post("/notify/receivers/mail/test", {}).status for _ in range(2)], [200, 409])
+        last = first.get("/jobs").json["jobs"][0]["job_id"]
+        self.assertEqual(first.get(f"/jobs/{last}?request=1").json["request"]["timeout_ms"], 300_000)
+
     def test_a_caller_only_narrows_the_selection_and_parameters_survive_a_crash(self):
         first = self.coordinator()
         second = self.worker(first)

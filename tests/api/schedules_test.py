@@ -1,17 +1,17 @@
 """Schedules in local mode, with a wall clock that the tests move."""
 
 import datetime
-import http.server
+import json
 import random
 import shutil
 import sys
-import threading
 
 sys.dont_write_bytecode = True
 from cluster_kit import ClusterCase
 from node import Node, main, run_program
+from notify_kit import Receiver
 from schedules_kit import Clock, Schedules, seconds
-from wire import LOOP, until
+from wire import until
 
 FIELDS = [(0, 59, ""), (0, 23, ""), (1, 28, ""), (1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"),
           (0, 6, "sun mon tue wed thu fri sat")]
@@ -113,33 +113,53 @@ class Local(ClusterCase):
         self.assertEqual((self.runs("a"), len(other.show("a")["recent"])), (2, 2))
 
     def test_runs_that_are_missed_skipped_refused_or_too_slow_are_announced(self) -> None:
-        received = []
-
-        class Receiver(http.server.BaseHTTPRequestHandler):
-            def do_POST(self) -> None:
-                received.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
-                self.send_response_only(204)
-                self.end_headers()
-        server = self.enterContext(http.server.HTTPServer((LOOP, 0), Receiver))
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.shutdown)
-        _, api = self.start()
-        api.ask("POST", "/notify/receivers", {"name": "ops", "url": f"http://{LOOP}:{server.server_port}/",
-                                              "on": ["failed"]})
+        (_, api), receiver = self.start(), Receiver(self)
+        api.ask("POST", "/notify/receivers", {"name": "ops", "url": receiver.listen(), "on": ["failed"]})
         api.set("long", f"{self.traced('long')}; while [ -s {self.trace} ]; do sleep 0.2; done")
         api.set("punctual", self.traced("punctual"), late_ms=10_000)
         api.set("nowhere", "true", {"labels": ["team=none"]})
         api.ask("POST", "/runbooks", {"runbooks": [
+            {"name": "unset", "job": {"command": "true", "vars": ["ABSENT"]}, "schedule": {"cron": "@hourly"}},
             {"name": "slow", "job": {"command": "sleep 60", "timeout_ms": 200}, "schedule": {"cron": "@hourly"}}]})
         due = self.clock.next_hour(20)
         for name, result in {"long": "running", "punctual": "missed", "nowhere": "not_started", "slow": "failed"}.items():
-            job = api.wait(name, due, result)["job_id"]
+            api.wait(name, due, result)
         api.wait("long", self.clock.next_hour(20), "skipped")
         self.assertEqual((self.runs("long"), self.runs("punctual")), (1, 0))
         self.trace.write_text("")
         api.wait("long", due, "done")
-        until(lambda: all(text in str(received) for text in ("was missed", "was skipped", "could not start", job)),
-              lambda: received, 90)
+        for name, text in {"long": "was skipped", "punctual": "was missed", "nowhere": "could not start", "slow": "timed out",
+                           "unset": "ABSENT"}.items():
+            receiver.wait("failed", text, runbook=name)
+
+    def test_a_job_that_was_given_up_and_returns_on_another_node_holds_back_the_next_run(self) -> None:
+        first, api = self.start()
+        worker = self.worker(first)
+        self.wait_all_see([first, worker])
+        api.set("a", f"{self.traced('a')}; while [ -s {self.trace} ]; do sleep 0.2; done", {"nodes": [worker.id]})
+        first.stop()
+        Schedules(worker.socket).wait("a", due := self.clock.next_hour(), "running")
+        file = self.folders.state / "schedules.json"
+        table = json.loads(file.read_text())
+        table["schedules"]["a"]["runs"][0]["result"] = "unknown"  # saves the wait for a takeover
+        file.write_text(json.dumps(table | {"version": table["version"] + 1}))
+        first.start()
+        self.wait_all_see([first, worker])
+        api.wait("a", self.clock.next_hour(), "skipped")
+        self.assertEqual(self.runs("a"), 1)
+        self.trace.write_text("")
+        api.wait("a", due, "done")
+
+    def test_a_run_names_the_machines_that_it_leaves_out_for_an_unknown_fact(self) -> None:
+        (facts := self.folders.path / "own").mkdir(mode=0o755)
+        (facts / "rack.json").write_text("7")
+        first, api = self.start(P2P_FACTS_DIR=str(facts))
+        worker = self.worker(first)
+        self.wait_all_see([first, worker])
+        api.set("a", "true", {"where": ["local.rack=7"]})
+        text = f"{worker.id}: left out"
+        self.assertIn(text, api.wait("a", self.clock.next_hour(), "done")["warning"])
+        self.assertIn(text, run_program(self.folders, "runbook", "ls", "--coord", f"127.0.0.1:{first.port}")[1])
 
     def test_a_missing_zone_is_a_problem_and_utc_is_not_used_instead(self) -> None:
         zone = self.folders.path / "Iceland"  # which has the time of UTC
@@ -156,6 +176,8 @@ class Local(ClusterCase):
         aside.rename(zone)
         api.wait("zoned", due, "missed")
         self.assertEqual(self.runs("zoned"), 0)
+        self.assertIn("the last run of zoned: missed", api.problems())
+        api.ask("POST", "/runbooks/zoned/resume")
         self.assertNotIn("schedule", api.problems())
 
     def test_a_restore_pauses_schedules_until_they_are_resumed(self) -> None:

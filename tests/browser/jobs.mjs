@@ -133,11 +133,15 @@ test('a runbook has a form, and its schedule can be paused', async () => {
   assert.equal(book.schedule.paused, true);
   await button(page, 'Resume').click();
   await button(page, 'Pause').waitFor();
-  book.schedule.recent = [{ due: '2024-02-29T12:00:00+01:00', result: 'missed', job_id: null, reason: 'no coordinator was running' }];
+  book.schedule.recent = [{ due: '2024-02-29T12:00:00+01:00', result: 'missed', job_id: null, reason: 'no coordinator was running', warning: 'db-2: left out' }];
   await page.route((url) => url.pathname === '/runbooks/vacuum', (route) => route.fulfill({ json: book }));
   await page.reload();
   await row(page, 'no coordinator was running').getByText('missed').waitFor();
   await row(page, 'table=users').waitFor();
+  await row(page, 'db-2: left out').waitFor();
+  await page.route('**/vacuum/resume', (route) => route.fulfill({ json: { unreachable: ['ctl-2'] } }));
+  await button(page, 'Resume').click();
+  await page.getByText('not yet reached ctl-2').waitFor();
   await checkLook(page, 'runbook');
   await close(page);
 });

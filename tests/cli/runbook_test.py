@@ -79,6 +79,16 @@ class Runbooks(CliCase):
         self.note("--dry-run")
         self.assertEqual(self.cluster.runbooks(), [])
 
+    def test_likely_mistakes_get_a_hint(self) -> None:
+        for words, hint in (("runbook run a", "run --runbook"), ("run --runbook a --param b=c", "PARAMETER=VALUE"),
+                            ("runbook show a", "runbook ls"), ("notify set ops URL", "standard input")):
+            self.refused(hint, *words.split())
+        words = ("runbook", "set", "a", "--param", "b=.")
+        self.assertNotIn("--exec", self.works(*words, "--", "echo", "$P2P_PARAM_B").err)
+        self.assertIn("no shell replaces", self.works(*words, "--exec", "--", "echo", "$P2P_PARAM_B").err)
+        self.note()
+        self.assertIn("\nprintf %s", self.works("runbook", "ls", "note").out)
+
     def test_every_kind_keeps_its_options_through_an_export(self) -> None:
         for words in ("boot --reboot --if-needed --node db-1", "fix --patch --reboot --security --timeout 2h --node db-1",
                       "line --exec -- echo -y -- run", "web --unit nginx --action reload --batch 1 --node ctl"):

@@ -8,6 +8,8 @@ import unittest
 
 sys.dont_write_bytecode = True
 from dial_out import HubCase, hub_cluster
+from machines import network_of
+from notify_kit import Receiver
 from quorum import QuorumCase, table_of
 from quorum_jobs_test import request
 from wire import until
@@ -39,7 +41,7 @@ class User:
 
     def awaits(self, job):
         path = "/jobs/" + job["job_id"]
-        until(lambda: self.asks("GET", path).json.get("ended_at"), lambda: self.asks("GET", path).text, 60)
+        until(lambda: self.asks("GET", path).json.get("ended_at"), lambda: self.asks("GET", path), 60)
         return self.does("GET", path + "?request=1")
 
 
@@ -120,6 +122,13 @@ class HelpDesk(HubCase):
         end = self.ctl.json(*rules[0], "--expires", "30d")["rule"]["expires"]
         self.assertIn(end, self.ctl.run("allow", "ls", "uma"))
         self.assertIn(end, self.ctl.run("can", *rules[0][1:]))
+        receiver = Receiver(self)
+        with network_of(self.ctl):
+            url = receiver.listen()
+        self.ann.does("POST", "/notify/receivers", {"name": "ops", "url": url, "on": ["failed"]})
+        cancelled = uma.runs("sleep", "web")["job_id"]
+        sleeper(self.web)
+        uma.awaits(uma.does("DELETE", "/jobs/" + cancelled))
         job = uma.runs("sleep", "web")
         process = sleeper(self.web)
         self.assertIn("no longer expires", self.ctl.run(*rules[0]))
@@ -132,9 +141,11 @@ class HelpDesk(HubCase):
             until(lambda: not process.exists(), "the command ends")
             until(lambda: uma.asks("POST", "/rpc/system/list_processes", {}, at=self.web).status == 403, "the rule ends")
             until(lambda: "until:" not in str(table_of(self.ctl)), "the rules are removed")
-            self.assertEqual(uma.asks("POST", "/jobs", {"runbook": "sleep"}).status, 403)
+            self.assertIn("may have expired", uma.asks("POST", "/jobs", {"runbook": "sleep"}).json["detail"])
         self.ctl.wait_nodes("ctl", "edge", "web")
         self.assertEqual(self.ann.awaits(job)["status"], "cancelled")
+        receiver.wait("failed", "access has ended", job_id=job["job_id"])
+        self.assertNotIn(cancelled, receiver.texts())
 
 
 class Takeover(QuorumCase):
@@ -148,6 +159,14 @@ class Takeover(QuorumCase):
                           "test $(hostname) != web", "select": {"nodes": ["web", one.name]}, "first": ["web"]}
         ann.sets("steps", job, params=[WORD])
         one.run("allow", "eve", "runbook:steps", "--node", "*", "--expires", "1h")
+        ann.sets("paced", {"command": "sleep 100", "batch": 2})
+        one.run("allow", "eve", "runbook:paced", "--node", "*")
+        paced = [ann.runs("paced", "web"), eve.runs("paced", one.name)]
+        third = {"runbook": "paced", "select": {"nodes": [other.name]}}
+        for at in (writer, other):
+            self.assertIn("exceed its batch", eve.asks("POST", "/jobs", third, at=at).json["detail"])
+        for each in paced:
+            ann.awaits(ann.does("DELETE", "/jobs/" + each["job_id"]))
         first = eve.runs("steps", "*", params={"word": "hers"})
         writer.stop(signal.SIGKILL)
         go.touch()

@@ -79,6 +79,15 @@ class Failover(QuorumCase):
         api(standby).wait("trim", lost, "unknown")
 
         standby.stop()
+        (mark := standby.state / "schedules.restored").write_text("a backup")
+        mark.chmod(0o600)
+        done("chown", str(standby.user), mark)
+        standby.start("coordinator")
+        until(lambda: not mark.read_text(), "a restored standby that has caught up will not pause anything")
+
+        standby.stop()
+        for verb in ("pause", "resume"):
+            self.assertIn("unreachable: hub2", hub.run("runbook", verb, "trim", code=7))
         api(hub).wait("trim", unseen := self.clock.next_hour(), "done")
         hub.stop(signal.SIGKILL)
         standby.start("coordinator", ready=False)
@@ -102,7 +111,13 @@ class Failover(QuorumCase):
         survivor.wait("trim", self.clock.next_hour(), "skipped")
         hold.unlink()
         survivor.wait("trim", first, "done")
-        survivor.wait("trim", last := self.clock.next_hour(), "done")
+
+        writer.start("coordinator")
+        self.wait_for_all()
+        writer = self.writer()
+        writer.state.chmod(0o500)  # its writes fail, as on a full disk
+        self.addCleanup(writer.state.chmod, 0o700)
+        api(self.others(writer)[0]).wait("trim", last := self.clock.next_hour(), "done")
         self.assertEqual(self.runs(), [first, last])
 
     def ten_kills_of_the_writer(self) -> None:

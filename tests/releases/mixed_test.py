@@ -415,6 +415,8 @@ class Rules(Cluster, NetworkCase):
         key = self.hub.run("user", "add", "eve", "--role", "viewer", "--api-key", "-q").strip()
         rule = ("allow", "eve", "call:system/list_processes", "--node", "*", "--expires", "1d")
         end = self.hub.json(*rule)["rule"]["expires"]
+        mark = self.web.home / "mark"
+        self.hub.run("runbook", "set", "mark", "--node", "web", "--param", "x=.+", "--", f"echo $P2P_PARAM_X >{mark}")
         self.assertIn("no effect on web", self.hub.ran("allow", "eve", "runbook:mark", "--node", "web").stderr)
         _, text = self.laptop.tool("curl", "-sk", "-H", f"Authorization: Bearer {key}", "--json", "{}",
                                    f"https://{self.hub.at}/auth/token")
@@ -426,8 +428,15 @@ class Rules(Cluster, NetworkCase):
 
         self.assertEqual([status(node, "list_processes") for node in self.nodes], [200, 403, 200])
         self.assertEqual(status(self.web, "start_command", job="x", command="true"), 403)
+        _, text = self.laptop.tool("curl", "-sk", "-H", f"Authorization: Bearer {token}", "--json",
+                                   json.dumps({"runbook": "mark", "params": {"x": "eve"}}), f"https://{self.hub.at}/jobs")
+        self.assertIn("your rules have no effect on web", text)
+        self.assertFalse(mark.exists())
+        ran = self.hub.ran("run", "--runbook", "mark", "x=root")
+        self.assertEqual(mark.exists() and mark.read_text(), ran.returncode == 0 and "root\n", ran)
         if is_first_release(self):
             return  # as a coordinator it drops all rules
+        self.assert_exit(ran)
         for program in (OLD, NEW):
             self.hub.stop()
             self.hub.program = program
@@ -439,6 +448,20 @@ class Rules(Cluster, NetworkCase):
                 self.hub.run("user", "add", "dan")  # rewrites the table
                 self.assertEqual(status(self.hub, "list_processes"), 403)
         self.assertEqual([each["expires"] for each in self.hub.json("allow", "ls")["rules"]], [end, None])
+
+    def test_schedules_can_be_stopped_while_a_coordinator_runs_the_release(self):
+        if is_first_release(self):
+            return  # it cannot be a standby
+        leap = ("runbook", "set", "leap", "--cron", "0 0 29 2 *")
+        self.hub.run(*leap, "--", "true")
+        self.extra.start("coordinator", "--coord", self.hub.at, "--join-token",
+                         self.hub.run("token", "join", "--coordinator", "-q").strip())
+        until(lambda: "earlier release" in self.hub.ran(*leap, "--dry-run", "--", "false").stderr, self.extra.text, 60)
+        self.assertIn("extra", self.hub.run("runbook", "pause", "leap", code=7))
+        self.assertIn("earlier release", self.hub.ran("runbook", "resume", "leap").stderr)
+        self.assertTrue(self.hub.json("runbook", "ls", "leap")["schedule"]["paused"])
+        self.hub.run("runbook", "rm", "leap", code=7)
+        self.assertNotIn("leap", self.hub.run("runbook", "ls"))
 
 
 class Upgrade(Cluster, NetworkCase):

@@ -49,6 +49,7 @@ export interface Job {
   nodes?: JobNode[];
 }
 export interface Plan {
+  as?: string;
   title: string;
   nodes: JobNode[];
   batches: string[][];

@@ -133,7 +133,7 @@ function missingMachine(name: string, otherwise: string): Trouble {
 function troublesOf({ severity, kind, service, nodes: where, ...row }: Reported): Trouble[] {
   const text = row.short_text ?? row.text;
   if (kind === 'missing') return where.map((name) => missingMachine(name, text));
-  const place = kind === 'schedule' || kind === 'runbook' ? 'runbooks' : service || kind === 'folder' ? 'services' : 'nodes';
+  const place = kind.startsWith('schedule') || kind === 'runbook' ? 'runbooks' : service || kind === 'folder' ? 'services' : 'nodes';
   const href = link([place, ...(service ? [service] : place === 'nodes' && where.length === 1 ? where : [])]);
   if (severity === 'warning') return [{ level: 'warn', place, href, text: t('warning', { text }) }];
   const topic = ({ disk: 'disks', unit: 'units' } as Record<string, Topic>)[kind];

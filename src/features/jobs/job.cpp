@@ -126,6 +126,7 @@ Value JobRecord::to_value(bool with_nodes) const {
   if (spec.wait_offline)
     document.set("wait_offline_until", rfc3339(awaits_until()))
         .set("offline_count", count([](const JobNode& each) { return each.is_awaited(); }));
+  if (is_automatic()) document.set("automatic", true);
   if (takeovers > 0) document.set("takeovers", takeovers);
   if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
   if (attempt > 0) document.set("attempt", attempt);
@@ -211,6 +212,7 @@ Value JobRecord::to_saved() const {
       .set("cancelled", is_cancelled)
       .set("log_end", log_end)
       .set("owes_report", owes_report)
+      .set("reported_count", reported_count)
       .set("runbook_digest", spec.runbook.digest)
       .set("group", group)
       .set("joining", is_joining)
@@ -245,8 +247,9 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.spec.is_forced = saved["force"] == Value(true);
   job.spec.waits_for_jobs = saved["wait_jobs"] == Value(true);
   job.spec.runbook.digest = text_in(saved["runbook_digest"]);
-  job.owes_report =
-      saved["owes_report"].is_null() ? job.ended_at.empty() : saved["owes_report"] == Value(true);
+  job.owes_report = saved["owes_report"].is_null() ? job.ended_at.empty() && !job.is_cancelled
+                                                   : saved["owes_report"] == Value(true);
+  job.reported_count = unsigned_in(saved["reported_count"]);
   job.attempt = unsigned_in(saved["attempt"]);
   job.is_restored = saved["restored"] == Value(true);
   job.successor = text_in(saved["successor"]);
@@ -363,6 +366,11 @@ std::vector<std::size_t> JobRecord::due() const {
     ++running;
   }
   return all;
+}
+
+std::uint64_t JobRecord::unsuccessful_count() const noexcept {
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+      nodes, [](const JobNode& each) { return each.has_ended() && each.status != JobNodeStatus::done; }));
 }
 
 bool JobRecord::is_over() const noexcept { return std::ranges::all_of(nodes, &JobNode::has_ended); }

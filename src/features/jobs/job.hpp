@@ -92,10 +92,11 @@ struct JobRecord {
   std::uint64_t takeovers = 0;  ///< how often one has
   /// Of a retry: what the next one must know of earlier attempts, which may be deleted or on another coordinator by then.
   std::map<std::string, std::string> earlier_outcomes;
-  std::uint64_t attempt = 0;  ///< orders the retries of a job
-  bool is_restored = false;   ///< from a backup, which lacks the retries that followed it
-  std::string successor;      ///< a later attempt that another coordinator has taken over
-  bool owes_report = true;    ///< NodeContext::report_failure has yet to learn of a failure
+  std::uint64_t attempt = 0;         ///< orders the retries of a job
+  bool is_restored = false;          ///< from a backup, which lacks the retries that followed it
+  std::string successor;             ///< a later attempt that another coordinator has taken over
+  bool owes_report = true;           ///< NodeContext::report_failure has yet to learn of a failure
+  std::uint64_t reported_count = 0;  ///< `unsuccessful_count` at the last report
 
   [[nodiscard]] Value to_value(bool with_nodes) const;
   /// Adds the members that the document and the plan share.
@@ -123,6 +124,7 @@ struct JobRecord {
   static void give_up(JobNode& node, std::string_view why);
   /// The waiting nodes whose commands may start now.
   [[nodiscard]] std::vector<std::size_t> due() const;
+  [[nodiscard]] std::uint64_t unsuccessful_count() const noexcept;  ///< of the nodes that have ended
   [[nodiscard]] bool is_over() const noexcept;
   /// Whether all that is left to do is on machines that are off.
   [[nodiscard]] bool only_awaits_machines() const noexcept;

@@ -9,8 +9,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::size_t max_failure_reasons = 5, max_reason_bytes = 200, max_named_machines = 5,
-                      max_listed_machines = 100;
+constexpr std::size_t max_failure_reasons = 5, max_reason_bytes = 200, max_named_machines = 5;
 
 /// JobNode::error may quote output, unless it is about a command that has not started.
 std::string failure_reason(const JobRecord& job, const JobNode& node) {
@@ -18,8 +17,11 @@ std::string failure_reason(const JobRecord& job, const JobNode& node) {
   if (node.certainty == Certainty::lost) return "unreachable, outcome unknown";
   if (node.certainty == Certainty::unknown) return "outcome unknown";
   if (node.status == JobNodeStatus::unreachable) return "unreachable, not run";
+  constexpr std::int64_t not_installed = 5;  // as an exit status of systemctl
+  const bool is_unit = std::holds_alternative<UnitJob>(job.spec.work);
+  if (is_unit && node.return_code == not_installed) return "no such unit";
   if (node.certainty != Certainty::ran)
-    return node.error.empty() || !std::holds_alternative<CommandJob>(job.spec.work)
+    return node.error.empty() || !(is_unit || std::holds_alternative<CommandJob>(job.spec.work))
                ? "not run"
                : shortened(node.error, max_reason_bytes);
   if (job.timeout().count() > 0 && node.duration_ms >= job.timeout().count()) return "timed out";
@@ -30,15 +32,17 @@ std::string failure_reason(const JobRecord& job, const JobNode& node) {
 }  // namespace
 
 bool has_unreported_failure(const JobRecord& job) {
-  if (!job.owes_report || job.status == JobStatus::running || job.status == JobStatus::done) return false;
-  return job.is_automatic() ? job.by.subject.starts_with("schedule:") : job.status != JobStatus::cancelled;
+  if (!job.owes_report || job.status == JobStatus::done) return false;
+  if (job.is_automatic() && job.by.subject.starts_with("notify:")) return false;
+  const std::uint64_t count = job.unsuccessful_count();
+  return count > 0 && count != job.reported_count;
 }
 
 FailedWork failure_of(const JobRecord& job) {
   std::map<std::string, std::vector<std::string>> by_reason;
   std::vector<std::string> failed;
   for (const JobNode& node : job.nodes)
-    if (node.status != JobNodeStatus::done && node.status != JobNodeStatus::skipped)
+    if (node.has_ended() && node.status != JobNodeStatus::done && node.status != JobNodeStatus::skipped)
       by_reason[failure_reason(job, node)].push_back(failed.emplace_back(node.id));
   const std::string kind(kind_of(job.spec).name()), &runbook = job.spec.runbook.name;
   const auto skipped =
@@ -51,6 +55,13 @@ FailedWork failure_of(const JobRecord& job) {
     if (++count <= max_failure_reasons) text += "; " + names_text(nodes, max_named_machines) + ": " + reason;
   if (by_reason.size() > max_failure_reasons) text += "; and other reasons";
   if (skipped > 0) text += fmt::format("; {} skipped (stopped by {})", skipped, job.stopped_by);
+  if (job.status == JobStatus::cancelled && job.owes_report)
+    text += "; its user's access has ended, or a service has cancelled it";
+  std::string id = "job:" + job.id;
+  if (job.only_awaits_machines()) {
+    id += fmt::format(":{}", failed.size());
+    text += "; it still waits for machines that are off";
+  }
   Value details{{"job_id", job.id},
                 {"kind", kind},
                 {"by", job.by.subject},
@@ -58,8 +69,7 @@ FailedWork failure_of(const JobRecord& job) {
                 {"failed_count", failed.size()},
                 {"skipped_count", skipped}};
   if (!runbook.empty()) details.set("runbook", runbook);
-  failed.resize(std::min(failed.size(), max_listed_machines));
-  return {"job:" + job.id, std::move(text), details.set("nodes", string_array(failed))};
+  return {std::move(id), std::move(text), details.set("nodes", string_array(failed))};
 }
 
 }  // namespace p2p

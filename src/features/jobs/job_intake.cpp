@@ -19,6 +19,23 @@ constexpr std::size_t max_job_key = 255;
 
 std::string short_hash(const Value& value) { return hex(as_text(sha256(json::dump(value)))).substr(0, 32); }
 
+/// A runbook's batch also limits its jobs together, or one job per machine would bypass it.
+Result<void> check_runbook_batch(const JobRecord& job, const Value& others) {
+  std::uint64_t machines = job.nodes.size();
+  for (const Value& other : others.as_array()) {
+    if (other["runbook"] != Value(job.spec.runbook.name) || other["status"] != Value("running")) continue;
+    const std::uint64_t left = unsigned_in(other["total_count"]) - unsigned_in(other["success_count"]) -
+                               unsigned_in(other["failed_count"]) - unsigned_in(other["offline_count"]);
+    machines += left;
+    if (left > 0 && machines > job.batch_size())
+      return fail(
+          Errc::conflict,
+          "runbook " + job.spec.runbook.name + ": its job " + text_in(other["job_id"]) +
+              " is still running, and another one would exceed its batch; try again when it has ended");
+  }
+  return {};
+}
+
 }  // namespace
 
 /// One call of `submit`. Each waiting step keeps it alive.
@@ -31,7 +48,14 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
         spec_(std::move(spec)),
         nodes_(std::move(nodes)),
         origin_(std::move(origin)),
-        done_(std::move(done)) {}
+        done_(std::move(done)) {
+    if (spec_.runbook.name.empty()) return;
+    request_hash_ = short_hash(runbook_request(spec_));
+    if (Result<JobSpec> whole = intake.from_runbook(spec_, origin_.by))
+      spec_ = *std::move(whole);
+    else
+      expanded_ = fail(whole.error());
+  }
 
   void begin() {
     if (auto valid = check_request(); !valid) return finish(fail(valid.error()));
@@ -40,7 +64,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     if (const auto [busy, is_first] = intake_.busy_keys_.try_emplace(key); !is_first)
       return busy->second.push_back([self = shared_from_this()] { self->begin(); });
     key_ = key;
-    request_hash_ = short_hash(spec_.runbook.name.empty() ? saved_request(spec_) : runbook_request(spec_));
+    if (request_hash_.empty()) request_hash_ = short_hash(saved_request(spec_));
     intake_.keys_.find(key_, then([this](const auto& claim) { claim ? repeat(*claim) : select(); }));
   }
 
@@ -89,7 +113,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   [[nodiscard]] Result<void> check_request() {
-    if (auto completed = complete_job_spec(spec_); !completed) return completed;
+    if (auto completed = complete_job_spec(spec_); !completed && expanded_) return completed;
     const Leadership& leadership = parts_.leadership;
     if (origin_.key.size() > max_job_key) return invalid_job("key: longer than 255 bytes");
     if (!origin_.key.empty() && leadership.is_standby() && !leadership.store().is_shared())
@@ -98,7 +122,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
         !allowed && std::as_const(spec_.select)["nodes"] != Value::array({parts_.peers.self()}))
       return allowed;
     if (std::string missing = system_service::missing_value_error(spec_.env, spec_.env);
-        !missing.empty() && !spec_.is_dry_run)
+        !missing.empty() && expanded_ && !spec_.is_dry_run)
       return invalid_job(std::move(missing));
     return {};
   }
@@ -136,6 +160,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void select() {
+    if (!expanded_) return finish(fail(expanded_.error()));
     const auto has_labels = [](const Value& each) {
       return each["labels"].is_string() || each["labels"].size() > 0;
     };
@@ -188,7 +213,8 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     reserved_ = *std::move(reserved);
     if (!traits_of(spec_).has_rivals) return claim_key();
     list_others(then([this](const Value& others) {
-      then([this] { claim_key(); })(kind_of(spec_).check_rivals(spec_, others));
+      then([this] { claim_key(); })(spec_.runbook.name.empty() ? kind_of(spec_).check_rivals(spec_, others)
+                                                               : check_runbook_batch(*reserved_, others));
     }));
   }
 
@@ -276,8 +302,11 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void list_others(NodeDone done) {
+    // A user with a rule would see only her own jobs.
+    const CallerPtr by =
+        spec_.runbook.name.empty() ? origin_.by : automatic_caller("runbook:" + spec_.runbook.name);
     ask_keepers(
-        parts_.peers, parts_.leadership, *origin_.by, "list_jobs", Value::object(),
+        parts_.peers, parts_.leadership, *by, "list_jobs", Value::object(),
         then([this, reply = std::make_shared<NodeDone>(std::move(done))](const KeeperResponses& found) {
           Array all = jobs_.list();
           for (const Value& list : found.results)
@@ -344,6 +373,8 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   const JobOrigin origin_;
   NodeDone done_;
   std::string key_, request_hash_;
+  Result<void>
+      expanded_;  // its error waits until the key is looked up, since the runbook may have been edited
   int lookups_ = 0;
   std::shared_ptr<JobRecord> reserved_;
   Value remarks_ = Value::object();  // further members of the response
@@ -373,9 +404,7 @@ Result<JobSpec> JobIntake::from_runbook(const JobSpec& request, const CallerPtr&
 }
 
 void JobIntake::start(JobSpec spec, std::vector<std::string> nodes, JobOrigin origin, NodeDone done) {
-  Result<JobSpec> whole = spec.runbook.name.empty() ? std::move(spec) : from_runbook(spec, origin.by);
-  if (!whole) return done(fail(whole.error()));
-  std::make_shared<Submission>(*this, *std::move(whole), std::move(nodes), std::move(origin), std::move(done))
+  std::make_shared<Submission>(*this, std::move(spec), std::move(nodes), std::move(origin), std::move(done))
       ->begin();
 }
 

@@ -385,6 +385,37 @@ TEST(JobIntake, a_failure_is_reported_once_it_can_be_saved_also_after_a_restart)
   EXPECT_TRUE(JobRecord::from_saved(of_earlier_release.set("ended_at", nullptr)).value().owes_report);
 }
 
+TEST(JobIntake, a_failure_is_reported_once_while_the_job_waits_for_a_machine_that_is_off) {
+  TestKeeper keeper;
+  keeper.cluster.rows.push_back(FakeCluster::row("laptop", "dead"));
+  JobSpec spec = trim_disks;
+  spec.select = selection_of({"web-1", "laptop"});
+  spec.wait_offline = 1min;
+  ASSERT_TRUE(keeper.submit(spec));
+  keeper.respond(Value());  // to the probe
+  keeper.exit_with_3();
+  keeper.restart();
+  keeper.pass(2s);
+  EXPECT_THAT(
+      keeper.reported,
+      testing::ElementsAre(testing::HasSubstr("1 of 2 machines; web-1: exit status 3; it still waits")));
+  keeper.pass(90s);
+  EXPECT_THAT(keeper.reported, testing::ElementsAre(testing::_, testing::HasSubstr("laptop: unreachable")));
+}
+
+TEST(JobIntake, a_report_has_the_cause_and_all_failed_machines) {
+  JobRecord job;
+  job.spec = restart_shop;
+  job.nodes.resize(300);
+  for (JobNode& node : job.nodes) {
+    node.status = JobNodeStatus::failed;
+    node.return_code = 5;
+  }
+  const FailedWork work = failure_of(job);
+  EXPECT_EQ(work.details["nodes"].size(), 300U);
+  EXPECT_THAT(work.text, testing::HasSubstr("no such unit"));
+}
+
 TEST(JobIntake, each_schedule_has_its_own_history_and_the_job_of_a_notification_is_not_reported) {
   TestKeeper keeper;
   std::vector<std::string> subjects{"root", "schedule:monthly", "notify:mail"};

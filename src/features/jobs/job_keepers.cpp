@@ -158,6 +158,14 @@ CallerPtr with_job_method(const Caller& by, std::string_view method) {
   return caller;
 }
 
+CallerPtr automatic_caller(std::string subject) {
+  auto caller = std::make_shared<Caller>();
+  caller->subject = std::move(subject);
+  caller->role = Role::admin;
+  caller->expires = WallTime::max();
+  return caller;
+}
+
 void ask_keepers(Peers& peers, const Leadership& leadership, const Caller& by, std::string_view method,
                  Value params, std::function<void(Result<KeeperResponses>)> done) {
   std::vector<std::string> nodes =

@@ -31,6 +31,8 @@ struct KeeperResponses {
 /// Calls a method of `system` that only reads, on all other nodes that may keep jobs for the cluster.
 void ask_keepers(Peers& peers, const Leadership& leadership, const Caller& by, std::string_view method,
                  Value params, std::function<void(Result<KeeperResponses>)> done);
+/// An administrator without a token, for work in the cluster's own name.
+[[nodiscard]] CallerPtr automatic_caller(std::string subject);
 /// The caller, who may also call this method of `system`. The scopes for the request must have been checked.
 [[nodiscard]] CallerPtr with_job_method(const Caller& by, std::string_view method);
 

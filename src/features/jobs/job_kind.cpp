@@ -22,6 +22,7 @@ JobTraits traits_of(const JobSpec& spec) {
   if (spec.waits_for_jobs) traits.coordinator_level = std::max(traits.coordinator_level, patch_level);
   if (spec.runbook.name.empty()) return traits;
   traits.right = {.action = Action::runbook, .object = spec.runbook.name};
+  traits.has_rivals = spec.batch.has_value();
   traits.coordinator_level = std::max(traits.coordinator_level, runbook_level);
   return traits;
 }

@@ -9,6 +9,7 @@
 #include "fleet/broadcast_options.hpp"
 #include "jobs/job_kind.hpp"
 #include "jobs/runbooks/runbook.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -190,6 +191,9 @@ Result<void> check_known_members(const Value& object, std::span<const std::strin
     Error error(Errc::invalid_request, "unknown member " + member.first.substr(0, 64));
     if (const std::string close = nearest(member.first, known); !close.empty())
       error.with("hint", "did you mean " + close + "?");
+    else
+      error.with("hint", "expected " +
+                             names_text(std::vector<std::string>(known.begin(), known.end()), known.size()));
     return fail(std::move(error));
   }
   return {};

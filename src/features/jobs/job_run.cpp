@@ -99,9 +99,12 @@ void JobRun::fail_nodes_without_env() {
   }
 }
 
-void JobRun::cancel() {
+void JobRun::cancel(bool is_reported) {
   job_.is_cancelled = true;
-  if (job_.ended_at.empty() && job_.stopped_by.empty()) job_.stopped_by = "cancel";
+  if (job_.ended_at.empty() && job_.stopped_by.empty()) {
+    job_.stopped_by = "cancel";
+    job_.owes_report = is_reported;
+  }
   for (const auto& command : commands_)
     if (command != nullptr) command->cancel();
   proceed();
@@ -127,7 +130,8 @@ bool JobRun::save_successor(const std::string& id) {
 }
 
 void JobRun::settle_report() {
-  job_.owes_report = false;
+  job_.owes_report = is_running();
+  job_.reported_count = job_.unsuccessful_count();
   needs_save_ = true;
   flush();
 }

@@ -59,8 +59,8 @@ class JobRun final : private RemoteCommandListener {
   [[nodiscard]] Result<void> recover_output(std::string_view rows);
   /// Looks for the machines that the job waits for. Call it once a second.
   void tick();
-  void cancel();
-  /// Clears JobRecord::owes_report.
+  void cancel(bool is_reported = true);
+  /// The failures so far have been reported.
   void settle_report();
   /// Sets JobRecord::successor. Call it until it returns true, which means that it is on disk.
   [[nodiscard]] bool save_successor(const std::string& id);

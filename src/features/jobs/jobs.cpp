@@ -139,7 +139,8 @@ void Jobs::tick() {
 }
 
 bool Jobs::awaits_report(const JobRun& run) const {
-  return parts_.report_failure && !run.is_running() && has_unreported_failure(run.job());
+  return parts_.report_failure && (!run.is_running() || run.job().only_awaits_machines()) &&
+         has_unreported_failure(run.job());
 }
 
 /// The duty is saved with the job, so after a crash a failure may be reported twice, but is never lost.
@@ -435,23 +436,20 @@ std::shared_ptr<system_service::JobRows> Jobs::read(const std::string& job, syst
   return std::make_shared<JobReading>(run_of(job).feed(), std::move(query));
 }
 
-Value Jobs::cancel(const std::string& job) {
+Value Jobs::cancel(const std::string& job, bool is_reported) {
   JobRun& run = run_of(job);
   if (is_stopping_)
     throw Error(Errc::draining,
                 "the job was not cancelled: the node that stores it is stopping; try again when that node "
                 "has restarted");
-  run.cancel();
+  run.cancel(is_reported);
   return run.document(true);
 }
 
-/// Nobody needs to be told that a person has cancelled a scheduled job.
+/// Nobody needs to be told that a person has cancelled a job, or a service its own.
 Value Jobs::cancel(const Context& call, const std::string& job) {
-  Value document = cancel(job);
-  if (JobRun& run = run_of(job); run.job().is_automatic() && run.job().stopped_by == "cancel" &&
-                                 !caller_behind(call)->subject.starts_with("service:"))
-    run.settle_report();
-  return document;
+  const CallerPtr by = caller_behind(call);
+  return cancel(job, by->subject.starts_with("service:") && !is_job_of(*by, job));
 }
 
 std::shared_ptr<const void> Jobs::when_revoked(const Context& call, const Value& credential,

@@ -109,7 +109,7 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] Value request_of(const std::string& job) const override;
   [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
                                                               system_service::JobQuery query) override;
-  Value cancel(const std::string& job);
+  Value cancel(const std::string& job, bool is_reported = true);
   Value cancel(const Context& call, const std::string& job) override;
   [[nodiscard]] Value shown_request(const std::string& job) const override {
     return run_of(job).job().shown_request();

@@ -2,6 +2,7 @@
 
 #include "hosting/service_actions.hpp"
 #include "jobs/job_failure.hpp"
+#include "jobs/job_keepers.hpp"
 #include "jobs/node_detached.hpp"
 #include "jobs/runbooks/runbooks.hpp"
 #include "model/rights.hpp"
@@ -75,17 +76,16 @@ class JobsFeature final : public Feature, public JobSubmitter {
     intake_.submit(std::move(spec), std::move(origin), std::move(done));
   }
   void run_runbook(const std::string& name, const std::string& subject, Value env, NodeDone done) override {
-    const auto by = std::make_shared<Caller>();
-    by->subject = subject;
-    by->role = Role::admin;
-    submit({.env = std::move(env), .runbook = {name}}, {.by = by}, std::move(done));
+    submit({.env = std::move(env), .runbook = {name}}, {.by = automatic_caller(subject)}, std::move(done));
   }
   [[nodiscard]] std::optional<Result<void>> outcome_of_job(const std::string& job) const override {
     const JobRecord* const record = jobs_.record_of(job);
     if (record == nullptr) return fail(no_such_job(job));
     if (record->status == JobStatus::running) return std::nullopt;
-    return record->status == JobStatus::done ? Result<void>()
-                                             : fail(Errc::method_failed, failure_of(*record).text);
+    // One machine is enough: a retry would make it deliver its message again.
+    return record->unsuccessful_count() < record->nodes.size()
+               ? Result<void>()
+               : fail(Errc::method_failed, failure_of(*record).text);
   }
   [[nodiscard]] Result<void> check_runbook(const std::string& name, bool takes_env) override {
     if (const auto found = runbooks_.find(name); !found) return fail(found.error());

@@ -62,13 +62,12 @@ class CoordinatorTable {
   }
   /// As in ReplicatedTable. A standby copies the table after the next tick.
   [[nodiscard]] Result<void> commit(const Edit& edit) { return table_.commit(edit); }
-  /// For the changes of users: also waits for the other coordinators.
-  void propose(const Edit& edit, Replication::Confirmed done) {
-    if (auto kept = check_coordinators(); !kept) return done(fail(kept.error()));
+  /// For the changes of users: also waits for the other coordinators. `is_urgent`: one of an earlier release does not
+  /// prevent the change, and counts as unreachable.
+  void propose(const Edit& edit, Replication::Confirmed done, bool is_urgent = false) {
+    if (auto kept = check_coordinators(); !kept && !is_urgent) return done(fail(kept.error()));
     table_.propose(edit, std::move(done));
   }
-
- private:
   [[nodiscard]] Result<void> check_coordinators() const {
     const ClusterViewPtr view = peers_.members();
     for (const std::string& id : leadership_.other_coordinators())
@@ -78,6 +77,8 @@ class CoordinatorTable {
                                         name_ + "; upgrade it");
     return {};
   }
+
+ private:
   [[nodiscard]] Result<void> reissue() {
     constexpr std::uint64_t versions_to_skip = 1000;  // more than a writer that was cut off has made
     if (file_.version() == 0) return {};

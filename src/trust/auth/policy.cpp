@@ -41,7 +41,10 @@ Result<void> check_access(const RoutePolicy& route, const Caller& caller, Action
   if (!role_fits && (route.rules & held) == 0) {
     return fail(Errc::forbidden,
                 "this requires the " + std::string(role_name(route.min_role)) +
-                    " role, but the token has the " + std::string(role_name(caller.role)) + " role",
+                    " role, but the token has the " + std::string(role_name(caller.role)) + " role" +
+                    (route.rules != 0 && caller.user_id != 0
+                         ? ", and no rule allows it; a rule may have expired or been removed"
+                         : ""),
                 Value{{"reason", "role"}});
   }
   if (!route.scope.empty() && !caller.has_scope(route.scope)) return fail(missing_scope(route.scope, caller));

@@ -67,10 +67,6 @@ void read_subject(const Value& value, TokenRequest& request, ValidationErrors& p
     problems.add("node_id", "must not contain control characters", value);
   } else if (request.subject.starts_with("service:")) {
     problems.add("node_id", "must not start with 'service:', which is reserved for services", value);
-  } else if (request.subject.starts_with("schedule:") || request.subject.starts_with("notify:")) {
-    problems.add(
-        "node_id",
-        "must not start with 'schedule:' or 'notify:', which are reserved for the cluster's own jobs", value);
   }
 }
 

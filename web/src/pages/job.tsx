@@ -66,7 +66,7 @@ function Overview({ job }: { job: Job }) {
     <>
       {job.runbook && <p><a href={link(['runbooks', job.runbook])}>{job.title}</a></p>}
       {job.name && !job.runbook && job.kind !== 'upgrade' && <p><b>{job.title}</b></p>}
-      <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.kind === 'upgrade' ? job.title : job.command}</pre>
+      {!(job.runbook && job.command === job.title) && <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.kind === 'upgrade' ? job.title : job.command}</pre>}
       <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: ended.length - other, other, by: job.by, at: dateAndTime(job.started_at) })}</p>
       {job.as && <p>{t('account', { account: job.as })}</p>}
       {job.stopped_by === 'max_failures' && <p class="note warn">{t('stopped')}</p>}

@@ -23,11 +23,13 @@ const t = texts({
     title: 'Runbooks', role: 'Runbooks require the admin role or a rule.', none: 'There are no runbooks.', name: 'Name', about: 'Description', schedule: 'Schedule', next: 'Next run (your time)', last: 'Last scheduled run',
     paused: 'Paused by {by}', pause: 'Pause', resume: 'Resume', due: 'Due', result: 'Result', job: 'Job', jobs: 'Jobs', reason: 'Reason', never: 'No run has been due yet.', pattern: 'must match', nodes: 'Nodes',
     among: 'Leave empty for all of:', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition',
+    lacking: 'The change has not yet reached {nodes}.',
   },
   ru: {
     title: 'Сценарии', role: 'Для сценариев нужна роль admin или правило.', none: 'Сценариев нет.', name: 'Имя', about: 'Описание', schedule: 'Расписание', next: 'Следующий запуск (ваше время)', last: 'Последний по расписанию',
     paused: 'Приостановлено: {by}', pause: 'Приостановить', resume: 'Возобновить', due: 'Время', result: 'Результат', job: 'Задание', jobs: 'Задания', reason: 'Причина', never: 'Запусков пока не было.', pattern: 'по шаблону', nodes: 'Узлы',
     among: 'пусто — все из:', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение',
+    lacking: 'Изменение ещё не дошло до {nodes}.',
   },
 });
 
@@ -36,6 +38,7 @@ interface Run {
   result: string;
   job_id: string | null;
   reason: string | null;
+  warning: string | null;
 }
 interface Schedule {
   cron: string;
@@ -68,7 +71,7 @@ export function Runbooks() {
     { id: 'about', title: t('about'), value: (book) => book.description ?? '', cell: (book) => <span class="wrap">{book.description}</span> },
     { id: 'schedule', title: t('schedule'), value: ({ schedule }) => schedule && `${schedule.cron} ${schedule.zone}` },
     { id: 'next', title: t('next'), value: ({ schedule }) => Date.parse(schedule?.next[0] ?? '') || null, cell: ({ schedule }) => schedule && <>{nextOf(schedule)} <span class="wrap bad">{schedule.problem}</span></> },
-    { id: 'last', title: t('last'), value: ({ schedule }) => schedule?.recent[0]?.result ?? '', cell: ({ schedule }) => schedule?.recent[0] && <Status of={schedule.recent[0].result} /> },
+    { id: 'last', title: t('last'), value: ({ schedule }) => schedule?.recent[0]?.result ?? '', cell: ({ schedule }) => schedule?.recent[0] && <><Status of={schedule.recent[0].result} /> <span class="wrap warn">{schedule.recent[0].warning}</span></> },
   ];
   const empty = <Empty title={t('none')}><CommandLine command="p2p_admin runbook set uptime -- uptime" /></Empty>;
   return (
@@ -140,16 +143,17 @@ function Starter({ book }: { book: Runbook }) {
 
 function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Schedule; changed: () => void }) {
   const [error, setError] = useState<unknown>(null);
+  const [lacking, setLacking] = useState<string[]>([]);
   const verb = schedule.paused ? 'resume' : 'pause';
   const toggle = () => {
     setError(null);
-    post(path`/runbooks/${book.name}/${verb}`, {}).then(changed, setError);
+    post<{ unreachable: string[] }>(path`/runbooks/${book.name}/${verb}`, {}).then((change) => setLacking(change.unreachable)).then(changed, setError);
   };
   const columns: Column<Run>[] = [
     { id: 'due', title: t('due'), value: (run) => Date.parse(run.due), cell: (run) => dateAndTime(run.due) },
     { id: 'result', title: t('result'), value: (run) => run.result, cell: (run) => <Status of={run.result} /> },
     { id: 'job', title: t('job'), value: (run) => run.job_id, cell: ({ job_id: id }) => (id && book.job ? <a href={link(['run', id])}>{id}</a> : id) },
-    { id: 'reason', title: t('reason'), value: (run) => run.reason, cell: (run) => <span class="wrap long">{run.reason}</span> },
+    { id: 'reason', title: t('reason'), value: (run) => run.reason, cell: (run) => <span class="wrap long">{run.reason} {run.warning}</span> },
   ];
   return (
     <section>
@@ -159,6 +163,7 @@ function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Sc
         <div><dt>{t('next')}</dt><dd>{nextOf(schedule)}</dd></div>
       </dl>
       {schedule.problem && <p class="note bad">{schedule.problem}</p>}
+      {lacking.length > 0 && <p class="note warn">{t('lacking', { nodes: lacking.join(', ') })}</p>}
       <p><ActButton needs="admin" onClick={toggle}>{t(verb)}</ActButton></p>
       {error !== null && <ProblemBox error={error} />}
       <Table label={t('schedule')} rows={schedule.recent} columns={columns} id={(run) => run.due + run.result} empty={<p class="mute">{t('never')}</p>} />

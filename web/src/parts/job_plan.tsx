@@ -46,7 +46,7 @@ function Details({ plan, variables }: { plan: Plan; variables: string[] }) {
   const { request, batches, left_unknown: left = [] } = plan;
   const reached = new Set(batches.flat());
   const off = plan.nodes.map((node) => node.node_id).filter((id) => !reached.has(id));
-  const options = [[t('arguments'), request.arguments?.map(quoted).join(' ')], [t('folder'), request.working_dir], [t('account'), request.as], [t('failures'), plan.max_failures?.toString()]];
+  const options = [[t('arguments'), request.arguments?.map(quoted).join(' ')], [t('folder'), request.working_dir], [t('account'), request.as ?? plan.as], [t('failures'), plan.max_failures?.toString()]];
   return (
     <>
       <p><code class="wrap">{plan.title}</code></p>

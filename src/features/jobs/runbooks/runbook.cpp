@@ -97,7 +97,8 @@ Result<Runbook> Runbook::read(const Value& definition) {
     return invalid_job("description: expected a string of at most 1,024 bytes");
   if (!runbook.job.is_object()) return invalid_job("job: expected an object, as for POST /jobs");
   if (!rows.is_null() && (!rows.is_array() || rows.size() > max_params))
-    return invalid_job("params: expected a list of at most 16 parameters");
+    return invalid_job(
+        "params: expected a list of at most 16 parameters; in TOML, one [[NAME.params]] for each");
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const Result<Param> param = read_runbook_param(rows[i]);
     if (!param) return fail(param.error());
@@ -146,6 +147,8 @@ Result<void> Runbook::check() const {
 }
 
 Result<JobSpec> Runbook::expand(const JobSpec& request) const {
+  constexpr std::chrono::minutes time_for_event{5};  // the receiver's later messages wait for this job
+  if (!unreadable.is_null()) return fail(Errc::conflict, description);
   std::string text;
   json::write_normalised(job, text);
   const std::string digest = hex(as_text(sha256(text)));
@@ -155,8 +158,11 @@ Result<JobSpec> Runbook::expand(const JobSpec& request) const {
   const Result<Value> values = runbook_values(params, request.runbook.params);
   Result<JobSpec> spec = values ? read_job_spec(job) : fail(values.error());
   if (!spec) return spec;
-  if (!request.env.is_null() && !std::holds_alternative<CommandJob>(spec->work))
-    return invalid_job("only a command or a script can receive an event");
+  if (!request.env.is_null()) {
+    if (!std::holds_alternative<CommandJob>(spec->work) || spec->wait_offline)
+      return invalid_job("only a command or a script without --wait-offline can receive an event");
+    if (spec->timeout <= std::chrono::seconds(0)) spec->timeout = time_for_event;
+  }
   spec->runbook = {name, *values, digest, std::exchange(spec->select, request.select)};
   spec->env = request.env;
   spec->retry_of = request.retry_of;

@@ -26,8 +26,9 @@ struct Runbook {
   std::vector<Param> params{};
   std::optional<ScheduleSpec> schedule{};
   std::string updated_by{}, updated_at{};
+  Value unreadable{};  ///< a later release's definition, which is only kept; `description` then has the error
 
-  /// Checks only types and sizes, so that one job of a later release does not make a whole table unreadable.
+  /// Checks only types and sizes.
   [[nodiscard]] static Result<Runbook> read(const Value& definition);
   [[nodiscard]] Value definition() const;
   /// Checks the job, the patterns and the defaults.

@@ -23,7 +23,7 @@ Result<Value> runbook_row(Runbooks& runbooks, const ApiContext& api, const Calle
   const auto admitted = api.runner.rights().admit(by, {.action = Action::runbook, .object = name}, {});
   const Result<const Runbook*> runbook = admitted ? runbooks.find(name) : fail(admitted.error());
   if (!runbook) return fail(runbook.error());
-  return runbooks.describe(Runbook(**runbook), *by);
+  return runbooks.describe(**runbook, *by);
 }
 
 Result<Value> runbook_list(Runbooks& runbooks, const ApiContext& api, const CallerPtr& by, bool is_export) {
@@ -31,11 +31,11 @@ Result<Value> runbook_list(Runbooks& runbooks, const ApiContext& api, const Call
     return fail(allowed.error());
   const Result<const RunbookTable*> table = runbooks.table();
   if (!table) return fail(table.error());
-  const Value all = (*table)->exported();
+  if (is_export) return (*table)->exported();
   Array rows;
-  for (const Value& each : all["runbooks"].as_array())
-    if (auto row = is_export ? each : runbook_row(runbooks, api, by, each["name"].as_string()))
-      rows.push_back(*std::move(row));
+  for (const auto& [name, runbook] : (*table)->runbooks)
+    if (api.runner.rights().admit(by, {.action = Action::runbook, .object = name}, {}))
+      rows.push_back(runbooks.describe(runbook, *by));
   return Value{{"runbooks", std::move(rows)}};
 }
 

@@ -25,19 +25,35 @@ Result<void> check_runbook_limits(const RunbookTable& table) {
   return {};
 }
 
+/// It keeps its schedule, so that a pause lasts and each due time is reported.
+Runbook unreadable_runbook(const Value& definition, const Error& error) {
+  Runbook runbook{.name = text_in(definition["name"]),
+                  .description = "this release cannot read it (" + error.message() +
+                                 "); upgrade the coordinator, or set it again",
+                  .job = Value::object(),
+                  .unreadable = definition};
+  if (const Value& times = definition["schedule"]; !times.is_null())
+    runbook.schedule = ScheduleSpec{text_in(times["cron"]), text_in(times["zone"])};
+  return runbook;
+}
+
+Value stored_definition(const Runbook& runbook) {
+  return runbook.unreadable.is_null() ? runbook.definition() : runbook.unreadable;
+}
+
 }  // namespace
 
 Value RunbookTable::exported() const {
   Array all;
-  for (const auto& [name, runbook] : runbooks) all.push_back(runbook.definition());
+  for (const auto& [name, runbook] : runbooks) all.push_back(stored_definition(runbook));
   return Value{{"runbooks", std::move(all)}};
 }
 
 std::string RunbookTable::serialise() const {
   Array all;
   for (const auto& [name, runbook] : runbooks)
-    all.push_back(
-        Value{{"definition", runbook.definition()}, {"by", runbook.updated_by}, {"at", runbook.updated_at}});
+    all.push_back(Value{
+        {"definition", stored_definition(runbook)}, {"by", runbook.updated_by}, {"at", runbook.updated_at}});
   return json::dump(Value{{"version", version}, {"runbooks", std::move(all)}});
 }
 
@@ -48,7 +64,8 @@ Result<RunbookTable> RunbookTable::parse(std::string_view text) {
   RunbookTable table{unsigned_in(document["version"])};
   for (const Value& row : document["runbooks"].as_array()) {
     Result<Runbook> runbook = Runbook::read(row["definition"]);
-    if (!runbook) return damaged;
+    if (!runbook) runbook = unreadable_runbook(row["definition"], runbook.error());
+    if (runbook->name.empty()) return damaged;
     runbook->updated_by = text_in(row["by"]);
     runbook->updated_at = text_in(row["at"]);
     table.runbooks.emplace(runbook->name, *runbook);

@@ -20,11 +20,7 @@ constexpr TableSpec runbook_table_spec{
 Runbooks::Runbooks(NodeContext& node, const Jobs& jobs)
     : node_(node),
       table_(node.peers, node.leadership, node.log, node.state, runbook_table_spec, "runbooks"),
-      scheduler_(node, jobs,
-                 {std::bind_front(&Runbooks::schedules, this),
-                  [&node](const std::string& name, CallerPtr by, NodeDone done) {
-                    node.jobs->submit({.runbook = {name}}, {.by = std::move(by)}, std::move(done));
-                  }}) {}
+      scheduler_(node, jobs, std::bind_front(&Runbooks::schedules, this)) {}
 
 void Runbooks::tick() {
   if (node_.is_stopping) return;
@@ -35,6 +31,9 @@ void Runbooks::tick() {
 std::vector<FeatureProblem> Runbooks::problems() const {
   std::vector<FeatureProblem> all = scheduler_.problems();
   if (std::string text = table_.problem(); !text.empty()) all.push_back({"runbook", std::move(text)});
+  for (const auto& [name, runbook] : table_.snapshot().runbooks)
+    if (!runbook.unreadable.is_null())
+      all.push_back({"runbook", "runbook " + name + ": " + runbook.description});
   return all;
 }
 
@@ -120,28 +119,13 @@ Result<Value> Runbooks::plan(const RunbookChange& change) {
     }
   RunbookTable trial = table_.snapshot();
   Result<Value> outcome = change.apply(trial, {}, {});
-  if (outcome)
-    outcome->set("warnings", rule_warnings(*outcome))
-        .set("next", std::move(next))
-        .set("dry_run", change.is_dry_run);
-  return outcome;
-}
-
-/// A rule outlasts its runbook, and applies to the next one of that name.
-Array Runbooks::rule_warnings(const Value& outcome) const {
-  Array warnings;
-  for (const auto& [user, holder] : node_.peers.rights().holders())
-    for (const Rule& rule : holder.rules) {
-      if (rule.kind() != Action::runbook) continue;
-      const std::string name = rule.action.substr(rule.action.find(':') + 1);
-      if (std::ranges::count(outcome["added"].as_array(), Value(name)) > 0)
-        warnings.emplace_back(fmt::format("rule {} already lets {} run {}", rule.id, user, name));
-      if (std::ranges::count(outcome["removed"].as_array(), Value(name)) > 0)
-        warnings.emplace_back(fmt::format(
-            "rule {0} would let {1} run a new runbook named {2}; remove it with `p2p_admin allow rm {0}`",
-            rule.id, user, name));
-    }
-  return warnings;
+  if (!outcome) return outcome;
+  // It must always be possible to stop a schedule.
+  const Value& names = *outcome;
+  const bool only_removes =
+      names["removed"].size() > 0 && names["added"].size() + names["changed"].size() == 0;
+  if (auto kept = table_.check_coordinators(); !kept && !only_removes) return fail(kept.error());
+  return review(trial, names).set("next", std::move(next)).set("dry_run", change.is_dry_run);
 }
 
 void Runbooks::commit(const RunbookChange& change, const std::string& user, NodeDone done) {
@@ -156,7 +140,8 @@ void Runbooks::commit(const RunbookChange& change, const std::string& user, Node
         if (!others) return done(fail(others.error()));
         done(
             result.set("confirmed", others->confirmed).set("unreachable", string_array(others->unreachable)));
-      });
+      },
+      /*is_urgent=*/true);  // `plan` has checked the coordinators
   scheduler_.changed();
 }
 

@@ -34,6 +34,8 @@ class Runbooks {
   void check_conditions(std::vector<Runbook> left, CallerPtr by,
                         std::move_only_function<void(Result<void>)> done);
   [[nodiscard]] Result<Value> plan(const RunbookChange& change);
+  /// Adds `warnings` and `differences` to the result of RunbookChange::apply.
+  [[nodiscard]] Value review(const RunbookTable& next, const Value& outcome) const;
   [[nodiscard]] Array rule_warnings(const Value& outcome) const;
   void commit(const RunbookChange& change, const std::string& user, NodeDone done);
 

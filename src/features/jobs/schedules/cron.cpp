@@ -101,8 +101,10 @@ Result<Cron> Cron::parse(std::string_view text, const std::string& zone) {
   if (!cron.first_from(absl::CivilMinute(2000)))
     return fail(Errc::invalid_params, "cron: it is never due, because none of its months has such a day");
   if (!load_zone(zone, cron.zone_))
-    return fail(Errc::invalid_params, "zone: this machine does not know the time zone " + zone +
-                                          "; check the name, and install or update the package tzdata");
+    return fail(
+        Errc::invalid_params,
+        "zone: this machine does not know the time zone " + zone +
+            "; use a name such as Europe/Berlin; if it is right, install or update the package tzdata");
   return cron;
 }
 

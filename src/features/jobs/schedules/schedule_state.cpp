@@ -49,6 +49,21 @@ bool ScheduleState::advance(const Cron& cron, const Moment& moment) {
   return may_start;
 }
 
+void ScheduleState::change(const std::string& new_expression, const std::string& new_zone, std::int64_t now) {
+  const Result<Cron> old = Cron::parse(expression, zone), cron = Cron::parse(new_expression, new_zone);
+  const std::int64_t due = old ? next_due(*old, cursor) : cursor + 1;
+  const bool is_open = !expression.empty() && due <= now;
+  const bool stays = is_open && (!paused_by.empty() || (old && cron && cron->next(due - 1) == due));
+  if (is_open && !stays)
+    record({due, now, "missed",
+            old ? "the schedule was changed before it could start"
+                : "nothing has run from then until the schedule was changed, because the writer could not "
+                  "use its zone or expression"});
+  cursor = stays ? due - 1 : now;
+  expression = new_expression;
+  zone = new_zone;
+}
+
 /// It claims at most a day, because `now` may be years ahead.
 void ScheduleState::pass_over(std::int64_t now) {
   constexpr std::int64_t max_seconds = 86'400;
@@ -84,6 +99,8 @@ std::string ScheduleTable::serialise() const {
                            {"result", run.result},
                            {"reason", run.reason},
                            {"job", run.job},
+                           {"dismissed", run.is_dismissed},
+                           {"warning", run.warning},
                            {"reported", run.is_reported}});
     all.set(name, Value{{"cron", state.expression},
                         {"zone", state.zone},
@@ -113,8 +130,8 @@ Result<ScheduleTable> ScheduleTable::parse(std::string_view text) try {
       state.claims.emplace_back(time(claim[0]), time(claim[1]));
     for (const Value& run : saved["runs"].as_array())
       state.runs.push_back({time(run["due"]), time(run["decided"]), run["result"].as_string(),
-                            run["reason"].as_string(), run["job"].as_string(),
-                            run["reported"] == Value(true)});
+                            run["reason"].as_string(), run["job"].as_string(), run["reported"] == Value(true),
+                            run["warning"].get<std::string>(), run["dismissed"] == Value(true)});
   }
   return table;
 } catch (const Error&) {

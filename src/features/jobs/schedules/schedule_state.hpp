@@ -19,6 +19,8 @@ struct ScheduledRun {
   std::string result{};
   std::string reason{}, job{};
   bool is_reported = false;
+  std::string warning{};      ///< from the start of its job, such as the machines that were left out
+  bool is_dismissed = false;  ///< `status` no longer lists it
 
   [[nodiscard]] bool is_open() const { return result == "starting" || result == "running"; }
   [[nodiscard]] bool needs_report() const { return !reason.empty() && !is_reported; }
@@ -50,6 +52,8 @@ struct ScheduleState {
   [[nodiscard]] std::int64_t next_due(const Cron& cron, std::int64_t time) const;
   /// Deals with the due times up to now. True: save the state, and then start a job for the first of `runs`.
   [[nodiscard]] bool advance(const Cron& cron, const Moment& moment);
+  /// A due time that is waiting stays if the new expression has it too, and is missed otherwise.
+  void change(const std::string& new_expression, const std::string& new_zone, std::int64_t now);
   /// The due times up to `now` do not run, not even after the clock is set back.
   void pass_over(std::int64_t now);
   bool operator==(const ScheduleState&) const = default;

@@ -121,5 +121,20 @@ TEST(ScheduleState, every_due_time_is_in_exactly_one_result) {
   }
 }
 
+TEST(ScheduleState, an_edit_keeps_or_reports_the_due_times_that_are_open) {
+  const auto results = [](const std::string& zone, const std::string& expression, std::int64_t now) {
+    ScheduleState state{.expression = "@hourly", .zone = zone};
+    state.change(expression, "UTC", now);
+    (void)state.advance(Cron::parse(expression).value(), {.now = now, .late = 300});
+    std::string all;
+    for (const ScheduledRun& run : state.runs) all += run.result;
+    return all;
+  };
+  EXPECT_EQ(results("UTC", "1 * * * *", 100), "");
+  EXPECT_EQ(results("UTC", "0 * * * *", 3700), "starting");
+  EXPECT_EQ(results("UTC", "1 * * * *", 3700), "missed");
+  EXPECT_EQ(results("Mars/Base", "@hourly", 9000), "missed");
+}
+
 }  // namespace
 }  // namespace p2p

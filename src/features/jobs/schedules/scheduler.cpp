@@ -20,12 +20,8 @@ constexpr TableSpec schedule_table_spec{
 constexpr std::string_view paused_by_restore = "a restore";  // no user has such a name
 constexpr std::size_t max_run_reason = 400;                  // bytes
 
-Caller schedule_caller(const std::string& name) {
-  Caller caller;
-  caller.subject = "schedule:" + name;
-  caller.role = Role::admin;
-  caller.expires = WallTime::max();
-  return caller;
+bool is_job_of_schedule(const Value& job, const std::string& name) {
+  return job["automatic"] == Value(true) && text_in(job["by"]) == "schedule:" + name;
 }
 
 /// Without the zone, the time is shown with the offset of UTC.
@@ -33,15 +29,16 @@ Value describe_run(const ScheduleState& state, const ScheduledRun& run) {
   return {{"due", Cron::parse("@daily", state.zone).value_or(Cron()).time_text(run.due)},
           {"result", run.result},
           {"job_id", run.job.empty() ? Value() : Value(run.job)},
-          {"reason", run.reason.empty() ? Value() : Value(run.reason)}};
+          {"reason", run.reason.empty() ? Value() : Value(run.reason)},
+          {"warning", run.warning.empty() ? Value() : Value(run.warning)}};
 }
 
 }  // namespace
 
-Scheduler::Scheduler(NodeContext& node, const Jobs& jobs, Hooks hooks)
+Scheduler::Scheduler(NodeContext& node, const Jobs& jobs, List list)
     : node_(node),
       jobs_(jobs),
-      hooks_(std::move(hooks)),
+      list_(std::move(list)),
       table_(node.peers, node.leadership, node.log, node.state, schedule_table_spec, "schedules") {
   if (const Result<Secret> mark = node.state.read(restore_mark_file)) restore_ = mark->reveal();
 }
@@ -68,23 +65,43 @@ void Scheduler::tick() {
   if (node_.is_stopping) return;
   table_.tick();
   if (!node_.leadership.is_leader()) {
-    // The other coordinators have continued, so the restore of this one has taken nothing back.
-    if (!restore_.empty() && node_.leadership.store().has_majority() &&
-        node_.state.write(restore_mark_file, ""))
-      restore_.clear();
+    if (!restore_.empty()) forget_restore();
     watches_.clear();
     return stalled_.clear();
   }
-  const Result<Schedules> schedules = hooks_.list();
+  const Result<Schedules> schedules = list_();
   if (!schedules || !table_.read()) return;
   ScheduleTable next = table_.snapshot();
   adopt(next, *schedules);
   const std::vector<RunKey> claimed = decide(next, *schedules);
+  // A writer with a full disk notices it only after the majority has committed, and steps down. If that happened with the
+  // claim, the run would be lost.
+  if (!claimed.empty() && node_.leadership.store().is_shared()) {
+    save(ScheduleTable(table_.snapshot()), {});
+    if (!stalled_.empty()) return;
+    ++next.version;
+  }
   next == table_.snapshot() ? stalled_.clear() : save(next, claimed);
 }
 
+/// Once this node has caught up with coordinators that have continued, its restore has taken nothing back.
+void Scheduler::forget_restore() {
+  const auto forget = [this] {
+    if (node_.state.write(restore_mark_file, "")) restore_.clear();
+  };
+  const Leadership& leadership = node_.leadership;
+  if (leadership.store().has_majority()) return forget();
+  if (leadership.store().is_shared() || !leadership.is_standby()) return;
+  node_.peers.request(
+      schedule_table_spec.notice_route(),
+      {.node = leadership.coordinators().front(), .body = Value{{"version", 0}}, .purpose = "schedules"},
+      [this, forget, alive = std::weak_ptr(alive_)](const Result<Value>& its) {
+        if (!alive.expired() && its && unsigned_in((*its)["version"]) == table_.snapshot().version) forget();
+      });
+}
+
 void Scheduler::changed() {
-  const Result<Schedules> schedules = hooks_.list();
+  const Result<Schedules> schedules = list_();
   if (!schedules || !table_.read()) return;
   ScheduleTable next = table_.snapshot();
   adopt(next, *schedules);
@@ -99,12 +116,8 @@ void Scheduler::adopt(ScheduleTable& table, const Schedules& schedules) const {
     ScheduleState& state = table.schedules[name];
     if (is_restored && state.paused_by.empty()) state.paused_by = paused_by_restore;
     if (state.expression == spec.cron && state.zone == spec.zone) continue;
-    const Result<Cron> old = Cron::parse(state.expression, state.zone);
-    state.cursor =
-        old ? std::min(now(), state.next_due(*old, state.cursor) - 1) : now();  // a run may be waiting
-    if (!old) state.writer = writer();
-    state.expression = spec.cron;
-    state.zone = spec.zone;
+    if (state.expression.empty()) state.writer = writer();
+    state.change(spec.cron, spec.zone, now());
   }
   std::multimap<std::int64_t, std::string> removed;
   for (auto& [name, state] : table.schedules) {
@@ -122,25 +135,26 @@ std::vector<Scheduler::RunKey> Scheduler::decide(ScheduleTable& table, const Sch
   std::optional<Array> own_jobs;
   for (auto& [name, state] : table.schedules) {
     ScheduleState::Moment moment{.now = now(), .obstacle = "no coordinator could start it in time"};
+    const Result<Cron> cron = Cron::parse(state.expression, state.zone);
+    const bool is_due = cron && state.paused_by.empty() && state.next_due(*cron, state.cursor) <= moment.now;
     for (ScheduledRun& run : state.runs) {
       if (run.needs_report()) report(name, state, run);
-      if (!run.is_open())
+      const bool may_have_returned = is_due && run.result == "unknown" && !moment.must_wait;
+      if (!run.is_open() && !may_have_returned)
         watches_.erase({name, run.due});
       else if (!follow(name, state, run))
         moment.must_wait = true;
       else if (run.is_open())
         moment.running_job = run.job;
     }
-    const Result<Cron> cron = Cron::parse(state.expression, state.zone);
     if (!cron || !state.paused_by.empty()) continue;
     moment.late = std::chrono::floor<std::chrono::seconds>(schedules.at(name).late).count();
     moment.is_doubtful =
         std::exchange(state.writer, writer()) != writer() && !node_.leadership.store().is_shared();
-    if (state.next_due(*cron, state.cursor) <= moment.now) {
+    if (is_due) {
       if (!own_jobs) own_jobs = jobs_.list();
       for (const Value& job : *own_jobs)  // one that was given up may have returned with its coordinator
-        if (job["status"] == Value("running") && text_in(job["by"]) == schedule_caller(name).subject &&
-            !moment.must_wait)
+        if (job["status"] == Value("running") && is_job_of_schedule(job, name) && !moment.must_wait)
           moment.running_job = text_in(job["job_id"]);
       if (moment.must_wait) moment.obstacle = "it was not known whether the previous run had ended";
       if (!knows_machines()) {
@@ -151,7 +165,6 @@ std::vector<Scheduler::RunKey> Scheduler::decide(ScheduleTable& table, const Sch
     }
     if (state.advance(*cron, moment)) claimed.emplace_back(name, state.runs.front().due);
   }
-  if (watches_.empty()) foreign_jobs_.clear();
   return claimed;
 }
 
@@ -168,26 +181,33 @@ void Scheduler::save(const ScheduleTable& next, const std::vector<RunKey>& claim
     for (const RunKey& key : claimed) result ? start(key) : void(watches_.erase(key));
   };
   for (const RunKey& key : claimed) watches_[key] = {.seen = node_.clock.now(), .is_submitting = true};
-  const bool tells_standby =
-      !claimed.empty() && !node_.leadership.store().is_shared() && table_.problem().empty();
-  tells_standby ? table_.propose(edit, saved) : saved(table_.commit(edit));
+  const bool tells_standby = !claimed.empty() && !node_.leadership.store().is_shared();
+  tells_standby ? table_.propose(edit, saved, /*is_urgent=*/true) : saved(table_.commit(edit));
 }
 
 // ---------------------------------------------------------------- runs
 
 void Scheduler::start(const RunKey& key) {
-  hooks_.start(key.first, std::make_shared<const Caller>(schedule_caller(key.first)),
-               [this, key, alive = std::weak_ptr(alive_)](const Result<Value>& job) {
-                 if (alive.expired()) return;
-                 watches_[key] = {.seen = node_.clock.now(),
-                                  .job = job ? text_in((*job)["job_id"]) : "",
-                                  .error = job ? "" : shortened(job.error().message(), max_run_reason)};
-               });
+  node_.jobs->run_runbook(
+      key.first, "schedule:" + key.first, {},
+      [this, key, alive = std::weak_ptr(alive_)](const Result<Value>& job) {
+        if (alive.expired()) return;
+        std::string warning;
+        for (const std::string& text :
+             (job ? *job : job.error().detail())["warnings"].get<std::vector<std::string>>()) {
+          node_.log.warn("Jobs", "the schedule of {}: {}", key.first, text);
+          warning += (warning.empty() ? "" : "; ") + text;
+        }
+        watches_[key] = {.seen = node_.clock.now(),
+                         .job = job ? text_in((*job)["job_id"]) : "",
+                         .error = job ? "" : shortened(job.error().message(), max_run_reason),
+                         .warning = shortened(warning, max_run_reason)};
+      });
 }
 
-/// Updates a run that has not ended. False while it is not known whether its job runs.
+/// Updates a run whose end is not known. False while it is not known whether its job runs.
 bool Scheduler::follow(const std::string& name, const ScheduleState& state, ScheduledRun& run) {
-  constexpr std::chrono::seconds time_for_takeover{40};
+  constexpr std::chrono::seconds time_for_takeover{40}, time_for_response{5};
   constexpr std::int64_t max_seconds_to_submit = 60;
   Watch& watch = watches_.try_emplace({name, run.due}, Watch{node_.clock.now()}).first->second;
   const auto end = [&](const char* result, std::string reason) {
@@ -196,6 +216,7 @@ bool Scheduler::follow(const std::string& name, const ScheduleState& state, Sche
     return true;
   };
   if (watch.is_submitting) return false;
+  if (run.warning.empty()) run.warning = watch.warning;
   if (!watch.error.empty()) return end("not_started", watch.error);
   if (run.job.empty()) run.job = watch.job;
   const auto take = [&](const Value& job) {
@@ -203,37 +224,41 @@ bool Scheduler::follow(const std::string& name, const ScheduleState& state, Sche
     const std::int64_t delay =
         WallTime::clock::to_time_t(parse_wall_time(text_in(job["started_at"])).value_or(WallTime())) -
         run.decided;
-    if (run.job.empty() && text_in(job["by"]) == schedule_caller(name).subject && delay >= 0 &&
-        delay < max_seconds_to_submit && std::ranges::count(state.runs, id, &ScheduledRun::job) == 0)
+    if (run.job.empty() && is_job_of_schedule(job, name) && delay >= 0 && delay < max_seconds_to_submit &&
+        std::ranges::count(state.runs, id, &ScheduledRun::job) == 0)
       run.job = id;  // its coordinator stopped before it had recorded the id
     if (id != run.job) return false;
     run.result = text_in(job["status"]);
+    run.reason.clear();
     watch.seen = node_.clock.now();
     return true;
   };
   if (const JobRecord* const own = jobs_.record_of(run.job)) return take(own->to_value(false));
-  ask_for_jobs(name);
-  if (std::ranges::any_of(foreign_jobs_, take) ||
+  if (node_.clock.now() >= watch.ask_at) {
+    watch.ask_at = Instant::max();
+    ask_for_job({name, run.due}, run.job);
+  }
+  if ((watch.foreign && std::ranges::any_of(*watch.foreign, take)) ||
       (run.job.empty() && std::ranges::any_of(jobs_.list(), take)))
     return true;
+  if (run.result == "unknown") return watch.foreign || node_.clock.now() - watch.seen > time_for_response;
   if (node_.clock.now() - watch.seen < time_for_takeover) return false;
   return end("unknown", (run.job.empty() ? "its coordinator was interrupted while starting it"
                                          : "no reachable coordinator has job " + run.job) +
                             "; `p2p_admin audit` shows whether it ran");
 }
 
-void Scheduler::ask_for_jobs(const std::string& name) {
-  if (node_.clock.now() < ask_at_) return;
-  ask_at_ = Instant::max();
-  ask_keepers(node_.peers, node_.leadership, schedule_caller(name), "list_jobs", Value::object(),
-              [this, alive = std::weak_ptr(alive_)](Result<KeeperResponses> found) {
-                if (alive.expired()) return;
-                ask_at_ = node_.clock.now() + std::chrono::seconds(2);
-                foreign_jobs_.clear();
+void Scheduler::ask_for_job(const RunKey& key, const std::string& job) {
+  ask_keepers(node_.peers, node_.leadership, *automatic_caller("schedule:" + key.first),
+              job.empty() ? "list_jobs" : "get_job", job.empty() ? Value::object() : Value{{"job", job}},
+              [this, key, alive = std::weak_ptr(alive_)](const Result<KeeperResponses>& found) {
+                if (alive.expired() || !watches_.contains(key)) return;
+                watches_[key].ask_at = node_.clock.now() + std::chrono::seconds(2);
+                Array& jobs = watches_[key].foreign.emplace();
                 if (!found) return;
-                for (Value& list : found->results)
-                  if (list.is_array())
-                    std::ranges::move(list.make_array(), std::back_inserter(foreign_jobs_));
+                for (const Value& result : found->results)
+                  for (const Value& each : result.is_array() ? result.as_array() : Array(1, result))
+                    if (is_job_of_schedule(each, key.first)) jobs.push_back(each);
               });
 }
 
@@ -253,28 +278,30 @@ void Scheduler::report(const std::string& name, const ScheduleState& state, Sche
 // ---------------------------------------------------------------- requests of users
 
 void Scheduler::set_paused(const std::string& name, bool is_paused, const std::string& user, NodeDone done) {
-  const Result<Schedules> schedules = hooks_.list();
+  const Result<Schedules> schedules = list_();
   if (!schedules) return done(fail(schedules.error()));
   if (!schedules->contains(name))
     return done(fail(Errc::not_found, "no runbook named " + shortened(name, 64) + " has a schedule"));
   const auto edit = [&](ScheduleTable& table) {
     adopt(table, *schedules);
     ScheduleState& state = table.schedules[name];
+    for (ScheduledRun& run : state.runs) run.is_dismissed = !run.is_open();
     if (!std::exchange(state.paused_by, is_paused ? user : "").empty()) {
       state.pass_over(now());
       state.writer = writer();
     }
     return Result<void>();
   };
-  table_.propose(edit, [this, name, spec = schedules->at(name),
-                        done = std::move(done)](const Result<Confirmations>& copies) mutable {
-    if (!copies) return done(fail(copies.error()));
-    Value page = describe(name, spec);
-    if (!copies->unreachable.empty() && !node_.leadership.store().is_shared())
-      page.set("warnings", Value::array({"the standby " + names_text(copies->unreachable) +
-                                         " does not have this change yet"}));
-    done(std::move(page));
-  });
+  table_.propose(
+      edit,
+      [this, name, spec = schedules->at(name),
+       done = std::move(done)](const Result<Confirmations>& copies) mutable {
+        if (!copies) return done(fail(copies.error()));
+        done(describe(name, spec)
+                 .set("confirmed", copies->confirmed)
+                 .set("unreachable", string_array(copies->unreachable)));
+      },
+      /*is_urgent=*/is_paused);
 }
 
 ScheduleState Scheduler::state_of(const std::string& name) const {
@@ -304,6 +331,7 @@ Value Scheduler::describe(const std::string& name, const ScheduleSpec& spec) {
 
 std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& spec) const {
   const Result<Cron> cron = Cron::parse(spec.cron, spec.zone);
+  if (!cron && !Cron::parse(spec.cron)) return "this release cannot read its expression; upgrade this node";
   if (!cron)
     return "this node cannot run it without the time zone " + spec.zone + "; install or update tzdata";
   const ScheduleState state = state_of(name);
@@ -318,9 +346,18 @@ std::vector<FeatureProblem> Scheduler::problems() const {
   std::vector<FeatureProblem> all;
   if (std::string text = stalled_.empty() ? table_.problem() : stalled_; !text.empty())
     all.push_back({"schedule", std::move(text)});
-  for (const auto& [name, spec] : hooks_.list().value_or(Schedules()))
+  for (const auto& [name, spec] : list_().value_or(Schedules()))
     if (const std::string text = problem_of(name, spec); !text.empty())
       all.push_back({"schedule", fmt::format("the schedule of {}: {}", name, text)});
+  if (!node_.leadership.is_leader()) return all;
+  for (const auto& [name, state] : table_.snapshot().schedules) {
+    const auto last = std::ranges::find_if_not(state.runs, &ScheduledRun::is_open);
+    if (last != state.runs.end() && !last->is_dismissed && last->result != "done" &&
+        last->result != "cancelled")
+      all.push_back({"scheduled_run",
+                     fmt::format("the last run of {0}: {1}; `p2p_admin runbook resume {0}` dismisses this",
+                                 name, last->result)});
+  }
   return all;
 }
 

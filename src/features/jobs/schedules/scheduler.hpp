@@ -1,6 +1,6 @@
 // Scheduler: on the leader, starts at most one job for each due time of a schedule, and records how it ended.
 //
-//   claim in schedules.json ─▶ other coordinators ─▶ Hooks::start ─▶ the job's id ─▶ its result
+//   claim in schedules.json ─▶ other coordinators ─▶ run_runbook ─▶ the job's id ─▶ its result
 //
 // A due time that has no job, or whose job cannot be found, goes to NodeContext::report_failure, and is never repeated.
 //
@@ -21,20 +21,16 @@ class Scheduler {
  public:
   static constexpr std::size_t max_schedules = 100;  ///< their results must fit into one table
   using Schedules = std::map<std::string, ScheduleSpec>;
-  struct Hooks {
-    /// By the runbook's name. While it fails, nothing is started or forgotten.
-    std::function<Result<Schedules>()> list;
-    /// Submits the runbook's job as `by`, the administrator `schedule:NAME`. `done` is that of JobSubmitter::submit.
-    std::function<void(const std::string& name, CallerPtr by, NodeDone done)> start;
-  };
+  /// By the runbook's name. While it fails, nothing is started or forgotten.
+  using List = std::function<Result<Schedules>()>;
 
-  Scheduler(NodeContext& node, const Jobs& jobs, Hooks hooks);
+  Scheduler(NodeContext& node, const Jobs& jobs, List list);
 
   /// Call it once a second.
   void tick();
   /// Call it after each change of the runbooks: a new schedule counts from this moment.
   void changed();
-  /// `done` gets the description, with `warnings` if a standby lacks the change. not_found without such a schedule.
+  /// `done` gets the description, with `confirmed` and `unreachable`. not_found without such a schedule.
   void set_paused(const std::string& name, bool is_paused, const std::string& user, NodeDone done);
   /// The members of `spec`, and paused, paused_by, problem, next and recent (docs/reference/schedules.md).
   [[nodiscard]] Value describe(const std::string& name, const ScheduleSpec& spec);
@@ -43,9 +39,11 @@ class Scheduler {
  private:
   /// What this node knows of a run that has not ended.
   struct Watch {
-    Instant seen;                ///< when its job was last found
-    bool is_submitting = false;  ///< by this node
-    std::string job{}, error{};  ///< the result of that
+    Instant seen;                           ///< when its job was last found
+    bool is_submitting = false;             ///< by this node
+    std::string job{}, error{}, warning{};  ///< the result of that
+    std::optional<Array> foreign{};  ///< the last response of the other nodes, while its job is not here
+    Instant ask_at{};
   };
   using RunKey = std::pair<std::string, std::int64_t>;  // a name and a due time
 
@@ -54,24 +52,23 @@ class Scheduler {
   [[nodiscard]] bool knows_machines() const;
   [[nodiscard]] std::string problem_of(const std::string& name, const ScheduleSpec& spec) const;
   [[nodiscard]] ScheduleState state_of(const std::string& name) const;
+  void forget_restore();
   void adopt(ScheduleTable& table, const Schedules& schedules) const;
   [[nodiscard]] std::vector<RunKey> decide(ScheduleTable& table, const Schedules& schedules);
   void save(const ScheduleTable& next, const std::vector<RunKey>& claimed);
   void start(const RunKey& key);
   [[nodiscard]] bool follow(const std::string& name, const ScheduleState& state, ScheduledRun& run);
-  void ask_for_jobs(const std::string& name);
+  void ask_for_job(const RunKey& key, const std::string& job);
   void report(const std::string& name, const ScheduleState& state, ScheduledRun& run) const;
 
   NodeContext& node_;
   const Jobs& jobs_;
-  const Hooks hooks_;
+  const List list_;
   CoordinatorTable<ScheduleTable> table_;
   std::string restore_;  // names the restore that has made this state directory
   std::string stalled_;  // why the last change was not saved
   std::map<RunKey, Watch> watches_;
-  Array foreign_jobs_;  // those of other nodes, while a run's job is not here
   const Instant started_ = node_.clock.now();
-  Instant ask_at_{};
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

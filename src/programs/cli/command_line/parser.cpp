@@ -189,6 +189,8 @@ Result<void> CommandLineParser::collect_values(Invocation& args, const CommandAp
   return {};
 }
 
+constexpr std::string_view runbook_usage = "p2p_admin run --runbook NAME PARAMETER=VALUE";
+
 std::string help_hint(const CommandApp& at) {
   return at.command == nullptr ? "p2p_admin help" : "p2p_admin help " + full_name(*at.command);
 }
@@ -208,6 +210,8 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
       word.starts_with("--") && (word.contains('=') || !name.substr(2).contains('-'));
   if (takes_parameters && name.starts_with("--all") && close_words(name, known).empty()) {
     hint = "to call a method on all nodes, use p2p_admin broadcast";
+  } else if (name == "--param" && at.command == find_command("run")) {
+    hint = runbook_usage;
   } else if (takes_parameters && can_be_parameter) {
     const std::string parameter = "write " + word.substr(2) + (word.contains('=') ? "" : "=VALUE");
     hint = close_words(name, known).empty()
@@ -252,6 +256,9 @@ Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& e
   if (is_listing_verb(word) && at.command != nullptr && find_command(full_name(*at.command) + 's') != nullptr)
     return Error(Errc::invalid_params, "unknown command " + family + word,
                  Value{{"hint", "p2p_admin " + full_name(*at.command) + 's'}});
+  if (family == "runbook " && (word == "run" || word == "start" || is_listing_verb(word)))
+    return Error(Errc::invalid_params, "unknown command " + family + word,
+                 Value{{"hint", is_listing_verb(word) ? "p2p_admin runbook ls NAME" : runbook_usage}});
   std::vector<std::string> known;
   for (const Command& command : available) known.push_back(family + std::string(command.name));
   return Error(Errc::invalid_params, "unknown command " + family + word,

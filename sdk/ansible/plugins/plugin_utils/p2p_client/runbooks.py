@@ -39,19 +39,20 @@ class RunbookChange:
 
 async def _response(request: Steps[Document]) -> Document:
     try:
-        return await request
+        response = await request
     except NotFound as error:
         if "unknown path" in str(error):
             error.hint = "the node runs an earlier release, which lacks runbooks; upgrade it"
         raise
+    if lacking := member(response, "unreachable", list):
+        warn(f"the change has not yet reached {names_text(lacking)}")
+    return response
 
 
 async def _change(request: Steps[Document]) -> RunbookChange:
     change = await _response(request)
     for text in member(change, "warnings", list):
         warn(str(text))
-    if lacking := member(change, "unreachable", list):
-        warn(f"the change has not yet reached {names_text(lacking)}")
     return RunbookChange(member(change, "added", list), member(change, "changed", list), member(change, "unchanged", list),
                          member(change, "removed", list), member(change, "next", dict), change)
 

@@ -125,8 +125,9 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   if (const std::string* word = args.has("exec") ? nullptr : word_that_loses_quotes(words))
     cli.terminal.err(
         fmt::format("warning: the argument {} loses its quotes: the shell of each node gets: {}\n"
-                    "hint:  add --exec to pass the arguments exactly, or quote the whole command\n",
-                    escape_control(shell_quote(*word)), escape_control(line)));
+                    "hint:  {}quote the whole command\n",
+                    escape_control(shell_quote(*word)), escape_control(line),
+                    line.contains("P2P_PARAM_") ? "" : "add --exec to pass the arguments exactly, or "));
   if (is_reboot_command(line))
     cli.terminal.err(
         "warning: `run` does not wait for a machine to return from a reboot, so all selected machines may be "

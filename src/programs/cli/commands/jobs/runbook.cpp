@@ -41,7 +41,11 @@ constexpr ListLayout runbook_list{
     .columns = runbook_columns,
     .summary = [](const Value& all) { return quantity(all["runbooks"].size(), "runbook"); },
     .row_note =
-        [](const Value& row) { return escape_control_in_lines(string_or_empty(row["schedule"]["problem"])); },
+        [](const Value& row) {
+          const Value &problem = row["schedule"]["problem"],
+                      &warning = row["schedule"]["recent"][0]["warning"];
+          return escape_control_in_lines(string_or_empty(problem.is_null() ? warning : problem));
+        },
     .paged = false};
 
 std::string runbook_path(const std::string& name) { return "/runbooks/" + percent_encoded(name); }
@@ -156,6 +160,9 @@ Result<int> report_runbooks(CliContext& cli, const Result<Value>& change) {
   for (const char* what : {"added", "changed", "unchanged", "removed"})
     for (const Value& name : (*change)[what].as_array()) {
       text += fmt::format("{}: {}\n", cell_text(name), what);
+      for (const std::string& line :
+           (*change)["differences"][name.as_string()].get<std::vector<std::string>>())
+        text += "  " + escape_control(line) + '\n';
       const Value& times = (*change)["next"][name.as_string()];
       for (std::size_t i = 0; i < times.size(); ++i)
         text += (i == 0 ? "  next: " : "        ") + cell_text(times[i]) + '\n';
@@ -187,15 +194,12 @@ Result<int> set_runbook(const Invocation& args, CliContext& cli, NodeSession& se
   }
   session.client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
-  const Value before = session.client().get(runbook_path(args.text("NAME"))).value_or(Value());
-  Result<int> status = save_runbooks(args, cli, session, Value{{"runbooks", Array(1, definition)}});
-  if (!status) return status;
-  if (definition["job"]["select"].is_null())
-    cli.terminal.note("the runbook has no selectors, so it applies to all machines\n");
-  if (before["schedule"].is_object() && !args.has("cron"))
-    cli.terminal.err("warning: without --cron, the runbook loses its schedule: " +
-                     cell_text(before["schedule"]["cron"]) + '\n');
-  return status;
+  if (args.has("exec") && string_or_empty(definition["job"]["command"]).contains("P2P_PARAM_"))
+    cli.terminal.err(
+        "warning: with --exec, no shell replaces $P2P_PARAM_NAME; omit it, and quote the whole command\n");
+  if (args.has("unit"))
+    cli.terminal.note("each machine must list the unit in its setting system.services_allow\n");
+  return save_runbooks(args, cli, session, Value{{"runbooks", Array(1, definition)}});
 }
 
 Result<int> apply_runbooks(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -233,13 +237,25 @@ Value runbook_table_row(const Value& row) {
       .set("last_result", schedule["recent"][0]["result"]);
 }
 
+std::string runbook_details(const CliContext& cli, Value row) {
+  const std::string script = string_or_empty(std::as_const(row)["job"]["script"]);
+  for (auto& [name, value] : row.make_object())
+    if (name == "job")
+      std::erase_if(value.make_object(),
+                    [](const Member& each) { return each.first == "script" || each.first == "select"; });
+  const std::string text = details_text(row, cli.clock.wall(), cli.terminal);
+  return script.empty()
+             ? text
+             : text + '\n' + escape_control_in_lines(script) + (script.ends_with('\n') ? "" : "\n");
+}
+
 Result<int> list_runbooks(const Invocation& args, CliContext& cli, NodeSession& session) {
   const bool is_one = args.has("NAME");
   Result<Value> found = session.client().get(is_one ? runbook_path(args.text("NAME")) : "/runbooks");
   if (!found) return fail(found.error());
   if (is_one && cli.output != OutputFormat::csv && cli.output != OutputFormat::name) {
     is_machine_readable(cli.output) ? print_document(cli.terminal, cli.output, *found)
-                                    : cli.terminal.out(details_text(*found, cli.clock.wall(), cli.terminal));
+                                    : cli.terminal.out(runbook_details(cli, *found));
     return 0;
   }
   Array rows = is_one ? Array(1, *found) : (*found)["runbooks"].as_array();
@@ -259,13 +275,9 @@ Result<int> change_runbook(const Invocation& args, CliContext& cli, NodeSession&
   if (!schedule) return fail(schedule.error());
   if (const Value& problem = (*schedule)["problem"]; problem.is_string())
     cli.terminal.err("warning: " + cell_text(problem) + '\n');
-  if (is_machine_readable(cli.output))
-    print_document(cli.terminal, cli.output, *schedule);
-  else
-    cli.terminal.out(
-        name + (verb == "pause" ? ": paused" : ": resumed; next: " + cell_text((*schedule)["next"][0])) +
-        '\n');
-  return 0;
+  return report_change(
+      cli, *schedule,
+      name + (verb == "pause" ? ": paused" : ": resumed; next: " + cell_text((*schedule)["next"][0])));
 }
 
 Command runbook_set_command() {

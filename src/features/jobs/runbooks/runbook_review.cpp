@@ -1,0 +1,132 @@
+// Runbooks: what an administrator should know about a change, since it may first take effect at night.
+#include <algorithm>
+#include <set>
+
+#include <re2/re2.h>
+
+#include "base/json.hpp"
+#include "fleet/broadcast_options.hpp"
+#include "jobs/job_output_rows.hpp"
+#include "jobs/job_plan.hpp"
+#include "jobs/job_request.hpp"
+#include "jobs/runbooks/runbooks.hpp"
+#include "model/rights.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+/// A text is shown from its first line that differs.
+void add_differences(const std::string& path, const Value& before, const Value& after, Array& lines) {
+  constexpr std::size_t max_shown = 200;
+  if (before == after) return;
+  if (before.is_object() && after.is_object()) {
+    const std::string prefix = path.empty() ? "" : path + '.';
+    for (const auto& [name, value] : before.as_object())
+      add_differences(prefix + name, value, after[name], lines);
+    for (const auto& [name, value] : after.as_object())
+      if (before.find(name) == nullptr) add_differences(prefix + name, {}, value, lines);
+    return;
+  }
+  if (path == "params") {
+    for (std::size_t i = 0; i < std::max(before.size(), after.size()); ++i)
+      add_differences(fmt::format("params[{}]", i), before[i], after[i], lines);
+    return;
+  }
+  const std::string old = text_in(before), text = text_in(after);
+  const std::size_t same =
+      std::string_view(old.begin(), std::ranges::mismatch(old, text).in1).rfind('\n') + 1;
+  const auto shown = [&](const Value& value) {
+    return value.is_null()
+               ? "none"
+               : shortened(json::dump(same == 0 ? value : Value("..." + text_in(value).substr(same))),
+                           max_shown);
+  };
+  lines.emplace_back(path + ": " + shown(before) + " -> " + shown(after));
+}
+
+void add_param_doubts(const Runbook& runbook, const CommandJob& command, std::vector<std::string>& doubts) {
+  const RE2 variable(R"((P2P_PARAM_\w+))");
+  std::set<std::string> used;
+  re2::StringPiece rest(command.text);
+  for (std::string name; RE2::FindAndConsume(&rest, variable, &name);) used.insert(name);
+  for (const Runbook::Param& param : runbook.params)
+    if (used.erase(param_variable(param.name)) == 0)
+      doubts.push_back("it does not mention $" + param_variable(param.name) +
+                       "; if your own shell has replaced that, put the whole command in single quotes");
+  for (const std::string& name : used) doubts.push_back("no parameter sets $" + shortened(name, 80));
+}
+
+/// `rows`: those of all machines.
+std::vector<std::string> runbook_doubts(const NodeContext& node, const Runbook& runbook, const Value& rows) {
+  std::vector<std::string> doubts;
+  JobSpec spec = read_job_spec(runbook.job).value_or(JobSpec());
+  const bool has_conditions =
+      runbook.job["select"]["where"].size() > 0 || runbook.job["select"]["where"].is_string();
+  if (spec.select.is_object()) spec.select.set("where", nullptr);
+  const NodeSelector select = read_selector(spec.select).value_or(NodeSelector());
+  const auto machines = select_job_nodes(spec, rows).value_or(std::vector<std::string>());
+  if (select.empty() && !has_conditions)
+    doubts.emplace_back("it has no selectors, so it applies to all machines");
+  for (const NodeSelector::Unmatched& each : select.unmatched(rows))
+    if (each.members.empty())
+      doubts.push_back(fmt::format("--{} {} names no known machine", each.kind, each.term));
+  if (machines.empty()) doubts.emplace_back("it selects no machine now, so a run would fail");
+  const auto* const command = std::get_if<CommandJob>(&spec.work);
+  if (command == nullptr) return doubts;
+  add_param_doubts(runbook, *command, doubts);
+  for (const std::string& name : command->vars) {
+    std::vector<std::string> lacking = machines;
+    std::erase_if(lacking, [&](const std::string& id) { return node.resolve_var(id, name).has_value(); });
+    if (!lacking.empty())
+      doubts.push_back("the variable " + name + " has no value for " + names_text(lacking));
+  }
+  return doubts;
+}
+
+}  // namespace
+
+Value Runbooks::review(const RunbookTable& next, const Value& outcome) const {
+  const Value rows = node_.view.known_nodes();
+  Array warnings = rule_warnings(outcome);
+  Value differences = Value::object();
+  for (const std::string what : {"added", "changed", "removed"})
+    for (const std::string& name : outcome[what].get<std::vector<std::string>>()) {
+      const Runbook runbook = what == "removed" ? Runbook() : next.runbooks.at(name);
+      std::vector<std::string> doubts;
+      if (what != "removed") doubts = runbook_doubts(node_, runbook, rows);
+      if (what == "changed") {
+        const Runbook& old = table_.snapshot().runbooks.at(name);
+        Array lines;
+        add_differences({}, old.definition(), runbook.definition(), lines);
+        differences.set(name, std::move(lines));
+        if (old.schedule && !runbook.schedule) doubts.emplace_back("it loses its schedule");
+      }
+      if (node_.jobs->receivers_of)
+        for (const std::string& receiver : node_.jobs->receivers_of(name))
+          if (!runbook.expand({.env = Value::object()}))
+            doubts.push_back("the receiver " + receiver + " uses it, and would get no messages");
+      for (const std::string& doubt : doubts)
+        warnings.emplace_back(fmt::format("runbook {}: {}", name, doubt));
+    }
+  return Value(outcome).set("warnings", std::move(warnings)).set("differences", std::move(differences));
+}
+
+/// A rule outlasts its runbook, and applies to the next one of that name.
+Array Runbooks::rule_warnings(const Value& outcome) const {
+  Array warnings;
+  for (const auto& [user, holder] : node_.peers.rights().holders())
+    for (const Rule& rule : holder.rules) {
+      if (rule.kind() != Action::runbook) continue;
+      const std::string name = rule.action.substr(rule.action.find(':') + 1);
+      if (std::ranges::count(outcome["added"].as_array(), Value(name)) > 0)
+        warnings.emplace_back(fmt::format("rule {} already lets {} run {}", rule.id, user, name));
+      if (std::ranges::count(outcome["removed"].as_array(), Value(name)) > 0)
+        warnings.emplace_back(fmt::format(
+            "rule {0} would let {1} run a new runbook named {2}; remove it with `p2p_admin allow rm {0}`",
+            rule.id, user, name));
+    }
+  return warnings;
+}
+
+}  // namespace p2p
