@@ -18,8 +18,8 @@ case $MAIL_FROM$MAIL_TO$P2P_EVENT_ID${MAIL_LOGIN-} in
     *[[:cntrl:]]*) refuse "MAIL_FROM, MAIL_TO and MAIL_LOGIN must each be a single line" ;;
 esac
 
-set -- --url "$MAIL_URL" --mail-from "$MAIL_FROM"
-to='' login='' IFS=', '
+to='' login='' note='' IFS=', '
+set --
 for address in $MAIL_TO; do
     set -- "$@" --mail-rcpt "$address"
     to=${to:+$to, }$address
@@ -27,16 +27,33 @@ done
 if [ -n "${MAIL_LOGIN-}" ]; then
     # Other users can read a command line, so curl gets the password on a file descriptor.
     login="user = \"$(printf %s "$MAIL_LOGIN" | sed 's/[\\"]/\\&/g')\""
-    set -- "$@" --ssl-reqd
 fi
 
 # The subject is printable ASCII without encoded words. The body has the exact text.
 subject=$(printf '%s\n' "$P2P_EVENT_TEXT" | sed -e '2,$d' -e 's/[^ -~]/?/g' -e 's/=?/= ?/g' -e 's/^\(.\{120\}\)..*/\1.../')
-{
-    printf '%s\n' "From: $MAIL_FROM" "To: $to" "Subject: [p2p_admin] $subject" "Date: $(date -R)" \
-        "Message-ID: <$P2P_EVENT_ID@${MAIL_FROM##*@}>" "Auto-Submitted: auto-generated" "MIME-Version: 1.0" \
-        "Content-Type: text/plain; charset=utf-8" "Content-Transfer-Encoding: base64" ""
-    printf '%s\n' "$P2P_EVENT_TEXT" | sed 's/$/\r/' | base64
-} | sed 's/$/\r/' | curl --disable --silent --show-error --max-time 25 --config /dev/fd/3 --upload-file - "$@" 3<<END
+send() {
+    {
+        printf '%s\n' "From: $MAIL_FROM" "To: $to" "Subject: [p2p_admin] $subject" "Date: $(date -R)" \
+            "Message-ID: <$P2P_EVENT_ID@${MAIL_FROM##*@}>" "Auto-Submitted: auto-generated" "MIME-Version: 1.0" \
+            "Content-Type: text/plain; charset=utf-8" "Content-Transfer-Encoding: base64" ""
+        printf '%s\n' "$P2P_EVENT_TEXT" ${note:+"$note"} | sed 's/$/\r/' | base64
+    } | sed 's/$/\r/' | curl --disable --silent --show-error --max-time 25 --config /dev/fd/3 --upload-file - \
+        --url "$MAIL_URL" --mail-from "$MAIL_FROM" ${login:+--ssl-reqd} "$@" 3<<END
 $login
 END
+}
+error=$(send "$@" 2>&1) && exit
+status=$?
+echo "$error" >&2
+case $error in *'RCPT failed'*) ;; *) exit "$status" ;; esac
+
+# curl gives up at the first refused address. The others get the mail one by one, and a test still fails.
+note="The mail server has refused an address in MAIL_TO; see p2p_admin notify test."
+for address in $MAIL_TO; do
+    if send --mail-rcpt "$address"; then
+        case ${P2P_EVENT_JSON-} in *'"event":"test"'*) ;; *) status=0 ;; esac
+    else
+        echo "not sent to $address" >&2
+    fi
+done
+exit "$status"

@@ -11,6 +11,7 @@ import ssl
 import subprocess
 import tempfile
 import threading
+import time
 from collections.abc import Callable
 
 import node as harness
@@ -93,6 +94,35 @@ class Webhooks(NotifyCase):
         self.assertNotIn("out42", json.dumps(ops.messages))
         self.assertIn("1 undelivered event", self.cli("notify", "rm", "a-hanging"))
 
+    def test_failures_wait_for_a_damaged_table_and_for_a_delivery_to_the_earlier_url(self) -> None:
+        self.node = self.coordinator()
+        self.cli("notify", "mute", "--node", "*", "--for", "1h")
+        self.cli("notify", "unmute", "--all")
+        harness.write(queue := self.folders.state / "notify-queue.json", "[never read without a receiver")
+        queue.chmod(0o600)
+        time.sleep(1.5)  # a tick
+        self.assertNotIn("damaged", self.problems())
+        queue.unlink()
+        slow = self.enterContext(socket.create_server((LOOP, 0)))
+        slow.settimeout(60)
+        self.cli("notify", "set", "ops", "--on", "failed", text=f"http://{LOOP}:{slow.getsockname()[1]}")
+        self.kill(self.node)
+        saved = (table := self.folders.state / "notify.json").read_bytes()
+        table.write_text("[damaged")
+        self.node = self.coordinator(port=self.node.port)
+        first = self.fail_job()
+        time.sleep(1.5)
+        table.write_bytes(saved)
+        with slow.accept()[0] as client:
+            self.assertIn(first.encode(), client.recv(65536))
+            ops = self.receiver("ops", "--on", "failed")
+            second = self.fail_job()
+            time.sleep(1.5)
+            client.sendall(b"HTTP/1.1 204 OK\r\n\r\n")
+        ops.wait("failed", job_id=second)
+        (message,) = ops.messages
+        self.assertEqual((message["receiver"], message["text"][:17]), ("ops", "```\n[ops] failed:"))
+
     def test_https_is_verified_through_a_proxy_and_mistakes_are_refused(self) -> None:
         tunnels = []
 
@@ -119,6 +149,7 @@ class Webhooks(NotifyCase):
                      {"heartbeat_ms": 1000, "on": ["failed"]}, {"colour": 1}):
             self.assertEqual(self.node.post("/notify/receivers", {"name": "bad", "url": url, **more}).json["code"],
                              "invalid_params", more)
+        self.assertIn("no longer get events", self.cli("notify", "set", "ops", "--heartbeat", "1m", text=url, code=1))
         self.assertEqual(self.cli("notify", "ls", "-o", "name"), "ops\n")
         self.cli("notify", "mute", "--node", "*", code=2)
         self.assertEqual(self.node.post("/notify/mute", {"nodes": ["typo"], "duration_ms": 1000}).json["code"], "node_not_found")
@@ -183,7 +214,7 @@ class Mail(NotifyCase):
                 elif line.startswith(b"AUTH"):
                     client.sendall(b"334 \r\n")
                     self.commands.append(base64.b64decode(lines.readline()))
-                client.sendall(self.replies.get(line[:4], b"250 ok") + b"\r\n")
+                client.sendall(self.replies.get(line.strip(), self.replies.get(line[:4], b"250 ok")) + b"\r\n")
 
     def setUp(self) -> None:
         super().setUp()
@@ -209,7 +240,14 @@ class Mail(NotifyCase):
         self.assertIn(job, mail.get_payload(decode=True).decode())
         self.assertIn(b"RCPT TO:<bob@example.org>", self.commands)
         self.assertEqual(len(ops.events("failed")), 1)
-        self.cli("runbook", "rm", "mail", "--yes")
+
+        self.replies[b"RCPT TO:<ann@example.org>"] = b"550 unknown"
+        self.fail_job()
+        until(lambda: self.mails[1:] and not self.node.get("/notify").json["receivers"][0]["waiting"], self.problems)
+        self.assertEqual([b"refused an address" in each.get_payload(decode=True) for each in self.mails], [False, True])
+        hint = self.cli("notify", "test", "admins", code=1).split("`")[1]
+        self.assertIn("not sent to ann@example.org", self.cli(*hint.split()[1:], code=7))
+        self.assertIn("the receiver admins uses it", self.cli("runbook", "rm", "mail", "--yes"))
         self.assertRegex(self.problems(), "receiver admins: .*mail")
 
     def test_the_script_adds_no_header_from_a_text_and_sends_a_password_only_over_tls(self) -> None:

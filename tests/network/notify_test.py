@@ -45,7 +45,7 @@ class Failover(QuorumCase):
         other.ran("run", "--node", other.name, "--", "false")
         for machine in (other, third):
             until(lambda m=machine: "502" in m.run("notify", "ls"), self.logs, 60)
-        self.assertIn("1 waiting", third.ran("status").stdout)
+        self.assertRegex(third.ran("status").stdout, r"502 \([1-9]\d* waiting")
         first.stop(signal.SIGKILL)
         refused, ops.status = ops.attempts[-1][1], 200
         ops.wait("problem", kind="missing", nodes=[first.name])

@@ -90,9 +90,10 @@ std::vector<FeatureProblem> Deployments::problems() const {
       all.push_back({"deployment", deployment.service + ": " + text});
     if (deployment.copies && deployment.copies->credential &&
         std::ranges::none_of(nodes, [&](const FleetNode& node) { return may_place(deployment, node.id); }))
-      all.push_back({"deployment", fmt::format("{}: no copy can be added or replaced, because the rules with "
-                                               "which {} deployed it no longer apply; deploy it again",
-                                               deployment.service, deployment.copies->credential->subject)});
+      all.push_back(
+          {"deployment", fmt::format("service {}: no copy can be added or replaced, because the "
+                                     "rules with which {} deployed it no longer apply; deploy it again",
+                                     deployment.service, deployment.copies->credential->subject)});
   }
   return all;
 }

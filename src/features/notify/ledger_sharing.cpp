@@ -46,16 +46,17 @@ void LedgerSharing::sync_file() {
     file_text_ = text;
     return {};
   };
-  const bool is_changed = !saved_ || saved_change_ != ledger_.changes();
-  if (const Result<Secret> file = node_.state.read(ledger_file)) saved_ = load(file->reveal());
-  if (is_changed) {
+  if (is_changed()) {
     ledger_.prune();
     saved_ = node_.state.update(ledger_file, [&](std::string_view old) -> Result<Secret> {
       if (auto loaded = load(old); !loaded) return fail(loaded.error());
       std::string text = json::dump(ledger_.changes_after(0));
       if (text.size() > StateDir::max_file_bytes) return fail(Errc::too_large, "it is larger than 16 MiB");
+      file_text_ = text;
       return Secret(std::move(text));
     });
+  } else if (file_text_.empty() || !node_.leadership.is_networked()) {
+    if (const Result<Secret> file = node_.state.read(ledger_file)) saved_ = load(file->reveal());
   }
   saved_change_ = ledger_.changes();
 }

@@ -17,6 +17,7 @@ class LedgerSharing {
   /// Saves and sends what has changed. `done` runs when the other coordinators have responded.
   void flush(Job done = [] {});
   [[nodiscard]] const Result<void>& saved() const { return saved_; }
+  [[nodiscard]] bool is_changed() const { return !saved_ || saved_change_ != ledger_.changes(); }
   [[nodiscard]] bool is_sender() const;
   /// The machines that any coordinator restarts on purpose.
   [[nodiscard]] std::set<std::string> in_maintenance() const;

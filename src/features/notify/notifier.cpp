@@ -34,19 +34,28 @@ Notifier::Notifier(NodeContext& node, Loop& loop)
       loop_(loop),
       table_(node.peers, node.leadership, node.log, node.state, notify_table_spec, "notify") {
   node.report_failure = std::bind_front(&Notifier::report, this);
+  node.jobs->receivers_of = [this](const std::string& runbook) {
+    std::vector<std::string> names;
+    for (const auto& [name, to] : table_.snapshot().receivers)
+      if (to.runbook == runbook) names.push_back(name);
+    return names;
+  };
   node.add_routes(routes());
 }
 
 void Notifier::tick() {
   if (node_.is_stopping) return;
   table_.tick();
-  if (!is_used()) return;
-  sharing_.tick();
+  if (is_used()) sharing_.tick();
+  if (!held_.empty() && table_.read())
+    for (const auto& [id, work] : std::exchange(held_, {}))
+      (void)report(work);  // `sharing_` retries the write
   const auto& receivers = table_.snapshot().receivers;
   std::erase_if(lanes_, [&](const auto& lane) { return !receivers.contains(lane.first); });
   for (const auto& [name, to] : receivers) {
     std::shared_ptr<Lane>& lane = lanes_[name];
-    if (lane == nullptr || lane->to != to) lane = std::make_shared<Lane>(Lane{to});
+    if (lane == nullptr || (lane->to != to && lane->next_at != Instant::max()))
+      lane = std::make_shared<Lane>(Lane{to});
     if (sharing_.is_sender())
       send_next(lane);
     else
@@ -56,7 +65,12 @@ void Notifier::tick() {
 }
 
 Result<void> Notifier::report(const FailedWork& work) {
-  if (!table_.read() || !is_used()) return {};
+  if (!node_.leadership.signer().may_sign()) return {};
+  if (const auto table = table_.read(); !table) {
+    if (held_.size() < NotifyOutbox::max_events) held_.emplace(work.id, work);
+    return fail(table.error());
+  }
+  if (table_.snapshot().receivers.empty()) return {};
   const std::set<std::string> muted = muted_by(table_.snapshot().mutes);
   if (const Value& nodes = work.details["nodes"];
       nodes.size() > 0 && work.details["failed_count"] == Value(nodes.size()) &&
@@ -102,7 +116,8 @@ void Notifier::look_for_problems() {
 ProblemSurvey Notifier::survey(Value document) {
   ProblemSurvey found{.document = std::move(document), .quiet = sharing_.in_maintenance()};
   found.has_writer = node_.leadership.is_leader();
-  found.has_maintenance = !found.quiet.empty();
+  found.maintenance = found.quiet;
+  found.sender = node_.facts.node_id;
   found.quiet.merge(muted_by(table_.snapshot().mutes));
   found.is_placed = [this](const std::string& service, const std::string& node) {
     return node_.placements->epoch(service, node).has_value();
@@ -117,13 +132,12 @@ ProblemSurvey Notifier::survey(Value document) {
   for (const Value& account : found.document["nodes"].as_array())
     if (account["outcome"] == Value("ok") || account["outcome"] == Value("no_such_method"))
       found.present.insert(found.absent.extract(account["node_id"].as_string()));
-  const auto is_away = [&](const std::string& hub) {
-    return found.quiet.contains(hub) && found.absent.contains(hub);
-  };
-  for (const std::string& id : found.absent)
-    if (view->find(id)->dials_out() &&
-        std::ranges::any_of(last_hubs_.contains(id) ? last_hubs_[id] : node_.hubs(), is_away))
-      found.quiet.insert(id);
+  const auto is_away = std::bind_front(&ProblemSurvey::is_away, &found);
+  for (const std::string& id : found.absent) {
+    if (!view->find(id)->dials_out()) continue;
+    const std::vector<std::string> hubs = last_hubs_.contains(id) ? last_hubs_[id] : node_.hubs();
+    if (!hubs.empty() && std::ranges::all_of(hubs, is_away)) found.quiet.insert(id);
+  }
   return found;
 }
 
@@ -145,28 +159,39 @@ void Notifier::send_next(const std::shared_ptr<Lane>& lane) {
   const Value message =
       is_heartbeat ? own_message("heartbeat", node_.facts.node_id + " leads the cluster") : outbox.next();
   if (message.is_null()) return ledger_.remove(lane->to.name + "/error");
-  sharing_.flush();
   lane->next_at = Instant::max();
-  deliver(*lane, message, [this, lane, outbox, message, is_heartbeat](const Result<void>& outcome) {
-    if (!table_.snapshot().receivers.contains(lane->to.name)) return void(lanes_.erase(lane->to.name));
-    std::chrono::milliseconds pause = lane->to.heartbeat;
-    if (!outcome) {
-      if (lane->failures == 0)
-        node_.log.warn("Notify", "{}: {}; it will be retried", lane->to.name, outcome.error().message());
-      if (const auto retry = delivery_retries.pause(lane->failures); !is_heartbeat || retry < pause)
-        pause = retry;
-      if (lane->to.runbook.empty())
-        pause = std::max(pause, 1000ms * outcome.error().detail()["retry_after"].get<int>());
-      lane->tls = nullptr;  // a missing CA may be installed meanwhile
-    }
-    lane->failures = outcome ? 0 : lane->failures + 1;
-    lane->next_at = node_.clock.now() + pause;
-    outbox.finish(message, outcome);
-    sharing_.flush();
-  });
+  const auto send = [this, lane, message] {
+    if (!node_.is_stopping)
+      deliver(*lane, message, std::bind_front(&Notifier::conclude, this, lane, message));
+  };
+  // A successor can repeat the message with the same id only if it has a copy.
+  is_heartbeat ? send() : sharing_.flush(send);
 }
 
-void Notifier::deliver(Lane& lane, const Value& message, const DeliveryDone& done) {
+void Notifier::conclude(const std::shared_ptr<Lane>& lane, const Value& message,
+                        const Result<void>& outcome) {
+  lane->next_at = {};
+  const auto& receivers = table_.snapshot().receivers;
+  if (!receivers.contains(lane->to.name) || (!outcome && receivers.at(lane->to.name) != lane->to)) return;
+  std::chrono::milliseconds pause = lane->to.heartbeat;
+  if (!outcome) {
+    if (lane->failures == 0)
+      node_.log.warn("Notify", "{}: {}; it will be retried", lane->to.name, outcome.error().message());
+    if (const auto retry = delivery_retries.pause(lane->failures); pause == 0s || retry < pause)
+      pause = retry;
+    if (lane->to.runbook.empty())
+      pause = std::max(pause, 1000ms * outcome.error().detail()["retry_after"].get<int>());
+    lane->tls = nullptr;  // a missing CA may be installed meanwhile
+  }
+  lane->failures = outcome ? 0 : lane->failures + 1;
+  lane->next_at = node_.clock.now() + pause;
+  NotifyOutbox{ledger_, lane->to.name}.finish(message, outcome);
+  sharing_.flush();
+}
+
+void Notifier::deliver(Lane& lane, Value message, const DeliveryDone& done) {
+  message.set("text", fmt::format("[{}] {}", lane.to.name, message["text"].as_string()));
+  message.set("receiver", lane.to.name);
   if (const Result<Webhook> hook = Webhook::parse(lane.to.url)) {
     const Result<ProxyRules> proxies = hook->is_https ? configured_proxy_rules(node_.config) : ProxyRules();
     return proxies ? hook->post(loop_, *proxies, lane.tls, message, done) : done(fail(proxies.error()));
@@ -184,7 +209,11 @@ void Notifier::deliver(Lane& lane, const Value& message, const DeliveryDone& don
 void Notifier::await_job(const std::string& job, const DeliveryDone& done) {
   if (node_.is_stopping)
     return done(fail(Errc::unavailable, "the coordinator stopped during the job " + job));
-  if (const auto outcome = node_.jobs->outcome_of_job(job)) return done(*outcome);
+  if (const auto outcome = node_.jobs->outcome_of_job(job))
+    return done(
+        *outcome ? *outcome
+                 : fail(Errc::method_failed, fmt::format("{}; for its output, see `p2p_admin jobs attach {}`",
+                                                         outcome->error().message(), job)));
   node_.loop.post_at(node_.clock.now() + 200ms, [this, job, done] { await_job(job, done); });
 }
 

@@ -30,13 +30,14 @@ class Notifier final : public Feature {
     std::uint64_t failures = 0;
   };
 
-  [[nodiscard]] bool is_used() const { return table_.snapshot().version > 0; }
+  [[nodiscard]] bool is_used() const { return !table_.snapshot().receivers.empty() || sharing_.is_changed(); }
   [[nodiscard]] Result<void> report(const FailedWork& work);
   [[nodiscard]] std::set<std::string> muted_by(const std::vector<NotifyMute>& mutes) const;
   void look_for_problems();
   [[nodiscard]] ProblemSurvey survey(Value document);
   void send_next(const std::shared_ptr<Lane>& lane);
-  void deliver(Lane& lane, const Value& message, const DeliveryDone& done);
+  void conclude(const std::shared_ptr<Lane>& lane, const Value& message, const Result<void>& outcome);
+  void deliver(Lane& lane, Value message, const DeliveryDone& done);
   void await_job(const std::string& job, const DeliveryDone& done);
   [[nodiscard]] Value own_message(const std::string& event, const std::string& text) const;
   [[nodiscard]] NotifyOutbox::Backlog backlog(const NotifyReceiver& to) const;
@@ -55,7 +56,8 @@ class Notifier final : public Feature {
   [[nodiscard]] Result<void> test(const Change& change);
   [[nodiscard]] Result<void> mute(const Change& change);
   [[nodiscard]] Result<void> unmute(const Change& change);
-  void propose(const std::function<Result<Value>(NotifyTable&)>& edit, const Responder& done);
+  void propose(const std::function<Result<Value>(NotifyTable&)>& edit, const Responder& done,
+               bool is_urgent = true);
 
   NodeContext& node_;
   Loop& loop_;
@@ -63,6 +65,7 @@ class Notifier final : public Feature {
   mutable NotifyLedger ledger_{node_.clock};
   LedgerSharing sharing_{node_, ledger_};
   std::map<std::string, std::shared_ptr<Lane>> lanes_;
+  std::map<std::string, FailedWork> held_;  // while the table is unreadable, since rollouts report only once
   std::map<std::string, std::vector<std::string>> last_hubs_;  // of the machines that dial out
   Instant looked_at_{};                                        // the maximum while it looks
 };

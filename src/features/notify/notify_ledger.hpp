@@ -5,6 +5,7 @@
 //   event/ID       an event that waits for the next message
 //   message/ID     a message that has not been delivered
 //   dropped        the number of lost events, for the next message
+//   repeat         the open problems are to be announced again, because events were lost
 //   error          why the last delivery has failed
 //
 // The later change of a key wins, but a removed event or message never returns.

@@ -45,7 +45,8 @@ RouteHandler Notifier::recorded(const char* action, Result<void> (Notifier::*sta
   };
 }
 
-void Notifier::propose(const std::function<Result<Value>(NotifyTable&)>& edit, const Responder& done) {
+void Notifier::propose(const std::function<Result<Value>(NotifyTable&)>& edit, const Responder& done,
+                       bool is_urgent) {
   const auto response = std::make_shared<Result<Value>>();
   table_.propose(
       [&](NotifyTable& table) {
@@ -57,7 +58,8 @@ void Notifier::propose(const std::function<Result<Value>(NotifyTable&)>& edit, c
       [response, done](const Result<Confirmations>& others) {
         if (!others) return done(fail(others.error()));
         done((*response)->set("unreachable", Array(others->unreachable.begin(), others->unreachable.end())));
-      });
+      },
+      is_urgent && table_.snapshot().version > 0);
 }
 
 Result<Value> Notifier::list() {
@@ -79,16 +81,18 @@ Result<void> Notifier::set(const Change& change) {
   if (auto usable = to->runbook.empty() ? Result<void>() : node_.jobs->check_runbook(to->runbook, true);
       !usable)
     return usable;
-  if (to->heartbeat.count() > 0 && backlog(*to).waiting + backlog(*to).dropped > 0)
-    return fail(Errc::conflict,
-                to->name + " has undelivered events; remove it first, or choose another name");
   const auto edit = [&](NotifyTable& table) -> Result<Value> {
+    if (const auto old = table.receivers.find(to->name);
+        old != table.receivers.end() && (old->second.heartbeat.count() > 0) != (to->heartbeat.count() > 0))
+      return fail(Errc::conflict,
+                  fmt::format("{} would no longer get {}; choose another name, or remove it first", to->name,
+                              to->heartbeat.count() > 0 ? "events" : "its --heartbeat"));
     table.receivers[to->name] = *to;
     if (table.receivers.size() <= NotifyTable::max_receivers) return to->describe();
     return fail(Errc::conflict,
                 fmt::format("there are already {} receivers; remove one", NotifyTable::max_receivers));
   };
-  propose(edit, change.done);
+  propose(edit, change.done, false);
   return {};
 }
 

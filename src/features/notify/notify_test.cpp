@@ -21,9 +21,10 @@ class Notifications : public ::testing::Test {
   Notifications() {
     set_status("ctl", "alive");
     set_status("web", "alive");
-    survey.coordinators = {"ctl", "ctl2"};
+    survey.coordinators = {"ctl", "ctl2", "ctl3"};
+    survey.sender = "ctl";
     survey.is_placed = [](const std::string& service, const std::string& node) {
-      return service == "shop" && node == "web";
+      return service == "shop" && node.starts_with("web");
     };
   }
 
@@ -69,7 +70,7 @@ class Notifications : public ::testing::Test {
 TEST_F(Notifications, a_problem_and_its_end_are_sent_once_after_a_minute) {
   for (const char* status : {"dead", "alive", "suspected"}) {
     set_status("web", status);
-    EXPECT_THAT(pass(50s), IsEmpty());
+    EXPECT_THAT(pass(survey.absent.empty() ? 60s : 50s), IsEmpty());
   }
   set_status("web", "dead");
   EXPECT_THAT(pass(20s), ElementsAre(StartsWith("problem: node web is dead")));
@@ -134,7 +135,23 @@ TEST_F(Notifications, a_problem_that_only_the_writer_reports_moves_with_it) {
   survey.has_writer = false;
   EXPECT_THAT(pass(5min), IsEmpty());
   survey.has_writer = true;
-  EXPECT_THAT(pass(2min), ElementsAre(StartsWith("resolved: ")));
+  EXPECT_THAT(pass(2min), ElementsAre("resolved: shop: 1 of 3 copies running"));
+}
+
+TEST_F(Notifications, the_own_problems_of_coordinators_begin_and_end_separately) {
+  survey.quiet = {"ctl3"};
+  for (const auto& [kind, text] :
+       {std::pair{"hubs", "no tunnel to the hub dmz"}, {"coordinators", "etcd has exited"}}) {
+    for (const std::string id : {"ctl", "ctl2"}) {
+      problems.push_back(problem(kind, text, id));
+      EXPECT_THAT(pass(2min), ElementsAre("problem: on " + id + ": " + text));
+    }
+    problems.clear();
+    survey.absent = {"ctl"};
+    EXPECT_THAT(pass(2min), ElementsAre(StartsWith("resolved: on ctl2: ")));
+    survey.absent = {"ctl3"};
+    EXPECT_THAT(pass(2min), ElementsAre(StartsWith("resolved: on ctl: ")));
+  }
 }
 
 TEST_F(Notifications, a_quiet_machine_hides_its_consequences_and_nothing_else) {
@@ -142,11 +159,95 @@ TEST_F(Notifications, a_quiet_machine_hides_its_consequences_and_nothing_else) {
   for (const std::string& id : survey.quiet) set_status(id, "dead");
   problems = {problem("deployment", "shop: 0 of 1 copy running", "ctl"),
               problem("deployment", "blog: no copy", "ctl"),
-              problem("coordinators", "the standby coordinator ctl2 is off", "ctl")};
+              problem("coordinators", "the standby coordinator ctl2 is off or unreachable", "ctl")};
   EXPECT_THAT(pass(5min), ElementsAre("problem: blog: no copy"));
   survey.quiet.clear();
   EXPECT_THAT(pass(2min), ElementsAre(::testing::AllOf(HasSubstr("web is dead"), HasSubstr("shop"),
                                                        HasSubstr("standby"))));
+}
+
+TEST_F(Notifications, a_quiet_holder_does_not_hide_the_loss_of_other_copies) {
+  survey.quiet = {"web", "ctl"};
+  const auto is_sent = [this](const Value& row) {
+    problems.clear();
+    pass(5min);
+    problems = {row};
+    return pass(5min).size() == 1;
+  };
+  const Value shortfall = problem("deployment", "shop: 1 of 3 copies running", "ctl");
+  const Value nowhere{{"kind", "deployment"}, {"service", "shop"}, {"detail", "it runs on no node"}};
+  EXPECT_TRUE(is_sent(shortfall));
+  set_status("web", "dead");
+  EXPECT_FALSE(is_sent(nowhere));
+  set_status("web2", "alive");
+  EXPECT_FALSE(is_sent(shortfall));
+  EXPECT_TRUE(is_sent(nowhere));
+  set_status("web2", "dead");
+  EXPECT_TRUE(is_sent(shortfall));
+}
+
+TEST_F(Notifications, quiet_coordinators_hide_a_lost_majority_only_if_they_cause_it) {
+  survey.quiet = {"ctl", "ctl2", "ctl3"};
+  survey.absent = {"ctl2", "ctl3"};
+  problems = {problem("coordinators", "this node reaches no majority of the coordinators", "ctl"),
+              problem("coordinators", "only 2 of 3 coordinators vote, so no further one may fail", "ctl"),
+              problem("schedule", "no zone", "ctl"), problem("disk", "disk / is full", "ctl")};
+  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: no zone"));
+  survey.absent = {"ctl3"};
+  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: this node reaches no majority of the coordinators"));
+}
+
+TEST_F(Notifications, a_restarted_machine_has_until_the_end_of_its_job_for_tunnels_and_copies) {
+  survey.quiet = survey.maintenance = {"web"};
+  problems = {problem("hubs", "no tunnel to the hub web: refused", "ctl"),
+              problem("hubs", "no tunnel to the hub dmz: refused", "ctl"),
+              problem("deployment", "shop: 0 of 1 copy running", "ctl")};
+  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: no tunnel to the hub dmz: refused"));
+}
+
+TEST_F(Notifications, a_failed_scheduled_run_is_not_also_sent_as_a_problem) {
+  problems = {problem("scheduled_run", "the last run of vacuum has failed", "ctl")};
+  EXPECT_THAT(pass(5min), IsEmpty());
+}
+
+TEST_F(Notifications, a_machine_in_a_boot_loop_is_announced_once) {
+  std::size_t sent = 0;
+  for (int i = 0; i < 10; ++i) {
+    set_status("web", "dead");
+    sent += pass(40s).size();
+    set_status("web", "alive");
+    EXPECT_THAT(pass(20s), IsEmpty());
+  }
+  EXPECT_EQ(sent, 1U);
+}
+
+TEST_F(Notifications, a_problem_does_not_end_when_another_row_takes_its_place) {
+  problems = {problem("unit", "unit z has failed", "web"),
+              problem("package", "package z is not configured", "web"),
+              problem("hubs", "the cluster has no hub left for b; add one", "ctl"),
+              problem("coordinators", "the coordinators wait for etcd on ctl3, and", "ctl"),
+              problem("health", "no database", "web").set("service", "shop")};
+  EXPECT_EQ(pass(5min).size(), 1U);
+  problems = {problem("unit", "11 units have failed in total", "web"),
+              problem("package", "further packages are not configured", "web"),
+              problem("hubs", "the cluster has no hub left for a, b; add one", "ctl"),
+              problem("coordinators", "the coordinators wait for etcd on ctl2, ctl3, and", "ctl"),
+              problem("service", "crashed", "web").set("service", "shop").set("status", "failed")};
+  EXPECT_THAT(pass(5min), ElementsAre(::testing::Not(HasSubstr("resolved"))));
+  problems.clear();
+  nodes["web"].set("state", "starting");
+  EXPECT_THAT(pass(5min), ElementsAre(::testing::Not(HasSubstr("on web"))));
+  set_status("web", "alive");
+  EXPECT_THAT(pass(5min), ElementsAre(HasSubstr("resolved: on web: unit z")));
+}
+
+TEST_F(Notifications, a_lasting_problem_is_sent_again_after_its_event_was_dropped) {
+  set_status("web", "dead");
+  EXPECT_THAT(pass(1min), IsEmpty());
+  watch.observe(survey, 1min, outbox);
+  clock.advance(25h);
+  outbox.finish({}, fail(Errc::unavailable, "502"));
+  EXPECT_THAT(pass(5min), ElementsAre(StartsWith("dropped: 1 "), StartsWith("problem: node web is dead")));
 }
 
 TEST_F(Notifications, a_message_is_retried_unchanged_for_a_day_and_its_loss_is_reported) {

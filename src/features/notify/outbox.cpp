@@ -97,6 +97,7 @@ Value NotifyOutbox::next() const {
 void NotifyOutbox::finish(const Value& message, const Result<void>& outcome) const {
   const std::string error = receiver + "/error";
   if (outcome) {
+    if (drops_told_by({.data = message}) > 0) ledger.put(receiver + "/repeat", {});
     ledger.remove(receiver + "/message/" + message["id"].as_string());
     return ledger.remove(error);
   }

@@ -16,6 +16,7 @@ using MachineIds = std::vector<std::string>;
 struct SeenProblem {
   const Value* row = nullptr;
   MachineIds nodes{};  ///< it has ended only when these say so
+  bool is_of_cluster = false;
 };
 
 MachineIds machines_of(const Value& row) {
@@ -29,49 +30,100 @@ std::string lasting_kind(const Value& row) {
   return row["kind"] == Value("silent") ? "missing" : plain_text(row["kind"]);
 }
 
-/// A difference seems to end when all machines with one of the versions are off.
-MachineIds version_holders(const Value& document, const Value& service) {
+/// One machine for each version. A difference seems to end when all machines with one of the versions are off.
+MachineIds version_holders(const Value& document, const Value& service,
+                           const std::set<std::string>& except = {}) {
   MachineIds ids;
   for (const Value& problem : document["problems"].as_array())
-    for (std::size_t i = 0; problem["service"] == service && i < problem["versions"].size(); ++i)
-      ids.push_back(plain_text(problem["versions"][i]["nodes"][0]));
+    for (std::size_t i = 0; problem["service"] == service && i < problem["versions"].size(); ++i) {
+      MachineIds holders = machines_of(problem["versions"][i]);
+      std::erase_if(holders, [&](const std::string& id) { return except.contains(id); });
+      if (!holders.empty()) ids.push_back(holders.front());
+    }
   return ids;
 }
 
+/// Which coordinator reports such a problem changes with the writer.
+bool concerns_cluster(const Value& row) {
+  constexpr std::string_view kinds[] = {"access",  "coordinators", "hubs",    "notify",
+                                        "runbook", "store",        "variable"};
+  const std::string kind = lasting_kind(row), subject = row["subject"].get<std::string>();
+  if (kind == "deployment" || kind == "schedule" || subject.starts_with("receiver ")) return true;
+  for (const char* of_machine : {"the hub ", "etcd", "in memory", "to this node", "still uses version"})
+    if (subject.contains(of_machine)) return false;
+  return std::ranges::count(kinds, kind) > 0 && subject != "the access table";
+}
+
 std::map<std::string, SeenProblem> seen_problems(const ProblemSurvey& survey, const std::string& receiver) {
-  // Which coordinator reports these changes with the writer.
-  constexpr std::string_view of_cluster[] = {"access",  "coordinators", "deployment", "hubs",    "notify",
-                                             "runbook", "schedule",     "store",      "variable"};
   std::map<std::string, SeenProblem> all;
   for (const Value& row : survey.document["summary"].as_array()) {
     if (row["severity"] != Value("problem") || row["subject"] == Value("receiver " + receiver)) continue;
     const std::string kind = lasting_kind(row);
+    if (kind == "scheduled_run") continue;  // it was sent as `failed`
     const auto on = [&](const std::string& node) -> MachineIds& {
       const std::string id = notify_id(Value::array({kind, row["service"], row["subject"], node}).to_json());
-      return all.try_emplace(receiver + "/open/" + id, SeenProblem{&row}).first->second.nodes;
+      return all.try_emplace(receiver + "/open/" + id, SeenProblem{&row, {}, node.empty()})
+          .first->second.nodes;
     };
     if (row["nodes"].size() == 0)
       on("") = kind == "versions" ? version_holders(survey.document, row["service"]) : MachineIds();
     for (const std::string& node : machines_of(row))
-      on(survey.coordinators.contains(node) && std::ranges::count(of_cluster, kind) > 0 ? "" : node)
-          .push_back(node);
+      on(survey.coordinators.contains(node) && concerns_cluster(row) ? "" : node).push_back(node);
   }
   return all;
 }
 
-/// Whether it is on quiet machines, or follows from the absence of one.
+/// Whether it is on quiet machines, or follows from their absence alone.
 bool is_expected(const SeenProblem& problem, const ProblemSurvey& survey) {
   const Value& row = *problem.row;
-  const std::string kind = lasting_kind(row);
+  const std::string kind = lasting_kind(row), subject = row["subject"].get<std::string>();
   const auto is_quiet = [&](const std::string& id) { return survey.quiet.contains(id); };
-  if (kind == "versions" && survey.has_maintenance && row["service"].is_null()) return true;
-  if (!problem.nodes.empty() && std::ranges::all_of(problem.nodes, is_quiet)) return true;
-  return std::ranges::any_of(survey.quiet, [&](const std::string& id) {
-    if (kind == "deployment")
-      return survey.is_placed(plain_text(row[row["service"].is_null() ? "subject" : "service"]), id);
-    return survey.absent.contains(id) &&
-           (kind == "contact" || (kind == "coordinators" && survey.coordinators.contains(id)) ||
-            (kind == "access" && row["subject"] == Value("the access table is unchecked")));
+  const auto is_away = std::bind_front(&ProblemSurvey::is_away, &survey);
+  const auto only_quiet_are_away = [&](const auto& ids) {
+    return std::ranges::any_of(ids, is_away) && std::ranges::all_of(ids, [&](const std::string& id) {
+             return is_quiet(id) || !survey.absent.contains(id);
+           });
+  };
+  if (kind == "versions")
+    return (!survey.maintenance.empty() && row["service"].is_null()) ||
+           version_holders(survey.document, row["service"], survey.quiet).size() < 2;
+  // The sender speaks for the cluster, even if it is quiet.
+  if (!problem.nodes.empty() && std::ranges::all_of(problem.nodes, is_quiet) &&
+      (!problem.is_of_cluster || std::ranges::count(problem.nodes, survey.sender) == 0))
+    return true;
+  if (subject.starts_with("no tunnel to the hub ")) return is_quiet(subject.substr(subject.rfind(' ') + 1));
+  if (kind == "deployment") {
+    MachineIds holders;
+    for (const auto* ids : {&survey.present, &survey.absent})
+      std::ranges::copy_if(*ids, std::back_inserter(holders),
+                           std::bind_front(survey.is_placed, row["service"].get<std::string>(subject)));
+    const bool runs_nowhere = problem.nodes.empty();
+    return runs_nowhere ? !holders.empty() && std::ranges::all_of(holders, is_quiet)
+                        : only_quiet_are_away(holders);
+  }
+  if (kind != "coordinators")
+    return (kind == "contact" || subject == "the access table is unchecked") &&
+           only_quiet_are_away(survey.absent);
+  if (subject.contains("no majority"))
+    return 2 * std::ranges::count_if(survey.coordinators, is_away) >= std::ssize(survey.coordinators);
+  return (subject.ends_with("coordinators vote") || subject.ends_with("is off or unreachable")) &&
+         only_quiet_are_away(survey.coordinators);
+}
+
+/// Whether the list could lack this problem although it lasts.
+bool is_out_of_sight(const Value& told, const ProblemSurvey& survey) {
+  const auto hides = [&](const Value& row) {
+    if (row["kind"] == Value("starting")) return told["kind"] != Value("missing");
+    if (row["status"].is_string())  // a service that does not run has no health checks
+      return row["service"] == told["service"] && row["status"] != Value("running");
+    return row["kind"] == told["kind"] && (row["subject"] == Value("units have failed in total") ||
+                                           row["subject"] == Value("further packages are not configured"));
+  };
+  return std::ranges::any_of(machines_of(told), [&](const std::string& id) {
+    for (const char* list : {"summary", "problems"})
+      for (const Value& row : survey.document[list].as_array())
+        if (hides(row) && std::ranges::count(machines_of(row), id) > 0) return true;
+    return survey.absent.contains(id) || (!survey.has_writer && survey.coordinators.contains(id));
   });
 }
 
@@ -122,34 +174,45 @@ void ProblemWatch::observe(const ProblemSurvey& survey, std::chrono::millisecond
   NotifyLedger& ledger = outbox.ledger;
   const Instant now = ledger.clock.now();
   const auto seen = seen_problems(survey, outbox.receiver);
-  auto earlier = std::exchange(differs_since_, {});
+  const auto interval = now - std::exchange(observed_at_, now);
+  const WallTime time = ledger.clock.wall();
+  const std::vector<std::string> open = ledger.keys(outbox.receiver + "/open/");
+  if (!ledger.at(outbox.receiver + "/repeat").is_removed) {
+    for (const std::string& key : open) ledger.put(key, ledger.at(key));  // a new stamp gives a new id
+    announce(outbox, open, false, survey, time);
+    ledger.remove(outbox.receiver + "/repeat");
+  }
   std::vector<std::string> begun, ended;
-  Instant oldest = now;
+  Instant::duration shortest = after, longest{};
   const auto differs = [&](const std::string& key, std::vector<std::string>& due) {
-    const Instant since = differs_since_[key] = earlier.try_emplace(key, now).first->second;
-    oldest = std::min(oldest, since);
-    if (now - since >= after) due.push_back(key);
+    const auto total = differences_.contains(key) ? differences_[key].total + interval : Instant::duration();
+    differences_[key] = {now, total};
+    shortest = std::min(shortest, total);
+    longest = std::max(longest, total);
+    if (total >= after) due.push_back(key);
   };
   for (const auto& [key, problem] : seen) {
     const NotifyLedger::Entry& told = ledger.at(key);
     if (told.is_removed && !is_expected(problem, survey)) differs(key, begun);
-    if (!told.is_removed && machines_of(told.data) != problem.nodes) ledger.put(key, open_entry(problem));
+    if (!told.is_removed && machines_of(told.data) != problem.nodes)
+      ledger.put(key, {told.text, 0, open_entry(problem).data});  // its end repeats the text that was sent
   }
-  const auto is_absent = [&](const std::string& id) {
-    return survey.absent.contains(id) || (!survey.has_writer && survey.coordinators.contains(id));
-  };
-  for (const std::string& key : ledger.keys(outbox.receiver + "/open/"))
-    if (!seen.contains(key) && std::ranges::none_of(machines_of(ledger.at(key).data), is_absent))
+  for (const std::string& key : open)
+    if (seen.contains(key) || is_out_of_sight(ledger.at(key).data, survey))
+      differences_.erase(key);
+    else
       differs(key, ended);
+  // The times of a problem that comes and goes add up.
+  std::erase_if(differences_, [&](const auto& each) { return now - each.second.seen_at >= after; });
   // Machines that fail together are noticed one after another.
-  if (begun.size() + ended.size() < differs_since_.size() && now - oldest < 2 * after) return;
+  if (shortest < after && longest < 2 * after) return;
 
-  const WallTime time = ledger.clock.wall();
   for (const std::string& key : begun) ledger.put(key, open_entry(seen.at(key)));
   announce(outbox, begun, false, survey, time);
   announce(outbox, ended, true, survey, time);
   for (const std::string& key : ended) ledger.remove(key);
-  std::erase_if(differs_since_, [&](const auto& each) { return now - each.second >= after; });
+  for (const auto* keys : {&begun, &ended})
+    for (const std::string& key : *keys) differences_.erase(key);
 }
 
 }  // namespace p2p

@@ -16,9 +16,15 @@ struct ProblemSurvey {
   std::set<std::string> coordinators{};
   std::set<std::string> present{}, absent{};  ///< machines that have reported their problems, and the others
   std::set<std::string> quiet{};  ///< muted, in a planned restart, or cut off by that of their hubs
-  bool has_maintenance = false;
+  std::set<std::string> maintenance{};
+  std::string sender{};    ///< this node
   bool has_writer = true;  ///< without one, coordinators omit the problems that only it reports
   std::function<bool(const std::string& service, const std::string& node)> is_placed{};
+
+  /// On purpose. After a restart, a machine responds before its services and tunnels are back.
+  [[nodiscard]] bool is_away(const std::string& id) const {
+    return maintenance.contains(id) || (quiet.contains(id) && absent.contains(id));
+  }
 };
 
 class ProblemWatch {
@@ -26,7 +32,13 @@ class ProblemWatch {
   void observe(const ProblemSurvey& survey, std::chrono::milliseconds after, const NotifyOutbox& outbox);
 
  private:
-  std::map<std::string, Instant> differs_since_;  // from what the receiver was told, by key of the ledger
+  /// From what the receiver was told.
+  struct Difference {
+    Instant seen_at;
+    Instant::duration total{};
+  };
+  std::map<std::string, Difference> differences_;  // by key of the ledger
+  Instant observed_at_;
 };
 
 }  // namespace p2p

@@ -47,7 +47,9 @@ std::string_view logger_of(std::string_view kind) {
 
 /// Reasons have the form "subject: what failed; what to do". "disk /data2 is 97% full" becomes "disk /data2 is full".
 std::string subject_of_reason(std::string reason) {
-  for (const char* end : {": ", "; ", ", ", " ("}) reason.resize(std::min(reason.size(), reason.find(end)));
+  // Lists of machines follow the last two.
+  for (const char* end : {": ", "; ", ", ", " (", " left for ", " for etcd on "})
+    reason.resize(std::min(reason.size(), reason.find(end)));
   std::string subject;
   for (const auto part : std::views::split(reason, ' '))
     if (const std::string word(part.begin(), part.end()); word.find_first_not_of("0123456789.%") != word.npos)
@@ -187,7 +189,7 @@ Problem ProblemTexts::text_of(const Value& problem) const {
   if (kind == "coordinators")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin coordinators"};
   if (kind == "notify") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin notify ls"};
-  if (kind == "schedule" || kind == "runbook")
+  if (kind == "schedule" || kind == "scheduled_run" || kind == "runbook")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin runbook ls"};
   if (kind == "store") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin store ls"};
   if (kind == "hubs") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin hub ls"};
