@@ -38,7 +38,7 @@ send() {
             "Content-Type: text/plain; charset=utf-8" "Content-Transfer-Encoding: base64" ""
         printf '%s\n' "$P2P_EVENT_TEXT" ${note:+"$note"} | sed 's/$/\r/' | base64
     } | sed 's/$/\r/' | curl --disable --silent --show-error --max-time 25 --config /dev/fd/3 --upload-file - \
-        --url "$MAIL_URL" --mail-from "$MAIL_FROM" ${login:+--ssl-reqd} "$@" 3<<END
+        --url "$MAIL_URL" --mail-from "$MAIL_FROM" ${MAIL_LOGIN:+--ssl-reqd} "$@" 3<<END
 $login
 END
 }

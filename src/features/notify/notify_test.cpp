@@ -210,6 +210,16 @@ TEST_F(Notifications, a_failed_scheduled_run_is_not_also_sent_as_a_problem) {
   EXPECT_THAT(pass(5min), IsEmpty());
 }
 
+TEST_F(Notifications, a_problem_that_ends_while_it_waits_for_a_younger_one_is_sent) {
+  set_status("web", "dead");
+  EXPECT_THAT(pass(50s), IsEmpty());
+  problems = {problem("deployment", "blog: no copy", "ctl")};
+  EXPECT_THAT(pass(20s), IsEmpty());
+  set_status("web", "alive");
+  problems.clear();
+  EXPECT_THAT(pass(5min), ElementsAre(StartsWith("problem: node web is dead"), "resolved: web is back"));
+}
+
 TEST_F(Notifications, a_machine_in_a_boot_loop_is_announced_once) {
   std::size_t sent = 0;
   for (int i = 0; i < 10; ++i) {

@@ -204,10 +204,14 @@ void ProblemWatch::observe(const ProblemSurvey& survey, std::chrono::millisecond
       differs(key, ended);
   // The times of a problem that comes and goes add up.
   std::erase_if(differences_, [&](const auto& each) { return now - each.second.seen_at >= after; });
-  // Machines that fail together are noticed one after another.
-  if (shortest < after && longest < 2 * after) return;
+  auto earlier = std::exchange(waiting_, {});
+  for (const std::string& key : begun) waiting_[key] = open_entry(seen.at(key));
+  std::erase_if(earlier, [&](const auto& each) { return seen.contains(each.first); });
+  // Machines that fail together are noticed one after another. A problem that ends during that wait is still sent.
+  if (earlier.empty() && shortest < after && longest < 2 * after) return;
 
-  for (const std::string& key : begun) ledger.put(key, open_entry(seen.at(key)));
+  for (const auto& [key, entry] : earlier) ledger.put(begun.emplace_back(key), entry);
+  for (const auto& [key, entry] : std::exchange(waiting_, {})) ledger.put(key, entry);
   announce(outbox, begun, false, survey, time);
   announce(outbox, ended, true, survey, time);
   for (const std::string& key : ended) ledger.remove(key);

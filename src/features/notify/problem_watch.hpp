@@ -37,7 +37,8 @@ class ProblemWatch {
     Instant seen_at;
     Instant::duration total{};
   };
-  std::map<std::string, Difference> differences_;  // by key of the ledger
+  std::map<std::string, Difference> differences_;       // by key of the ledger
+  std::map<std::string, NotifyLedger::Entry> waiting_;  // due problems, for younger ones
   Instant observed_at_;
 };
 
