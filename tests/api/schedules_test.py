@@ -112,6 +112,20 @@ class Local(ClusterCase):
         other.wait("a", self.clock.next_hour(), "done")
         self.assertEqual((self.runs("a"), len(other.show("a")["recent"])), (2, 2))
 
+        # A job that was given up, and is found on another node, holds back the next run.
+        other.set("a", f"{self.traced('a')}; while [ -s {self.trace} ]; do sleep 0.2; done", select)
+        other.wait("a", due := self.clock.next_hour(), "running")
+        file = self.folders.state / "schedules.json"
+        table = json.loads(file.read_text())
+        table["schedules"]["a"]["runs"][0]["result"] = "unknown"  # saves the wait for a takeover
+        file.write_text(json.dumps(table | {"version": table["version"] + 1}))
+        first.start()
+        self.wait_all_see([first, worker])
+        api.wait("a", self.clock.next_hour(), "skipped")
+        self.assertEqual(self.runs("a"), 3)
+        self.trace.write_text("")
+        api.wait("a", due, "done")
+
     def test_runs_that_are_missed_skipped_refused_or_too_slow_are_announced(self) -> None:
         (_, api), receiver = self.start(), Receiver(self)
         api.ask("POST", "/notify/receivers", {"name": "ops", "url": receiver.listen(), "on": ["failed"]})
@@ -131,24 +145,6 @@ class Local(ClusterCase):
         for name, text in {"long": "was skipped", "punctual": "was missed", "nowhere": "could not start", "slow": "timed out",
                            "unset": "ABSENT"}.items():
             receiver.wait("failed", text, runbook=name)
-
-    def test_a_job_that_was_given_up_and_returns_on_another_node_holds_back_the_next_run(self) -> None:
-        first, api = self.start()
-        worker = self.worker(first)
-        self.wait_all_see([first, worker])
-        api.set("a", f"{self.traced('a')}; while [ -s {self.trace} ]; do sleep 0.2; done", {"nodes": [worker.id]})
-        first.stop()
-        Schedules(worker.socket).wait("a", due := self.clock.next_hour(), "running")
-        file = self.folders.state / "schedules.json"
-        table = json.loads(file.read_text())
-        table["schedules"]["a"]["runs"][0]["result"] = "unknown"  # saves the wait for a takeover
-        file.write_text(json.dumps(table | {"version": table["version"] + 1}))
-        first.start()
-        self.wait_all_see([first, worker])
-        api.wait("a", self.clock.next_hour(), "skipped")
-        self.assertEqual(self.runs("a"), 1)
-        self.trace.write_text("")
-        api.wait("a", due, "done")
 
     def test_a_run_names_the_machines_that_it_leaves_out_for_an_unknown_fact(self) -> None:
         (facts := self.folders.path / "own").mkdir(mode=0o755)

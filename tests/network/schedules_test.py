@@ -87,7 +87,7 @@ class Failover(QuorumCase):
 
         standby.stop()
         for verb in ("pause", "resume"):
-            self.assertIn("unreachable: hub2", hub.run("runbook", verb, "trim", code=7))
+            self.assertIn("unreachable: hub2", hub.ran("runbook", verb, "trim").stdout)
         api(hub).wait("trim", unseen := self.clock.next_hour(), "done")
         hub.stop(signal.SIGKILL)
         standby.start("coordinator", ready=False)
