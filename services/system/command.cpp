@@ -107,11 +107,18 @@ bool Command::start() {
   const Descriptor directory(::open(request_.working_dir.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!directory) return fail_start(End::no_directory, errno);
   if (const int error = guard_.ensure_running(); error != 0) return fail_start(End::not_started, error);
+  const Descriptor to_guard = guard_.connection();
+  if (!to_guard) return fail_start(End::not_started, errno);
+  const auto prepare = [&] {
+    pid_ = CommandGuard::announce_self(to_guard);
+    return !request_.prepare || request_.prepare();
+  };
   auto spawned =
       spawn_process(request_.arguments, directory, with_variables(environment_, request_.variables),
-                    request_.input ? request_.input->pipe.get() : -1, request_.prepare);
+                    request_.input ? request_.input->pipe.get() : -1, prepare);
   if (request_.input) request_.input->pipe.reset();
   if (!spawned) {
+    if (pid_ > 0) guard_.forget(pid_);
     const bool directory_closed =
         spawned.error() == EACCES && request_.working_dir != "/";  // the program may be executed by everyone
     return fail_start(directory_closed ? End::no_directory : End::not_started, spawned.error());
@@ -119,7 +126,6 @@ bool Command::start() {
   pid_ = spawned->pid;
   processes_ = CommandProcesses(pid_);
   guard_.watch(pid_);
-  spawned->start();
   process_ = std::move(spawned->process);
   out_pipe_ = std::move(spawned->out);
   err_pipe_ = std::move(spawned->err);

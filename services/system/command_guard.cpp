@@ -1,21 +1,43 @@
 #include "command_guard.hpp"
 
 #include <cerrno>
+#include <charconv>
+#include <string_view>
 
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "spawned_process.hpp"
 
 namespace system_service {
 namespace {
 
-/// Each line is the complete list, so that a restarted guard needs no history.
+/// The line "812 812" adds that group, and "812" removes it.
 constexpr const char* script =
-    "while read -r line; do groups=$line; done; for group in $groups; do kill -s KILL -- \"-$group\"; done";
+    "groups=; while read -r changed kept; do "
+    "for group in $groups; do [ $group = $changed ] || kept=\"$kept $group\"; done; groups=$kept; done; "
+    "for group in $groups; do kill -s KILL -- \"-$group\"; done";
 constexpr int exit_wait_ms = 2000;  // it exits at once when its input closes; if it is stopped, it is killed
+
+bool send_to_guard(const Descriptor& socket, std::string_view text) {
+  return ::send(socket.get(), text.data(), text.size(), MSG_NOSIGNAL | MSG_DONTWAIT) == std::ssize(text);
+}
+
+/// Does not allocate.
+bool add_to_guard(const Descriptor& socket, pid_t group) {
+  constexpr int most_digits = 11;
+  char line[2 * (most_digits + 1)];
+  char* end = line;
+  for (const char after : {' ', '\n'}) {
+    end = std::to_chars(end, end + most_digits, group).ptr;
+    *end++ = after;
+  }
+  return send_to_guard(socket, {line, end});
+}
 
 }  // namespace
 
@@ -23,20 +45,32 @@ CommandGuard::~CommandGuard() { end(); }
 
 int CommandGuard::ensure_running() {
   const std::lock_guard lock(mutex_);
-  if (socket_ && send_groups()) return 0;
+  if (send_to_guard(socket_, "")) return 0;
   return start();
+}
+
+Descriptor CommandGuard::connection() const {
+  const std::lock_guard lock(mutex_);
+  return Descriptor(::fcntl(socket_.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
+}
+
+pid_t CommandGuard::announce_self(const Descriptor& connection) {
+  const pid_t self = ::getpid();
+  (void)add_to_guard(connection, self);  // `watch` replaces a guard that has ended
+  return self;
 }
 
 void CommandGuard::watch(pid_t group) {
   const std::lock_guard lock(mutex_);
   groups_.insert(group);
-  send_or_restart();
+  // If no guard starts, commands continue: the node is still there to end them.
+  if (!add_to_guard(socket_, group)) (void)start();
 }
 
 void CommandGuard::forget(pid_t group) {
   const std::lock_guard lock(mutex_);
   groups_.erase(group);
-  send_or_restart();
+  if (!send_to_guard(socket_, std::to_string(group) + '\n')) (void)start();
 }
 
 pid_t CommandGuard::pid() const {
@@ -55,20 +89,9 @@ int CommandGuard::start() {
   pid_ = guard->pid;
   process_ = std::move(guard->process);
   socket_ = std::move(own_end);
-  return send_groups() ? 0 : EPIPE;
-}
-
-bool CommandGuard::send_groups() const {
-  std::string text;
-  for (const pid_t group : groups_) text += std::to_string(group) + ' ';
-  text += '\n';
-  const ssize_t sent = ::send(socket_.get(), text.data(), text.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-  return sent == static_cast<ssize_t>(text.size());
-}
-
-void CommandGuard::send_or_restart() {
-  // commands continue without a guard: the node is still there to end them
-  if (!socket_ || !send_groups()) (void)start();
+  for (const pid_t group : groups_)
+    if (!add_to_guard(socket_, group)) return EPIPE;
+  return 0;
 }
 
 void CommandGuard::end() {

@@ -29,6 +29,10 @@ class CommandGuard {
   /// Call before a command starts. Returns 0, or the errno why the guard cannot run; then no command may
   /// start.
   [[nodiscard]] int ensure_running();
+  /// A child announces itself before exec, so that its program never runs unguarded, whenever the node dies. This returns
+  /// the child's pid, which the parent then passes to `watch` or `forget`.
+  static pid_t announce_self(const Descriptor& connection);
+  [[nodiscard]] Descriptor connection() const;
   void watch(pid_t group);
   /// Call as soon as the group is empty, since its number may be reused then.
   void forget(pid_t group);
@@ -37,8 +41,6 @@ class CommandGuard {
 
  private:
   [[nodiscard]] int start();
-  [[nodiscard]] bool send_groups() const;
-  void send_or_restart();
   void end();
 
   const std::vector<std::string> environment_;

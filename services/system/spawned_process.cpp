@@ -26,7 +26,6 @@ std::expected<Pipe, int> make_pipe() {
 
 struct StandardStreams {
   int in = -1, out = -1, err = -1;
-  int later_in = -1;  ///< becomes descriptor 3
 };
 
 /// The process has no terminal, so `sudo` fails instead of asking for a password.
@@ -36,7 +35,6 @@ std::expected<SpawnedProcess, int> spawn(const std::vector<std::string>& argumen
   const auto pid = p2p::spawn_program({.arguments = arguments,
                                        .environment = environment,
                                        .streams = {ends.in, ends.out, ends.err},
-                                       .descriptor_3 = ends.later_in,
                                        .directory_descriptor = directory,
                                        .prepare = prepare});
   if (!pid) return std::unexpected(pid.error().number);
@@ -52,12 +50,6 @@ std::expected<SpawnedProcess, int> spawn(const std::vector<std::string>& argumen
 
 }  // namespace
 
-void SpawnedProcess::start() {
-  // fails only if the process was killed
-  [[maybe_unused]] const ssize_t written = ::write(start_pipe.get(), "\n", 1);
-  start_pipe.reset();
-}
-
 std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>& arguments,
                                                  const Descriptor& directory,
                                                  const std::vector<std::string>& environment, int input,
@@ -67,18 +59,15 @@ std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>&
   if (!out) return std::unexpected(out.error());
   auto err = make_pipe();
   if (!err) return std::unexpected(err.error());
-  auto gate = make_pipe();
-  if (!gate) return std::unexpected(gate.error());
   for (const Descriptor* pipe_end : {&out->read, &err->read})
     if (::fcntl(pipe_end->get(), F_SETFL, O_NONBLOCK) != 0) return std::unexpected(errno);
   if (::access(arguments.front().c_str(), X_OK) != 0) return std::unexpected(errno);
-  const std::string redirection = input < 0 ? "</dev/null" : "<&3 3<&-";
-  std::vector<std::string> waiting{"/bin/sh", "-c", "read -r _p2p_go && exec \"$@\" " + redirection, "sh"};
-  waiting.insert(waiting.end(), arguments.begin(), arguments.end());
-  auto spawned = spawn(waiting, {gate->read.get(), out->write.get(), err->write.get(), input},
-                       directory.get(), environment, prepare);
+  // The shell sets PWD for other programs, and explains why one cannot be executed.
+  std::vector<std::string> words = arguments;
+  if (words.front() != "/bin/sh") words.insert(words.begin(), {"/bin/sh", "-c", "exec \"$@\"", "sh"});
+  auto spawned =
+      spawn(words, {input, out->write.get(), err->write.get()}, directory.get(), environment, prepare);
   if (!spawned) return spawned;
-  spawned->start_pipe = std::move(gate->write);
   spawned->out = std::move(out->read);
   spawned->err = std::move(err->read);
   return spawned;

@@ -2,7 +2,7 @@
 // streams, no terminal, default signal handling, and the given environment.
 //
 // The node's own ChildProcess (src/core/net) cannot serve here: a service uses nothing but the SDK, and these
-// programs are awaited by a thread, start only when their guard knows them, and in a folder that is open.
+// programs are awaited by a thread, and start in a folder that is open.
 #pragma once
 
 #include <expected>
@@ -20,14 +20,9 @@ struct SpawnedProcess {
   pid_t pid = -1;       ///< also the id of its session and process group
   Descriptor process;   ///< readable once the process has ended
   Descriptor out, err;  ///< the read ends, non-blocking
-  Descriptor start_pipe;
-
-  /// Lets the program start. If this object is destroyed before, it never runs.
-  void start();
 };
 
-/// `arguments[0]` is the path of the program. Its stdin is `input`, or /dev/null for -1. It does not run until `start`: if the node is
-/// killed before it has reported the process to its guard, nothing has run. On failure the errno.
+/// `arguments[0]` is the path of the program. Its stdin is `input`, or /dev/null for -1. On failure the errno.
 [[nodiscard]] std::expected<SpawnedProcess, int> spawn_process(const std::vector<std::string>& arguments,
                                                                const Descriptor& directory,
                                                                const std::vector<std::string>& environment,

@@ -18,7 +18,6 @@ class Child {
   explicit Child(const std::string& text) {
     const Descriptor root(::open("/", O_PATH | O_CLOEXEC));
     auto spawned = spawn_process({"/bin/sh", "-c", text}, root, {"PATH=/usr/bin:/bin"});
-    if (spawned) spawned->start();
     if (!spawned) return;
     process_ = std::move(*spawned);
   }

@@ -346,15 +346,22 @@ TEST(Command, a_background_job_with_endless_output_is_ended_at_the_time_limit) {
   EXPECT_TRUE(gone(std::stoi(outcome.err)));
 }
 
-TEST(Command, runs_nothing_if_the_node_dies_before_the_guard_watches_it) {
+TEST(Command, is_killed_if_the_node_dies_before_it_has_told_the_guard) {
   const Descriptor root(::open("/", O_PATH | O_CLOEXEC));
-  auto spawned = spawn_process({"/bin/sh", "-c", "echo ran"}, root, command_environment);
-  ASSERT_TRUE(spawned);
-  spawned->start_pipe.reset();  // as if the node had died
+  pid_t pid = 0;
+  {
+    CommandGuard guard(command_environment);
+    ASSERT_EQ(guard.ensure_running(), 0);
+    const Descriptor connection = guard.connection();
+    const auto spawned = spawn_process(shell_command("sleep 60"), root, command_environment, -1,
+                                       [&] { return CommandGuard::announce_self(connection) > 0; });
+    ASSERT_TRUE(spawned);
+    pid = spawned->pid;
+    guard.forget(pid * 10);  // another command ends meanwhile
+  }
   int status = 0;
-  ASSERT_EQ(::waitpid(spawned->pid, &status, 0), spawned->pid);
-  char byte = 0;
-  EXPECT_EQ(::read(spawned->out.get(), &byte, 1), 0) << "it has written something";
+  ASSERT_EQ(::waitpid(pid, &status, 0), pid);
+  EXPECT_EQ(WTERMSIG(status), SIGKILL);
 }
 
 TEST(Command, grandchildren_are_killed_with_the_group) {
