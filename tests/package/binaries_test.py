@@ -54,6 +54,9 @@ class Binaries(unittest.TestCase):
         for program in TREE / "p2p_admin", self.prefix / "bin/p2p_admin":
             run(program, "--version", cwd=folder)
 
+    def test_the_program_starts_without_libarchive_and_what_that_needs(self):
+        self.assertNotRegex(run("ldd", self.prefix / "bin/p2p_admin"), "libarchive|libxml2|libicu")
+
     def test_installed_files_are_hardened(self):
         marks = {"PIE": r"Type: +DYN", "RELRO": "GNU_RELRO", "BIND_NOW": r"\(FLAGS\).*BIND_NOW",
                  "no executable stack": r"GNU_STACK.* RW ", "stack protector": "__stack_chk_fail"}

@@ -9,8 +9,6 @@
 #include <system_error>
 #include <vector>
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,6 +17,7 @@
 #include "base/file_io.hpp"
 #include "base/unique_fd.hpp"
 #include "deploy/ignore_rules.hpp"
+#include "deploy/libarchive.hpp"
 
 namespace p2p {
 namespace {
@@ -137,37 +136,37 @@ class Collector {
 /// Writes an archive into memory.
 class ArchiveWriter {
  public:
-  ArchiveWriter() : archive_(::archive_write_new(), &::archive_write_free) {
-    ::archive_write_set_format_gnutar(archive_.get());
-    ::archive_write_set_bytes_per_block(archive_.get(), 0);
+  ArchiveWriter() : archive_(libarchive.write_new(), libarchive.write_free) {
+    libarchive.write_set_format_gnutar(archive_.get());
+    libarchive.write_set_bytes_per_block(archive_.get(), 0);
     const auto append = [](archive*, void* to, const void* bytes, std::size_t size) {
       static_cast<std::string*>(to)->append(static_cast<const char*>(bytes), size);
       return static_cast<la_ssize_t>(size);
     };
-    ::archive_write_open(archive_.get(), &bytes_, nullptr, append, nullptr);
+    libarchive.write_open(archive_.get(), &bytes_, nullptr, append, nullptr);
   }
 
   [[nodiscard]] bool add(const Item& item, std::string_view content) {
-    const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(::archive_entry_new(),
-                                                                         &::archive_entry_free);
-    ::archive_entry_set_pathname(entry.get(), item.path.c_str());
-    ::archive_entry_set_filetype(entry.get(), item.type);
-    ::archive_entry_set_perm(entry.get(), item.mode);
-    ::archive_entry_set_mtime(entry.get(), 0, 0);
-    ::archive_entry_set_size(entry.get(), static_cast<la_int64_t>(content.size()));
-    if (item.type == S_IFLNK) ::archive_entry_set_symlink(entry.get(), item.target.c_str());
-    return ::archive_write_header(archive_.get(), entry.get()) == ARCHIVE_OK &&
-           ::archive_write_data(archive_.get(), content.data(), content.size()) ==
+    const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(libarchive.entry_new(),
+                                                                         libarchive.entry_free);
+    libarchive.entry_set_pathname(entry.get(), item.path.c_str());
+    libarchive.entry_set_filetype(entry.get(), item.type);
+    libarchive.entry_set_perm(entry.get(), item.mode);
+    libarchive.entry_set_mtime(entry.get(), 0, 0);
+    libarchive.entry_set_size(entry.get(), static_cast<la_int64_t>(content.size()));
+    if (item.type == S_IFLNK) libarchive.entry_set_symlink(entry.get(), item.target.c_str());
+    return libarchive.write_header(archive_.get(), entry.get()) == ARCHIVE_OK &&
+           libarchive.write_data(archive_.get(), content.data(), content.size()) ==
                static_cast<la_ssize_t>(content.size());
   }
 
   [[nodiscard]] std::string problem() const {
-    const char* text = ::archive_error_string(archive_.get());
+    const char* text = libarchive.error_string(archive_.get());
     return text == nullptr ? "cannot be packed" : std::string("cannot be packed: ") + text;
   }
   [[nodiscard]] std::size_t size() const noexcept { return bytes_.size(); }
   [[nodiscard]] std::string finish() {
-    ::archive_write_close(archive_.get());
+    libarchive.write_close(archive_.get());
     return std::move(bytes_);
   }
 
@@ -188,6 +187,7 @@ Result<Package> pack_folder(const fs::path& folder) {
   // The folder itself is listed only if it is private, so that other folders keep the hash that they have always had.
   if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) == 0)
     items->insert(items->begin(), {".", S_IFDIR, package_mode(facts.st_mode)});
+  if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
   ArchiveWriter writer;
   const std::string most = std::to_string(max_package_bytes / 1024 / 1024) + " MiB";
   for (const Item& item : *items) {

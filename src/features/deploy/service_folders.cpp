@@ -227,7 +227,7 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
       archive = std::move(packed->archive);
     }
     Result<std::vector<PackageEntry>> entries = list_package(*archive);
-    if (!entries) return {};
+    if (!entries) return "some files";  // unknown, so they must not be overwritten
     cache.edits.emplace(*std::move(entries));
   }
   return summarise_edits(cache.edits->find(folder));

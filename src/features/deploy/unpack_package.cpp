@@ -10,8 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -21,6 +19,7 @@
 #include "base/file_io.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
+#include "deploy/libarchive.hpp"
 #include "deploy/package.hpp"
 
 namespace p2p {
@@ -49,7 +48,7 @@ bool stays_inside(std::string_view name) {
 
 /// Empty for the service's folder itself: `tar -cf x.tar .` lists it as "./", and names files "./main.py".
 Result<std::string> name_in_package(archive_entry* entry) {
-  const char* const named = ::archive_entry_pathname(entry);
+  const char* const named = libarchive.entry_pathname(entry);
   std::string_view name = named == nullptr ? "" : named;
   if (name == "." || name == "./") return std::string();
   if (name.starts_with("./")) name.remove_prefix(2);
@@ -65,14 +64,14 @@ Result<std::string> name_in_package(archive_entry* entry) {
 
 class ArchiveReader {
  public:
-  explicit ArchiveReader(std::string_view bytes) : archive_(::archive_read_new(), &::archive_read_free) {
-    ::archive_read_support_format_tar(archive_.get());  // and no compression, which has no bounds
-    ::archive_read_open_memory(archive_.get(), bytes.data(), bytes.size());
+  explicit ArchiveReader(std::string_view bytes) : archive_(libarchive.read_new(), libarchive.read_free) {
+    libarchive.read_support_format_tar(archive_.get());  // and no compression, which has no bounds
+    libarchive.read_open_memory(archive_.get(), bytes.data(), bytes.size());
   }
 
   Result<void> each_entry(const std::function<Result<void>(const std::string& name, archive_entry*)>& take) {
     for (;;) {
-      const int read = ::archive_read_next_header(archive_.get(), &entry_);
+      const int read = libarchive.read_next_header(archive_.get(), &entry_);
       if (read == ARCHIVE_EOF) return {};
       if (read != ARCHIVE_OK) return unreadable();
       const Result<std::string> name = name_in_package(entry_);
@@ -83,8 +82,8 @@ class ArchiveReader {
 
   /// The content of the current entry.
   Result<void> each_piece(const std::function<Result<void>(std::string_view)>& take) {
-    for (la_int64_t left = ::archive_entry_size(entry_); left > 0;) {
-      la_ssize_t got = ::archive_read_data(archive_.get(), piece_.data(), piece_.size());
+    for (la_int64_t left = libarchive.entry_size(entry_); left > 0;) {
+      la_ssize_t got = libarchive.read_data(archive_.get(), piece_.data(), piece_.size());
       if (got < 0) return unreadable();
       if (got == 0) {  // libarchive does not return the hole at the end of a sparse file
         std::ranges::fill(piece_, '\0');
@@ -98,7 +97,7 @@ class ArchiveReader {
 
  private:
   [[nodiscard]] std::unexpected<Error> unreadable() const {
-    const char* text = ::archive_error_string(archive_.get());
+    const char* text = libarchive.error_string(archive_.get());
     return bad_package("the archive",
                        text == nullptr ? "cannot be read" : std::string("cannot be read: ") + text);
   }
@@ -123,14 +122,14 @@ class PackageLister {
 
  private:
   Result<void> take(const std::string& name, archive_entry* from) {
-    if (::archive_entry_hardlink(from) != nullptr) return bad_package(name, "is a hard link");
+    if (libarchive.entry_hardlink(from) != nullptr) return bad_package(name, "is a hard link");
     PackageEntry entry{.path = name,
-                       .type = ::archive_entry_filetype(from),
-                       .mode = package_mode(::archive_entry_mode(from))};
+                       .type = libarchive.entry_filetype(from),
+                       .mode = package_mode(libarchive.entry_mode(from))};
     if (entry.type == S_IFREG) {
       if (auto read = read_content(entry); !read) return read;
     } else if (entry.type == S_IFLNK) {
-      const char* const target = ::archive_entry_symlink(from);
+      const char* const target = libarchive.entry_symlink(from);
       entry.content = target == nullptr ? "" : target;
       if (entry.content.empty()) return bad_package(name, "is a symbolic link with an empty target");
       if (entry.content.starts_with('/'))
@@ -196,13 +195,13 @@ Result<void> unpack_folders(const std::vector<PackageEntry>& entries, const fs::
 Result<void> unpack_files(std::string_view archive, const fs::path& folder) {
   ArchiveReader reader(archive);
   return reader.each_entry([&](const std::string& name, archive_entry* entry) -> Result<void> {
-    if (::archive_entry_filetype(entry) != AE_IFREG) return {};
+    if (libarchive.entry_filetype(entry) != AE_IFREG) return {};
     const std::string path = folder / name;
     const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
     if (!file) return system_failure(path, "open");
     const auto write = [&](std::string_view piece) { return write_all(file.get(), piece, path); };
     if (auto written = reader.each_piece(write); !written) return written;
-    if (::fchmod(file.get(), package_mode(::archive_entry_mode(entry))) != 0)
+    if (::fchmod(file.get(), package_mode(libarchive.entry_mode(entry))) != 0)
       return system_failure(path, "chmod");
     return {};
   });
@@ -244,6 +243,7 @@ const PackageEntry* resolve_entry(const std::vector<PackageEntry>& entries, std:
 }  // namespace
 
 Result<std::vector<PackageEntry>> list_package(std::string_view archive) {
+  if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
   return PackageLister(archive).list();
 }
 

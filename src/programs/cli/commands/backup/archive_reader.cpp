@@ -6,8 +6,6 @@
 #include <memory>
 #include <ranges>
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -15,6 +13,7 @@
 
 #include "base/file_io.hpp"
 #include "base/units.hpp"
+#include "deploy/libarchive.hpp"
 
 namespace p2p::backup {
 namespace {
@@ -104,28 +103,28 @@ Result<std::string> checked_entry_name(const char* text) {
 }
 
 Result<Entry> entry_of(archive_entry* header) {
-  Result<std::string> name = checked_entry_name(::archive_entry_pathname(header));
+  Result<std::string> name = checked_entry_name(libarchive.entry_pathname(header));
   if (!name) return fail(std::move(name.error()));
   Entry entry{.name = *std::move(name),
               .type = Entry::Type::special,
-              .size = static_cast<std::uint64_t>(::archive_entry_size(header)),
-              .mode = ::archive_entry_perm(header),
-              .modified = ::archive_entry_mtime(header)};
-  if (const char* const original = ::archive_entry_hardlink(header)) {
+              .size = static_cast<std::uint64_t>(libarchive.entry_size(header)),
+              .mode = libarchive.entry_perm(header),
+              .modified = libarchive.entry_mtime(header)};
+  if (const char* const original = libarchive.entry_hardlink(header)) {
     Result<std::string> target = checked_entry_name(original);
     if (!target) return fail(std::move(target.error()));
     entry.type = Entry::Type::hard_link;
     entry.target = *std::move(target);
-  } else if (::archive_entry_filetype(header) == AE_IFLNK) {
-    const char* const target = ::archive_entry_symlink(header);
+  } else if (libarchive.entry_filetype(header) == AE_IFLNK) {
+    const char* const target = libarchive.entry_symlink(header);
     entry.type = Entry::Type::symbolic_link;
     entry.target = target == nullptr ? "" : target;
     if (entry.target.size() > max_name_bytes)
       return bad_entry(entry.name,
                        "is a link whose target path is too long; use an archive made by 'p2p_admin backup'");
-  } else if (::archive_entry_filetype(header) == AE_IFDIR) {
+  } else if (libarchive.entry_filetype(header) == AE_IFDIR) {
     entry.type = Entry::Type::folder;
-  } else if (::archive_entry_filetype(header) == AE_IFREG) {
+  } else if (libarchive.entry_filetype(header) == AE_IFREG) {
     entry.type = Entry::Type::file;
   }
   return entry;
@@ -133,20 +132,21 @@ Result<Entry> entry_of(archive_entry* header) {
 
 class TarReader {
  public:
-  explicit TarReader(int file) : input_(file), archive_(::archive_read_new(), &::archive_read_free) {}
+  explicit TarReader(int file) : input_(file), archive_(libarchive.read_new(), libarchive.read_free) {}
 
   Result<void> read(const TakeEntry& take) {
-    ::archive_read_support_format_tar(archive_.get());
-    if (::archive_read_open(archive_.get(), &input_, nullptr, &GzipInput::read_for, nullptr) != ARCHIVE_OK)
+    libarchive.read_support_format_tar(archive_.get());
+    if (libarchive.read_open(archive_.get(), &input_, nullptr, &GzipInput::read_for, nullptr) != ARCHIVE_OK)
       return unreadable();
     std::uint64_t bytes = 0;
     for (std::size_t count = 0;; ++count) {
       archive_entry* header = nullptr;
-      const int status = ::archive_read_next_header(archive_.get(), &header);
+      const int status = libarchive.read_next_header(archive_.get(), &header);
       if (status == ARCHIVE_EOF)
-        return input_.finish(static_cast<std::uint64_t>(::archive_read_header_position(archive_.get())));
+        return input_.finish(static_cast<std::uint64_t>(libarchive.read_header_position(archive_.get())));
       // It warns of names that are not ASCII in the C locale, and returns their bytes.
-      if (status != ARCHIVE_OK && (status != ARCHIVE_WARN || ::archive_errno(archive_.get()) != EILSEQ))
+      if (status != ARCHIVE_OK &&
+          (status != ARCHIVE_WARN || libarchive.error_number(archive_.get()) != EILSEQ))
         return unreadable();
       const Result<Entry> entry = entry_of(header);
       if (!entry) return fail(entry.error());
@@ -166,7 +166,7 @@ class TarReader {
       const void* piece = nullptr;
       std::size_t length = 0;
       la_int64_t offset = 0;
-      const int status = ::archive_read_data_block(archive_.get(), &piece, &length, &offset);
+      const int status = libarchive.read_data_block(archive_.get(), &piece, &length, &offset);
       if (status == ARCHIVE_EOF) break;
       if (status != ARCHIVE_OK) return unreadable();
       if (offset < 0 || static_cast<std::uint64_t>(offset) + length > size)
@@ -181,7 +181,7 @@ class TarReader {
 
   [[nodiscard]] std::unexpected<Error> unreadable() const {
     if (!input_.problem().empty()) return damaged_archive(input_.problem());
-    const char* const text = ::archive_error_string(archive_.get());
+    const char* const text = libarchive.error_string(archive_.get());
     return damaged_archive(text == nullptr ? "it cannot be read" : text);
   }
 
@@ -191,7 +191,10 @@ class TarReader {
 
 }  // namespace
 
-Result<void> read_archive(int file, const TakeEntry& take) { return TarReader(file).read(take); }
+Result<void> read_archive(int file, const TakeEntry& take) {
+  if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
+  return TarReader(file).read(take);
+}
 
 std::unexpected<Error> bad_entry(std::string_view name, std::string_view why) {
   return fail(Errc::invalid_params, fmt::format("the archive is refused: '{}' {}", shown_name(name), why));

@@ -4,8 +4,6 @@
 #include <cerrno>
 #include <memory>
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +12,7 @@
 #include "base/user_name.hpp"
 #include "cli/commands/backup/contents.hpp"
 #include "cli/commands/backup/layout.hpp"
+#include "deploy/libarchive.hpp"
 
 namespace p2p::backup {
 namespace {
@@ -32,7 +31,7 @@ bool has_changed(int file, const struct stat& before) {
 class TarWriter {
  public:
   TarWriter(int file, std::string path)
-      : file_(file), path_(std::move(path)), archive_(::archive_write_new(), &::archive_write_free) {}
+      : file_(file), path_(std::move(path)), archive_(libarchive.write_new(), libarchive.write_free) {}
 
   Result<Written> write(const Snapshot& snapshot) {
     const Result<void> done = write_all_entries(snapshot);
@@ -51,10 +50,10 @@ class TarWriter {
 
   Result<void> write_all_entries(const Snapshot& snapshot) {
     // This format takes names as bytes, whatever the locale is.
-    if (::archive_write_set_format_gnutar(archive_.get()) != ARCHIVE_OK ||
-        ::archive_write_add_filter_gzip(archive_.get()) != ARCHIVE_OK ||
-        ::archive_write_set_bytes_in_last_block(archive_.get(), 1) != ARCHIVE_OK ||
-        ::archive_write_open(archive_.get(), this, nullptr, &write_for, nullptr) != ARCHIVE_OK)
+    if (libarchive.write_set_format_gnutar(archive_.get()) != ARCHIVE_OK ||
+        libarchive.write_add_filter_gzip(archive_.get()) != ARCHIVE_OK ||
+        libarchive.write_set_bytes_in_last_block(archive_.get(), 1) != ARCHIVE_OK ||
+        libarchive.write_open(archive_.get(), this, nullptr, &write_for, nullptr) != ARCHIVE_OK)
       return failure();
     const std::int64_t modified = snapshot.files.empty() ? 0 : snapshot.files.front().entry.modified;
     if (auto top = header({.name = {}, .type = Entry::Type::folder, .mode = 0700, .modified = modified});
@@ -62,7 +61,7 @@ class TarWriter {
       return top;
     for (const SnapshotFile& each : snapshot.files)
       if (auto added = add(each, snapshot.folder / each.entry.name); !added) return added;
-    if (::archive_write_close(archive_.get()) != ARCHIVE_OK) return failure();
+    if (libarchive.write_close(archive_.get()) != ARCHIVE_OK) return failure();
     return output_;
   }
 
@@ -115,20 +114,20 @@ class TarWriter {
   }
 
   Result<void> header(const Entry& entry) {
-    const std::unique_ptr<archive_entry, void (*)(archive_entry*)> made(::archive_entry_new(),
-                                                                        &::archive_entry_free);
+    const std::unique_ptr<archive_entry, void (*)(archive_entry*)> made(libarchive.entry_new(),
+                                                                        libarchive.entry_free);
     const bool is_folder = entry.type == Entry::Type::folder,
                is_link = entry.type == Entry::Type::symbolic_link;
-    ::archive_entry_set_pathname(made.get(), (std::string(archive_folder) + '/' + entry.name).c_str());
-    ::archive_entry_set_filetype(made.get(), is_folder ? AE_IFDIR : is_link ? AE_IFLNK : AE_IFREG);
-    if (is_link) ::archive_entry_set_symlink(made.get(), entry.target.c_str());
-    ::archive_entry_set_perm(made.get(), entry.mode);
-    ::archive_entry_set_size(made.get(), static_cast<la_int64_t>(entry.size));
-    ::archive_entry_set_mtime(made.get(), entry.modified, 0);
-    ::archive_entry_set_uid(made.get(), ::geteuid());
-    ::archive_entry_set_gid(made.get(), ::getegid());
-    ::archive_entry_set_uname(made.get(), owner_.c_str());
-    if (::archive_write_header(archive_.get(), made.get()) != ARCHIVE_OK) return failure();
+    libarchive.entry_set_pathname(made.get(), (std::string(archive_folder) + '/' + entry.name).c_str());
+    libarchive.entry_set_filetype(made.get(), is_folder ? AE_IFDIR : is_link ? AE_IFLNK : AE_IFREG);
+    if (is_link) libarchive.entry_set_symlink(made.get(), entry.target.c_str());
+    libarchive.entry_set_perm(made.get(), entry.mode);
+    libarchive.entry_set_size(made.get(), static_cast<la_int64_t>(entry.size));
+    libarchive.entry_set_mtime(made.get(), entry.modified, 0);
+    libarchive.entry_set_uid(made.get(), ::geteuid());
+    libarchive.entry_set_gid(made.get(), ::getegid());
+    libarchive.entry_set_uname(made.get(), owner_.c_str());
+    if (libarchive.write_header(archive_.get(), made.get()) != ARCHIVE_OK) return failure();
     if (!is_folder) ++written_.files;
     written_.bytes += entry.size;
     return {};
@@ -136,14 +135,14 @@ class TarWriter {
 
   Result<void> data(const std::string& bytes) {
     if (bytes.empty() ||
-        ::archive_write_data(archive_.get(), bytes.data(), bytes.size()) == std::ssize(bytes))
+        libarchive.write_data(archive_.get(), bytes.data(), bytes.size()) == std::ssize(bytes))
       return {};
     return failure();
   }
 
   [[nodiscard]] std::unexpected<Error> failure() const {
     if (!output_) return fail(output_.error());
-    const char* const text = ::archive_error_string(archive_.get());
+    const char* const text = libarchive.error_string(archive_.get());
     return fail(Errc::unavailable, path_ + ": " + (text == nullptr ? "cannot be written" : text));
   }
 
@@ -159,6 +158,7 @@ class TarWriter {
 }  // namespace
 
 Result<Written> write_backup(const Snapshot& snapshot, int file, const std::string& path) {
+  if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
   return TarWriter(file, path).write(snapshot);
 }
 
