@@ -15,6 +15,7 @@
 #include "base/returned_memory.hpp"
 #include "cli/process_1.hpp"
 #include "cli/program.hpp"
+#include "net/openssl_exit.hpp"
 
 namespace {
 
@@ -53,6 +54,7 @@ int main(int argc, char** argv) {
     std::signal(SIGPIPE, SIG_IGN);  // write() returns EPIPE instead
     std::signal(SIGXFSZ, SIG_IGN);  // EFBIG, at the limit of file sizes
     return_freed_memory();
+    skip_openssl_cleanup();
     const ClientEnvironment environment = read_client_environment();
     const SystemClock clock;
     Terminal terminal(Terminal::detect(environment.columns));

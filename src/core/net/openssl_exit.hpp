@@ -1,0 +1,10 @@
+#pragma once
+
+#include <openssl/crypto.h>
+
+namespace p2p {
+
+/// Keeps OpenSSL from freeing its tables one by one when the process exits. Call it before any other use of OpenSSL.
+inline void skip_openssl_cleanup() { (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr); }
+
+}  // namespace p2p
