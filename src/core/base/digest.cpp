@@ -5,6 +5,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/params.h>
+#include <openssl/sha.h>
 
 namespace p2p {
 namespace {
@@ -17,11 +18,6 @@ T abort_unless(T done) {
 }
 
 // Fetched once, since a lookup by name costs more than a short digest. Kept until the process ends.
-const EVP_MD* sha256_method() {
-  static const EVP_MD* const method = abort_unless(EVP_MD_fetch(nullptr, "SHA256", nullptr));
-  return method;
-}
-
 EVP_MAC* hmac_method() {
   static EVP_MAC* const method = abort_unless(EVP_MAC_fetch(nullptr, "HMAC", nullptr));
   return method;
@@ -34,34 +30,41 @@ const unsigned char* first_byte(std::string_view text) {
 
 }  // namespace
 
+// Unlike their successors in EVP, these functions work without OpenSSL's providers, whose start takes a millisecond in each
+// short-lived process.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+
 Digest sha256(std::string_view bytes) {
   Digest digest;
-  abort_unless(EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, sha256_method(), nullptr));
+  SHA256_CTX sum;
+  SHA256_Init(&sum);
+  SHA256_Update(&sum, bytes.data(), bytes.size());
+  SHA256_Final(digest.data(), &sum);
   return digest;
 }
 
 struct Sha256::State {
-  EVP_MD_CTX* sum = abort_unless(EVP_MD_CTX_new());
-  State() { abort_unless(EVP_DigestInit_ex2(sum, sha256_method(), nullptr)); }
-  ~State() { EVP_MD_CTX_free(sum); }
-  State(const State&) = delete;
-  State& operator=(const State&) = delete;
+  SHA256_CTX sum{};
+  State() { SHA256_Init(&sum); }
 };
 
 Sha256::Sha256() : state_(std::make_unique<State>()) {}
 Sha256::~Sha256() = default;
 
 Sha256& Sha256::add(std::string_view bytes) {
-  abort_unless(EVP_DigestUpdate(state_->sum, bytes.data(), bytes.size()));
+  SHA256_Update(&state_->sum, bytes.data(), bytes.size());
   return *this;
 }
 
 Digest Sha256::finish() {
   Digest digest;
-  abort_unless(EVP_DigestFinal_ex(state_->sum, digest.data(), nullptr));
-  abort_unless(EVP_DigestInit_ex2(state_->sum, nullptr, nullptr));
+  SHA256_Final(digest.data(), &state_->sum);
+  SHA256_Init(&state_->sum);
   return digest;
 }
+
+#pragma GCC diagnostic pop
 
 struct Hmac::State {
   EVP_MAC_CTX* keyed = abort_unless(EVP_MAC_CTX_new(hmac_method()));
