@@ -104,9 +104,13 @@ std::span<const SharedOption> shared_options() noexcept { return shared; }
 
 std::vector<const Option*> options_of(const Command& command) {
   std::vector<const Option*> options;
-  for (const Option& option : command.options) options.push_back(&option);
+  std::vector<std::string_view> own_keys;
+  for (const Option& option : command.options) {
+    options.push_back(&option);
+    own_keys.push_back(option.key());
+  }
   const auto is_own = [&](std::string_view key) {
-    return std::ranges::any_of(command.options, [&](const Option& own) { return own.key() == key; });
+    return std::ranges::find(own_keys, key) != own_keys.end();
   };
   for (const SharedOption& entry : shared)
     if ((command.option_sets & entry.option_set) == entry.option_set && !is_own(entry.option.key()))
