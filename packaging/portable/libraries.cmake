@@ -25,7 +25,9 @@ p2p_import(LibArchive::LibArchive ${debian}/libarchive.a ZLIB::ZLIB)
 foreach(headers_only CLI11::CLI11 Boost::headers Boost::boost)
   p2p_import(${headers_only})
 endforeach()
-set(ENV{PKG_CONFIG_LIBDIR} ${debian}/pkgconfig)   # for hiredis, nghttp2, Abseil and RE2
+p2p_import(fmt::fmt-header-only)
+target_compile_definitions(fmt::fmt-header-only INTERFACE FMT_HEADER_ONLY)
+set(ENV{PKG_CONFIG_LIBDIR} ${debian}/pkgconfig)   # for hiredis, nghttp2, Abseil, RE2 and Python
 link_directories(${debian})                      # which hiredis.pc does not name
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${P2P_TOOLCHAIN}/debian)
 set(ENV{PKG_CONFIG_ALLOW_SYSTEM_LIBS} 1)
@@ -41,6 +43,7 @@ p2p_compile(Boost::json boost_json ${PROJECT_BINARY_DIR}/boost_json.cpp)
 p2p_compile(fmt::fmt fmt ${sources}/fmtlib/src/format.cc)
 p2p_compile(simdjson::simdjson simdjson ${sources}/simdjson/singleheader/simdjson.cpp)
 target_include_directories(simdjson PUBLIC ${sources}/simdjson/singleheader)
+set_target_properties(simdjson PROPERTIES POSITION_INDEPENDENT_CODE ON)   # the Python codec contains it too
 file(GLOB_RECURSE files ${sources}/prometheus-cpp/core/src/*.cc)
 p2p_compile(prometheus-cpp::core prometheus ${files})
 target_compile_options(prometheus PRIVATE -include cstdint)

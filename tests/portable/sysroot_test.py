@@ -50,6 +50,10 @@ class Amd64(OnOldGlibc, unittest.TestCase):
         run("patchelf", "--force-rpath", "--set-rpath", self.sysroot / "lib64", program)
         return program
 
+    def test_python_loads_the_native_codec(self):
+        run(sys.executable, "-c", "import _p2p_codec as c; assert c.decode(c.encode([1.5], 9)) == [1.5]",
+            cwd=self.folder / "lib/p2p_admin/python")
+
     def test_a_file_is_copied(self):
         node = self.node("coordinator")
         node.run("cp", self.program, f"coor:{self.folder}/copy")

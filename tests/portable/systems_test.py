@@ -23,8 +23,9 @@ def build(version, program=None):
     """The archive and the rpm with that version. `program` replaces p2p_admin."""
     with tempfile.TemporaryDirectory() as folder:
         tree = pathlib.Path(folder)
-        for name, source in (("p2p_admin", program or "p2p_admin"), ("p2p_as_root", "p2p_as_root"), ("toolchain", "toolchain")):
-            (tree / name).symlink_to(PORTABLE / source)
+        (tree / "p2p_admin").symlink_to(PORTABLE / (program or "p2p_admin"))
+        for name in "p2p_as_root", "sdk", "toolchain":
+            (tree / name).symlink_to(PORTABLE / name)
         subprocess.run([images.ROOT / "packaging/portable/build", images.TREE, tree, "amd64"], check=True,
                        env=os.environ | {"P2P_PACKAGE_VERSION": version}, stdout=subprocess.DEVNULL)
         return {kind: next(tree.glob(f"packages/*.{kind}")).read_bytes() for kind in ("tar.gz", "rpm")}

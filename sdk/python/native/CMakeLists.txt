@@ -5,7 +5,7 @@ if(IS_SYMLINK ${folder})   # in a tree of an earlier version
 endif()
 file(MAKE_DIRECTORY ${folder})
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/python/service_framework ${folder}/service_framework SYMBOLIC)
-if(P2P_PORTABLE OR CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # the system's Python could not load these builds
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # the system's Python could not load this build
   return()
 endif()
 
@@ -19,4 +19,7 @@ target_compile_options(p2p_codec PRIVATE -fno-plt $<TARGET_PROPERTY:p2p_options,
 target_link_libraries(p2p_codec PRIVATE simdjson::simdjson fmt::fmt-header-only)
 set_target_properties(p2p_codec PROPERTIES OUTPUT_NAME _p2p_codec PREFIX "" SUFFIX .abi3.so LIBRARY_OUTPUT_DIRECTORY ${folder}
   CXX_VISIBILITY_PRESET hidden)
+if(P2P_PORTABLE)   # its copy of the C++ library must not mix with one that another module loads
+  target_link_options(p2p_codec PRIVATE LINKER:--exclude-libs,ALL)
+endif()
 add_dependencies(p2p_admin p2p_codec)
