@@ -5,5 +5,5 @@ target_link_libraries(p2p_instructions PRIVATE p2p_framework p2p_cache p2p_auth)
 if(P2P_RELEASE)
   add_test(NAME instructions COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check.py)
   set_tests_properties(instructions PROPERTIES LABELS cost TIMEOUT 900
-    ENVIRONMENT "P2P_BUILD=${CMAKE_BINARY_DIR}")
+    ENVIRONMENT "P2P_BUILD=${CMAKE_BINARY_DIR}" SKIP_RETURN_CODE 77)
 endif()

@@ -8,8 +8,8 @@ below it fails too, so that an improvement is kept: --update writes the new figu
 
 Requests go to a real node and are counted from the bytes of the socket to the bytes of the answer, within
 HttpConnection::on_ready, but for the timer of the deadlines: the first call after it fired arms it again, which on a slow
-machine is each. Other things that time decides are left in them (which cells of the clock's wheel are walked, where memory
-lies), and move them by up to 2.5 %. The paths inside one process are those of paths.cpp.
+machine is each. Each request is counted by itself and the median is taken, which leaves out work that depends on time.
+The paths inside one process are those of paths.cpp.
 """
 import contextlib
 import json
@@ -17,9 +17,11 @@ import os
 import pathlib
 import re
 import socket
+import statistics
 import subprocess
 import sys
 import tempfile
+import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
@@ -29,11 +31,13 @@ from http_tables import minted
 
 FIGURES = HERE / "figures.json"
 MARGIN, MARGIN_OF_REQUESTS = 0.02, 0.05
-REQUESTS = 400
+ROUNDS = 40
+MOST_PER_SECOND = 60   # beyond 100, a node traces only some calls, and the count would depend on the machine's speed
+SERVING = "p2p::HttpConnection::on_ready(unsigned int)"
 CALLS = 500
-# The C library and OpenSSL choose their routines by the processor; here all processors are the plainest of today.
-PLAIN = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-AVX512BW,-AVX2,-AVX,-ERMS,-FSRM",
-         "OPENSSL_ia32cap": "0x0:0x0"}
+# The C library, OpenSSL and simdjson choose their routines by the processor; here all processors are the plainest of today.
+PLAIN = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-AVX512BW,-AVX2,-AVX,-AVX_Fast_Unaligned_Load,-ERMS,-FSRM",
+         "OPENSSL_ia32cap": "0x0:0x0", "SIMDJSON_FORCE_IMPLEMENTATION": "westmere"}
 
 
 def copy_without_debug_info(place):
@@ -61,8 +65,9 @@ class CountedNode(Node):
         super().__init__(stack, place, settings=PLAIN)
 
     def command(self, argv):
-        return callgrind(self.programs, self.out, "--toggle-collect=p2p::HttpConnection::on_ready(unsigned int)",
-                         "--toggle-collect=p2p::CallRunner::arm_timer()") + [self.programs / "p2p_admin", *argv[1:]]
+        return callgrind(self.programs, self.out, f"--toggle-collect={SERVING}", f"--dump-after={SERVING}",
+                         f"--zero-before={SERVING}", "--toggle-collect=p2p::Loop::post_at(*",
+                         self.programs / "p2p_admin", *argv[1:])
 
 
 def answers(stream, count):
@@ -75,22 +80,19 @@ def answers(stream, count):
         stream.read(int(re.search(rb"Content-Length: (\d+)", head)[1]))
 
 
-def requests_once(place, programs, make, count, pipeline):
-    out = place / "callgrind.out"
-    with contextlib.ExitStack() as stack:
-        node = CountedNode(stack, place, programs, out)
-        sent = make(node, count)
-        with socket.create_connection(("127.0.0.1", node.port), 60) as s, s.makefile("rb") as stream:
-            for at in range(0, count, pipeline):
-                s.sendall(b"".join(sent[at:at + pipeline]))
-                answers(stream, pipeline)
-    return total(out)
+def per_request(node, make, pipeline):
+    def dumps():
+        return sorted(node.out.parent.glob(node.out.name + ".*"), key=lambda path: int(path.suffix[1:]))
 
-
-def per_request(place, programs, make, pipeline=1):
-    place.mkdir()
-    one, two = (requests_once(place / str(n), programs, make, n, pipeline) for n in (REQUESTS, 2 * REQUESTS))
-    return (two - one) / REQUESTS
+    sent, before = make(node, ROUNDS * pipeline), len(dumps())
+    with socket.create_connection(("127.0.0.1", node.port), 60) as s, s.makefile("rb") as stream:
+        for at in range(0, len(sent), pipeline):
+            s.sendall(b"".join(sent[at:at + pipeline]))
+            answers(stream, pipeline)
+            time.sleep(pipeline / MOST_PER_SECOND)
+    counts = [total(path) for path in dumps()[before:-1]]   # the last may be incomplete
+    reads = round(len(counts) / ROUNDS)   # a pipeline takes several
+    return statistics.median(sum(counts[at:at + reads]) for at in range(len(counts) - reads)) / pipeline
 
 
 def per_call(place, programs, path):
@@ -124,12 +126,16 @@ def count_all(place):
     programs = copy_without_debug_info(place / "programs")
     paths = subprocess.run([programs / "p2p_instructions"], capture_output=True, text=True).stdout.split()
     counted = {path: per_call(place, programs, path) for path in paths}
-    for path, (make, pipeline) in REQUESTS_BY_PATH.items():
-        counted[path] = per_request(place / path, programs, make, pipeline)
+    with contextlib.ExitStack() as stack:
+        node = CountedNode(stack, place / "node", programs, place / "requests.out")
+        counted |= {path: per_request(node, make, pipeline) for path, (make, pipeline) in REQUESTS_BY_PATH.items()}
     return {path: round(count) for path, count in counted.items()}
 
 
 def main():
+    if os.uname().machine != "x86_64":
+        print("skipped: the figures are those of x86-64")
+        sys.exit(77)
     with tempfile.TemporaryDirectory(prefix="p2p_instructions.") as place:
         counted = count_all(pathlib.Path(place))
     known = json.loads(FIGURES.read_text()) if FIGURES.exists() else {}
