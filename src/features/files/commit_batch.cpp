@@ -19,7 +19,7 @@ constexpr std::size_t max_synced_singly = 16;
 constexpr std::size_t max_locked_parts = 8;
 constexpr std::size_t max_batch_changes = 4096, max_batch_text = std::size_t{1} << 20;
 /// Smaller batches would sync more often; larger ones make the wait at the end of the copy longer.
-constexpr std::size_t min_background_changes = 1024;
+constexpr std::size_t usual_background_changes = 1024;
 
 Result<void> replace_target(ConfinedFolder& root, const CommitBatch::Change& change, bool syncs_file) {
   if (change.part.empty()) return {};
@@ -94,7 +94,7 @@ void CommitBatch::add(Change change) {
   if (pending_.is_full()) return commit();
   if (background_.valid() && background_.wait_for(std::chrono::seconds(0)) != std::future_status::timeout)
     finish_background();
-  if (!background_.valid() && pending_.changes.size() >= min_background_changes) commit_in_background();
+  if (!background_.valid() && pending_.changes.size() >= next_background_changes_) commit_in_background();
 }
 
 void CommitBatch::commit() {
@@ -103,6 +103,7 @@ void CommitBatch::commit() {
 }
 
 void CommitBatch::commit_in_background() {
+  next_background_changes_ = std::min(2 * next_background_changes_, usual_background_changes);
   Result<ConfinedFolder> root = target_.root()->duplicate();
   if (!root) return commit();
   // When no thread can be started, the work is deferred until finish_background.

@@ -55,6 +55,8 @@ class CommitBatch {
   TargetFolder& target_;
   const CopyListener& listener_;
   Pending pending_;
+  /// Starts small, so that a distant sender gets most results while it still sends, and not in further round trips.
+  std::size_t next_background_changes_ = 64;
   std::future<std::vector<Change>> background_;
 };
 
