@@ -1,20 +1,24 @@
 """cp in local mode, where all nodes share one file system. tests/machines/cp_test.py has nodes with disks of their own."""
 
+import base64
 import hashlib
+import json
 import os
 import pathlib
 import pwd
 import shutil
 import signal
+import socket
 import stat
 import subprocess
 import tempfile
 import unittest
+import urllib.parse
 
 from fleet import Fleet
 from random_trees import ACL, describe, make_tree
 from session import main, start
-from wire import until
+from wire import LOOP, until
 
 
 def tree(root):
@@ -183,6 +187,28 @@ class Copying(Fleet):
         (self.here / "a").unlink()
         (self.here / "a").symlink_to("app.conf")
         self.assertIn("same file", str(self.row(*words, code=7)))
+
+    def test_a_copy_to_one_node_makes_one_request_before_its_channel(self):
+        for number in range(300):   # more offers than fit into the request
+            (self.here / str(number)).write_text(str(number))
+        done = self.works("cp", f"{self.here}/", f":{self.there}/", "--node", self.node, "--verbose")
+        self.assertEqual(done.err.count("GET /"), 1, done)
+        self.assertEqual(tree(self.there), tree(self.here))
+
+    def test_a_node_takes_valid_first_frames_from_the_request_and_says_so(self):
+        offer = json.dumps({"op": "folder", "path": "early", "mode": 0o755}).encode()
+        valid = base64.urlsafe_b64encode(b"M" + len(offer).to_bytes(4, "big") + offer).decode().rstrip("=")
+        params = urllib.parse.quote(json.dumps({"to": str(self.there), "kind": "folder"}))
+        token = self.coordinator.token("admin")
+        for frames in (valid + "!", "A" * 8004, valid):
+            with socket.create_connection((LOOP, self.coordinator.port), 60) as link, link.makefile("rb") as response:
+                link.sendall(f"GET /channels/{self.node}/files?params={params} HTTP/1.1\r\nHost: {LOOP}\r\n"
+                             f"Authorization: Bearer {token}\r\nConnection: Upgrade\r\nUpgrade: p2p-channel/1\r\n"
+                             f"X-P2P-First-Frames: {frames}\r\n\r\n".encode())
+                head = b"".join(iter(lambda: response.readline().strip(), b""))
+                link.sendall(b"E\0\0\0\0")
+                self.assertEqual(response.read()[-5:], b"E\0\0\0\0", head)
+            self.assertEqual([b"x-p2p-first-frames" in head, (self.there / "early").exists()], [frames == valid] * 2)
 
     def test_a_failed_batch_stops_the_copy(self):
         done = self.cli("cp", self.file, f":{self.copy}", "--yes", "--batch", "2",

@@ -81,20 +81,20 @@ class CaRotation(QuorumCase):
     def test_a_channel_opens_although_the_rotation_ends_its_token_just_before(self) -> None:
         self.start_single("web")
         self.log_in()
-        copied = self.net["web"].home / "copied"
+        copied = self.laptop.home / "copied"
         self.laptop.run("nodes")
         old_tokens = {path: path.read_bytes() for path in (self.laptop.home / ".cache").rglob("*") if path.is_file()}
         self.laptop.run("keys", "rotate", "ca", "--yes")
         for path, content in old_tokens.items():
             path.write_bytes(content)
-        # The first connection checks the token, and the second one is the channel.
+        # With two nodes, the first connection checks the token, and the others are the channels.
         hold_second = "tcp flags == syn limit rate over 1/hour burst 1 packets counter drop"
         with concurrent.futures.ThreadPoolExecutor() as pool, self.laptop.output_rule(hold_second) as is_held:
-            copying = pool.submit(self.laptop.run, "cp", "/etc/passwd", f"web:{copied}")
+            copying = pool.submit(self.laptop.run, "cp", ":/etc/passwd", f"{copied}/", "--node", "web,hub")
             until(is_held, "cp opens its channel")
             self.hub.run("keys", "rotate", "ca", "--finish")
         copying.result()
-        self.assertEqual(copied.read_text(), pathlib.Path("/etc/passwd").read_text())
+        self.assertEqual((copied / "web/passwd").read_text(), pathlib.Path("/etc/passwd").read_text())
 
     def test_finish_lists_what_it_cuts_off_and_what_has_moved_keeps_working(self):
         self.start_single("late", "off")

@@ -25,6 +25,16 @@ class Channels(NetworkCase):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("only the coordinator can do this", done.stderr)
 
+    def test_a_copy_to_one_node_needs_one_connection_and_finds_the_coordinator_from_a_worker(self):
+        self.laptop.run(*self.first.run("user", "add", "bob", "--role", "admin").split()[1:])
+        with self.laptop.output_rule("tcp flags == syn limit rate over 1/hour burst 1 packets counter") as has_second:
+            self.laptop.run("cp", "/etc/passwd", f"web2:{self.second.home}/copy")
+            self.assertFalse(has_second())
+        self.assertIn("only the coordinator", self.second.run("cp", "/etc/passwd", f"web1:{self.first.home}/copy", code=3))
+        self.laptop.run("cp", "/etc/passwd", f"web1:{self.first.home}/copy", "--coord", self.second.at)
+        for machine in (self.first, self.second):
+            self.assertIn("root:", (machine.home / "copy").read_text())
+
     def test_the_channel_of_a_removed_user_is_closed(self):
         self.laptop.run(*self.first.run("user", "add", "ann", "--role", "admin").split()[1:])
         server = "import socket; s = socket.create_server(('127.0.0.1', 7000)); s.settimeout(50); c = s.accept()[0]; " \

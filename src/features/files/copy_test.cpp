@@ -58,7 +58,9 @@ class Copying : public testing::Test {
       return receive_tree(own, writing, nullptr, other_node);
     });
     Channel own = std::move(ends.near);
-    return send_tree(own, {.sources = {{at(source)}}, .has_other_source = other_node != nullptr}, listener);
+    return send_tree(
+        own, {.sources = {{at(source)}}, .has_other_source = other_node != nullptr, .digests = &digests},
+        listener);
   }
 
   /// The sender says this, with `data` after each `begin`, and is then silent or ends the copy.
@@ -87,6 +89,7 @@ class Copying : public testing::Test {
     };
   }
 
+  DigestCache digests;
   std::string folder = testing::TempDir() + "p2p-copy-XXXXXX";
   const std::string large = std::string(min_resumed_file, 'a') + std::string(min_resumed_file, 'b');
   ReceiveOptions writing;
@@ -128,6 +131,16 @@ TEST_F(Copying, a_file_that_cannot_be_renamed_in_a_long_copy_is_reported_and_the
   }
   EXPECT_EQ(contents("to/2999"), "2999");
   EXPECT_EQ(entries("to"), count);
+}
+
+TEST_F(Copying, a_digest_from_an_earlier_node_is_used_and_verified) {
+  put("from/a", "new");
+  struct stat facts{};
+  ASSERT_EQ(::stat(at("from/a").c_str(), &facts), 0);
+  digests.add(facts, digest_of("old"));
+  ASSERT_TRUE(copy("from/a"));
+  EXPECT_EQ(results.at(0).op, Op::failed);
+  EXPECT_EQ(entries("to"), 0);
 }
 
 TEST_F(Copying, a_path_that_leaves_the_target_ends_the_copy) {

@@ -8,6 +8,7 @@
 #include <poll.h>
 
 #include "base/interrupted.hpp"
+#include "base/json.hpp"
 #include "files/file_names.hpp"
 #include "files/text_diff.hpp"
 
@@ -16,11 +17,11 @@ namespace {
 
 class TreeSender {
  public:
-  TreeSender(Channel& channel, const SendOptions& options, const CopyListener& listener)
+  TreeSender(Channel& channel, TreeOffers& offers, const SendOptions& options, const CopyListener& listener)
       : channel_(channel),
         options_(options),
         listener_(listener),
-        tree_(options.sources),
+        offers_(offers),
         reader_(options.interrupt) {}
 
   Result<void> run() {
@@ -50,15 +51,14 @@ class TreeSender {
 
   void offer_more() {
     while (!broken_ && open_.size() < max_open_offers) {
-      std::optional<SourceEntry> entry = tree_.next();
-      if (!entry) {
+      std::optional<TreeOffers::Next> next = offers_.next();
+      if (!next) {
         state_ = State::offered;
         return;
       }
-      if (entry->offer.op == Op::file) entry->offer.id = ++last_id_;
-      const CopyMessage offer = entry->offer;
-      if (offer.op == Op::file) open_.emplace(last_id_, Offered{*std::move(entry)});
-      post(offer);
+      const CopyMessage offer = next->entry.offer;
+      if (offer.op == Op::file) open_.emplace(offer.id, Offered{std::move(next->entry)});
+      if (!next->is_sent) post(offer);
     }
   }
 
@@ -103,10 +103,12 @@ class TreeSender {
     return send_contents(*file, want.id, offset, shown);
   }
 
+  [[nodiscard]] std::string known_digest(const OpenedFile& file) const {
+    return options_.digests != nullptr ? options_.digests->find(file.facts) : "";
+  }
+
   Result<std::string> whole_digest(const OpenedFile& file, const std::string& shown) {
-    if (std::string known = options_.digests != nullptr ? options_.digests->find(file.facts) : "";
-        !known.empty())
-      return known;
+    if (std::string known = known_digest(file); !known.empty()) return known;
     Result<std::string> digest = reader_.digest(file.fd.get(), size_of_file(file.facts), shown);
     if (digest) remember(file, *digest);
     return digest;
@@ -120,14 +122,17 @@ class TreeSender {
   Result<CopyMessage> send_contents(const OpenedFile& file, std::uint64_t id, std::uint64_t offset,
                                     const std::string& shown) {
     const std::uint64_t size = size_of_file(file.facts);
+    const std::string known = known_digest(file);  // the receiver checks that the bytes still have it
     Sha256 sum;
     Result<void> sent = reader_.hash(file.fd.get(), offset, shown, sum);
     post({.op = Op::begin, .id = id, .offset = offset});
     if (sent)
-      sent = reader_.read(file.fd.get(), offset, size, shown,
-                          [&](std::string_view piece) { return send_piece(id, piece, sum); });
+      sent = reader_.read(file.fd.get(), offset, size, shown, [&](std::string_view piece) {
+        if (known.empty()) sum.add(piece);
+        return send_piece(id, piece);
+      });
     if (!sent) return fail(sent.error());
-    CopyMessage end{.op = Op::end, .size = size, .sha256 = finish_as_hex(sum)};
+    CopyMessage end{.op = Op::end, .size = size, .sha256 = known.empty() ? finish_as_hex(sum) : known};
     struct stat now{};
     if (::fstat(file.fd.get(), &now) != 0) return file_failure(shown, "reading");
     // Only reading it again tells a log that has grown from a file that was rewritten.
@@ -147,14 +152,14 @@ class TreeSender {
     const Result<void> sent =
         reader_.read_stream(file.fd.get(), channel_.fd(), shown, [&](std::string_view piece) {
           size += piece.size();
-          return send_piece(id, piece, sum);
+          sum.add(piece);
+          return send_piece(id, piece);
         });
     if (!sent) return fail(sent.error());
     return CopyMessage{.op = Op::end, .size = size, .sha256 = finish_as_hex(sum)};
   }
 
-  Result<void> send_piece(std::uint64_t id, std::string_view piece, Sha256& sum) {
-    sum.add(piece);
+  Result<void> send_piece(std::uint64_t id, std::string_view piece) {
     channel_.queue_bulk(piece);
     limit_queue();
     listener_.on_bytes(piece.size(), false);
@@ -239,20 +244,46 @@ class TreeSender {
   Channel& channel_;
   const SendOptions& options_;
   const CopyListener& listener_;
-  SourceTree tree_;
+  TreeOffers& offers_;
   PieceReader reader_;
   State state_ = State::offering;
   std::optional<Error> broken_;  // the channel's error; unlike that of a file, it ends the copy
   std::map<std::uint64_t, Offered> open_;
   std::deque<CopyMessage> wanted_;
-  std::uint64_t last_id_ = 0;
   std::string diff_;  // of the next result
 };
 
 }  // namespace
 
+bool TreeOffers::read_ahead() {
+  std::optional<SourceEntry> entry = tree_.next();
+  if (!entry) return false;
+  if (entry->offer.op == CopyMessage::Op::file) entry->offer.id = ++last_id_;
+  ahead_.push_back({*std::move(entry)});
+  return true;
+}
+
+std::string TreeOffers::first_frames() {
+  std::string frames;
+  while (read_ahead()) {
+    const std::string offer = json::dump(ahead_.back().entry.offer.to_value());
+    if (frames.size() + ChannelFrame::head_size + offer.size() > max_first_frames) break;
+    append_channel_frame(frames, Channel::Type::message, offer);
+    ahead_.back().is_sent = true;
+  }
+  return frames;
+}
+
+std::optional<TreeOffers::Next> TreeOffers::next() {
+  if (ahead_.empty() && !read_ahead()) return std::nullopt;
+  Next first = std::move(ahead_.front());
+  ahead_.pop_front();
+  return first;
+}
+
 Result<void> send_tree(Channel& channel, const SendOptions& options, const CopyListener& listener) {
-  return TreeSender(channel, options, listener).run();
+  TreeOffers all(options.sources);
+  return TreeSender(channel, options.offers != nullptr ? *options.offers : all, options, listener).run();
 }
 
 }  // namespace p2p

@@ -5,6 +5,7 @@
 // Threads: any; it blocks.
 #pragma once
 
+#include <deque>
 #include <vector>
 
 #include "channel/channel.hpp"
@@ -17,11 +18,35 @@ namespace p2p {
 /// Smaller files always come from the client, because each file from another node costs a round trip.
 inline constexpr std::uint64_t min_passed_file = std::uint64_t{16} << 10;
 
+/// Numbers the files of a copy. The first offers can be taken before there is a channel.
+class TreeOffers {
+ public:
+  explicit TreeOffers(const std::vector<CopySource>& sources) : tree_(sources) {}
+
+  /// For the request that opens the channel. Call it at most once, and before `next`.
+  [[nodiscard]] std::string first_frames();
+
+  struct Next {
+    SourceEntry entry;
+    bool is_sent = false;  ///< in the first frames
+  };
+  /// None at the end.
+  [[nodiscard]] std::optional<Next> next();
+
+ private:
+  [[nodiscard]] bool read_ahead();
+
+  SourceTree tree_;
+  std::deque<Next> ahead_;
+  std::uint64_t last_id_ = 0;
+};
+
 struct SendOptions {
   std::vector<CopySource> sources;
   bool has_other_source = false;   ///< the receiver can fetch files from another node
   DigestCache* digests = nullptr;  ///< may be null
   int interrupt = -1;              ///< the copy fails with `cancelled` when this is readable
+  TreeOffers* offers = nullptr;    ///< of `sources`, if their first frames have been sent
 };
 
 /// Succeeds when the receiver has confirmed the end, even if some files have failed: `listener` gets those.

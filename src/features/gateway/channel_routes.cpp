@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/digest.hpp"
 #include "channel/channel_frame.hpp"
 #include "channel/websocket.hpp"
 #include "net/http_head.hpp"
@@ -47,6 +48,13 @@ std::optional<std::string> upgrade_headers(const HttpRequest& http) {
                      websocket_accept(key));
 }
 
+/// Empty if they are not acceptable. The client then sends them after the response, as it does for an earlier release.
+std::string first_frames_of(const HttpRequest& http) {
+  std::string frames = from_base64url(http.header(first_frames_header)).value_or("");
+  if (frames.size() > max_first_frames || wants_websocket(http)) frames.clear();
+  return frames;
+}
+
 /// A browser hides the response to a refused WebSocket from its page, so that gets the error as a frame.
 RawConnectionHandler refuse_websocket(const Error& error) {
   std::string frame;
@@ -75,12 +83,15 @@ void open_for_client(OpenChannels& channels, Random& random, ApiContext& api, co
   if (!params)
     return respond_error(api, request, exchange,
                          Error(Errc::invalid_params, "params: " + params.error().message()));
+  std::string first_frames = first_frames_of(request.http);
+  if (!first_frames.empty()) *headers += fmt::format("{}: {}\r\n", first_frames_header, first_frames.size());
   channels.open({.kind = std::string(request.path_params[1]),
                  .request = {fmt::format("{:016x}", random.next()), node, std::string(query->get("as")),
                              *std::move(params), request.caller},
                  .event = make_audit_event(request, {}, {}),
                  .from_node = {},
-                 .is_websocket = wants_websocket(request.http)},
+                 .is_websocket = wants_websocket(request.http),
+                 .first_frames = std::move(first_frames)},
                 [&api, &exchange, headers = *std::move(headers), is_websocket = wants_websocket(request.http),
                  copy = copy_request(request)](Result<RawConnectionHandler> take) {
                   const Request& opened = **copy;

@@ -127,6 +127,7 @@ void OpenChannels::on_reached(Number number, SpliceEnd far_end) {
   auto take = [this, number, unless_taken, far = std::move(far_end)](RawConnection near) mutable {
     const auto entry = entries_.find(number);
     if (entry == entries_.end()) return;
+    near.read.insert(0, std::exchange(entry->second.opening.first_frames, {}));
     entry->second.relay = node_.channels.relay(
         {std::move(near.socket), std::move(near.read), entry->second.opening.is_websocket}, std::move(far),
         [this, number](const SpliceTotals& totals) { end(number, "closed", &totals); });

@@ -31,6 +31,7 @@ class OpenChannels {
     AuditEvent event;       ///< without action and object
     std::string from_node;  ///< that has passed it on; empty: the client is connected to this node
     bool is_websocket = false;
+    std::string first_frames{};  ///< that came with the request
   };
   /// Gets an error, or the function that takes the client's connection. Destroying that function closes the channel.
   using Reply = std::move_only_function<void(Result<RawConnectionHandler>)>;

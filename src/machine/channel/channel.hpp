@@ -52,6 +52,7 @@ class Channel {
   /// The same for data, except that a large piece is sent without a copy as far as the socket accepts it. `flush_some`
   /// reports a failure.
   void queue_bulk(std::string_view data);
+  void queue_frames(std::string_view encoded) { output_ += encoded; }
   /// Bytes that the socket has not accepted yet. There is no limit: stop producing when it is high.
   [[nodiscard]] std::size_t queued() const noexcept { return output_.size() - sent_; }
   /// Sends as much as the socket accepts. While `queued` is not 0, poll for POLLOUT.

@@ -30,6 +30,12 @@ struct ChannelFrame {
   [[nodiscard]] Result<Value> message() const;
 };
 
+/// The request that opens a channel may carry its first bytes in this header, in base64url. A node that has taken them sends
+/// the same header, with their number.
+inline constexpr std::string_view first_frames_header = "x-p2p-first-frames";
+/// So many fit into one header line.
+inline constexpr std::size_t max_first_frames = 6000;
+
 void append_channel_head(std::string& out, ChannelFrame::Type type, std::size_t body_size);
 /// Data of more than `max_body` bytes becomes several frames. The peer refuses other frames of that size.
 void append_channel_frame(std::string& out, ChannelFrame::Type type, std::string_view body);

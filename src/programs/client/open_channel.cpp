@@ -1,37 +1,49 @@
 #include "client/open_channel.hpp"
 
+#include "base/digest.hpp"
 #include "base/json.hpp"
 #include "channel/sockets.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
+#include "net/http_client_connection.hpp"
 #include "net/http_fetch.hpp"
 
 namespace p2p {
 namespace {
 
 Result<HttpFetchResponse> request_channel(const ChannelAccess& access, const std::string& token,
-                                          const ChannelAddress& to) {
+                                          const ChannelAddress& to, StreamSocket kept = {}) {
   constexpr std::chrono::seconds time_to_open{30};
   QueryBuilder target("/channels/" + percent_encoded(to.node) + '/' + to.kind);
   if (!to.user.empty()) target.add("as", to.user);
   if (to.params.size() > 0) target.add("params", json::dump(to.params));
+  constexpr std::size_t room_beside_frames = 4096;  // in the head of a request
+  std::string headers;
+  if (!to.first_frames.empty() && target.text().size() + token.size() < room_beside_frames)
+    headers = std::string(first_frames_header) + ": " + base64url(to.first_frames) + "\r\n";
 
   Result<HttpFetchResponse> response;
   Loop loop(*access.clock, nullptr);
-  http_fetch(loop, access.server,
-             {.target = target.text(), .bearer = token, .upgrade = "p2p-channel/1", .timeout = time_to_open},
-             [&](Result<HttpFetchResponse> received) {
-               response = std::move(received);
-               loop.stop();
-             });
+  http_fetch(
+      loop, access.server,
+      {.target = target.text(),
+       .bearer = token,
+       .upgrade = "p2p-channel/1",
+       .headers = headers,
+       .timeout = time_to_open},
+      [&](Result<HttpFetchResponse> received) {
+        response = std::move(received);
+        loop.stop();
+      },
+      std::move(kept));
   loop.run();
   return response;
 }
 
 }  // namespace
 
-Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to) {
-  Result<HttpFetchResponse> response = request_channel(access, access.token, to);
+Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to, StreamSocket kept) {
+  Result<HttpFetchResponse> response = request_channel(access, access.token, to, std::move(kept));
   if (response && response->status == 401 && access.fetch_token) {
     const Result<std::string> token = access.fetch_token();
     if (!token) return fail(token.error());
@@ -40,7 +52,10 @@ Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& 
   if (!response) return fail(response.error());
   if (response->status == 101) {
     detect_dead_peer(response->socket);
-    return Channel(std::move(response->socket), std::move(response->body));
+    Channel channel(std::move(response->socket), std::move(response->body));
+    if (HttpResponseHead{101, response->fields}.field(first_frames_header).empty())
+      channel.queue_frames(to.first_frames);
+    return channel;
   }
   const Result<Value> refusal = parse_response(
       {response->status, std::move(response->fields), std::move(response->body), access.clock->wall()},

@@ -28,10 +28,15 @@ struct ChannelAddress {
   std::string node, kind;
   std::string user{};              ///< empty: the node's own
   Value params = Value::object();  ///< small, because it is sent in the URL; recorded in the audit log
+  /// Sent with the request, which saves a round trip; at most `max_first_frames`. They may take effect although opening fails
+  /// with node_unreachable or timeout.
+  std::string first_frames{};
 };
 
 /// Gives the node's error when it refuses, and node_unreachable or timeout when there is no response within 30 s.
 /// A refused token is replaced once, because it may have expired, or its key been dropped, since `access` was made.
-[[nodiscard]] Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to);
+/// `kept`: an idle connection to the node of `access`, which saves two round trips.
+[[nodiscard]] Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& to,
+                                           StreamSocket kept = {});
 
 }  // namespace p2p

@@ -38,6 +38,8 @@ class CopyReport {
   Outcome finish_node(std::size_t node, const Result<void>& copied);
   /// Redraws the line of progress, if stderr is a terminal.
   void show_progress();
+  /// From outside, only while no node is being copied to or from.
+  void clear_progress();
   /// Prints the summary or the document, and returns the exit status.
   [[nodiscard]] int finish();
 
@@ -55,7 +57,6 @@ class CopyReport {
   void add_result(Row& row, const CopyMessage& result, const std::string& diff);
   void print_diff(std::string_view diff);
   void print_failure(const Row& row, const std::string& message);
-  void clear_progress();
   [[nodiscard]] bool prints_text() const;
   [[nodiscard]] std::string_view changed_word() const;
 

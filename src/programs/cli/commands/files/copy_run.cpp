@@ -25,6 +25,8 @@ namespace {
 /// With less, sending to all nodes at once is faster than waiting for the first ones.
 constexpr std::uint64_t min_passed_on_copy = std::uint64_t{4} << 20;
 constexpr std::chrono::milliseconds copy_progress_interval{200};
+/// The relay is checked again after so long, because a long copy outlasts a token, and perhaps the coordinator.
+constexpr std::chrono::seconds relay_check_interval{2};
 constexpr std::string_view older_copy_hint =
     "the node or the coordinator runs an earlier release; upgrade it, or copy without this option or ~USER";
 
@@ -63,6 +65,10 @@ CopySize measure_sources(const std::vector<CopySource>& sources) {
   return size;
 }
 
+bool is_connection_loss(const Error& error) {
+  return error.code() == Errc::node_unreachable || error.code() == Errc::timeout;
+}
+
 class CopyRun {
  public:
   CopyRun(CliContext& cli, NodeSession& session, const CopyPlan& plan, const std::vector<CopyNode>& nodes,
@@ -75,16 +81,19 @@ class CopyRun {
         report_(report),
         interrupt_(interrupt) {}
 
-  /// `finished`: an eventfd, with which the threads wake this one.
-  void run(CopySpread spread, int finished) {
+  /// `finished`: an eventfd, with which the threads wake this one. Fails if the relay refuses all channels.
+  Result<void> run(CopySpread spread, int finished) {
     P2PClient& client = session_.client();
     while (true) {
       while (const std::optional<CopySpread::Step> step = spread.next()) {
         if (has_failure_ && spread.begins_batch(step->node) && !plan_.is_dry_run && !stopped_)
           stopped_ = Error(Errc::cancelled, "skipped, because the copy failed in an earlier batch");
-        start(*step, finished);
+        if (plan_.opens_at_once)
+          start(*step, finished, client.unchecked_channel_access(), client.release_connection());
+        else
+          start(*step, finished, access_to(nodes_[step->node]));
       }
-      if (running_.empty()) return;
+      if (running_.empty()) return {};
       if (stopped_) {
         running_.front().thread.join();
       } else {
@@ -94,6 +103,12 @@ class CopyRun {
       eventfd_t count = 0;
       (void)::eventfd_read(finished, &count);
       check_stop();
+      if (is_unchecked_ && !running_.front().is_done) {
+        report_.show_progress();
+        continue;
+      }
+      if (std::exchange(is_unchecked_, false))
+        if (auto checked = check_after_refusal(finished); !checked) return checked;
       running_.remove_if([&](const Running& each) { return each.is_done && collect(each, spread); });
       report_.show_progress();
     }
@@ -103,6 +118,7 @@ class CopyRun {
   struct Running {
     CopySpread::Step step;
     Result<void> copied;
+    bool is_refused = false;  // its channel was not opened
     std::atomic<bool> is_done = false;
     std::jthread thread;
   };
@@ -116,44 +132,65 @@ class CopyRun {
     if (stopped_) (void)::eventfd_write(interrupt_, 1);
   }
 
+  /// The check says whether the refusal concerns the whole command, and leads from a worker to the coordinator.
+  Result<void> check_after_refusal(int finished) {
+    if (!running_.front().is_refused || stopped_) return {};
+    const CopySpread::Step step = running_.front().step;
+    const std::string tried = session_.client().unchecked_channel_access().address;
+    const Result<ChannelAccess> access = access_to(nodes_[step.node]);
+    if (!access) return fail(access.error());
+    if (access->address == tried) return {};
+    running_.clear();
+    start(step, finished, access);
+    return {};
+  }
+
   bool collect(const Running& done, CopySpread& spread) {
     const bool was_stopped = !done.copied && done.copied.error().code() == Errc::cancelled;
     const CopyReport::Outcome outcome =
         report_.finish_node(done.step.node, was_stopped && stopped_ ? fail(*stopped_) : done.copied);
+    if (!done.copied && !nodes_[done.step.node].is_off) relay_.reset();
     has_failure_ = has_failure_ || outcome.has_failed;
     spread.finish(done.step, !outcome.has_failed && !nodes_[done.step.node].is_relay, outcome.used_source);
     return true;
   }
 
-  /// Asked for each node, because a long copy outlasts a token.
   Result<ChannelAccess> access_to(const CopyNode& node) {
     if (node.is_off) return fail(Errc::node_unreachable, "not copied: the machine is off");
     if (stopped_) return fail(*stopped_);
     if (unreachable_) return fail(*unreachable_);
+    if (relay_ && !node.is_relay && cli_.clock.now() < relay_->checked_at + relay_check_interval)
+      return relay_->access;
     Result<ChannelAccess> access = session_.channel_access(node.id, session_.timeout());
-    if (!access &&
-        (access.error().code() == Errc::node_unreachable || access.error().code() == Errc::timeout))
-      unreachable_ = access.error();
+    if (!access && is_connection_loss(access.error())) unreachable_ = access.error();
+    // A worker opens channels to itself, but to no other node.
+    if (access && !node.is_relay) relay_ = CopyPlan::Relay{*access, cli_.clock.now()};
     return access;
   }
 
-  void start(const CopySpread::Step& step, int finished) {
+  void start(const CopySpread::Step& step, int finished, Result<ChannelAccess> access,
+             StreamSocket kept = {}) {
     Running& added = running_.emplace_back();
     added.step = step;
-    added.thread = std::jthread([this, &added, finished, access = access_to(nodes_[step.node])] {
-      added.copied = access ? copy(*access, added.step) : fail(access.error());
-      added.is_done = true;
-      (void)::eventfd_write(finished, 1);
-    });
+    added.thread =
+        std::jthread([this, &added, finished, access = std::move(access), kept = std::move(kept)]() mutable {
+          added.copied = access ? copy(*access, std::move(kept), added) : fail(access.error());
+          added.is_done = true;
+          (void)::eventfd_write(finished, 1);
+        });
   }
 
-  Result<void> copy(const ChannelAccess& access, const CopySpread::Step& step) {
+  Result<void> copy(const ChannelAccess& access, StreamSocket kept, Running& running) {
+    const CopySpread::Step& step = running.step;
     const CopyListener listener = report_.listener(step.node);
     const std::string& node = nodes_[step.node].id;
     CopyRequest request = plan_.request;
     if (step.source) request.source = nodes_[*step.source].id;
     report_.set_source(step.node, request.source);
-    Result<Channel> channel = open_channel(access, {node, "files", user_, request.to_value()});
+    TreeOffers offers(plan_.sources);
+    const std::string frames = step.source ? "" : offers.first_frames();  // they must not be repeated below
+    Result<Channel> channel =
+        open_channel(access, {node, "files", user_, request.to_value(), frames}, std::move(kept));
     if (!channel && step.source) {
       const std::string why = channel.error().message();
       request.source.clear();
@@ -163,22 +200,30 @@ class CopyRun {
     // Only a hint depends on this text.
     if (!channel && channel.error().message().contains(" is unknown or has an invalid value"))
       channel.error().with("hint", std::string(older_copy_hint));
+    running.is_refused = !channel && !is_connection_loss(channel.error());
+    // With a cause, the connection has failed, perhaps after the first frames; otherwise a node has responded.
+    if (!channel && !frames.empty() &&
+        (channel.error().code() == Errc::timeout || channel.error().detail()["reason"].is_string()))
+      return fail(with_unknown_changes(channel.error()));
     if (!channel) return fail(channel.error());
     channel->set_interrupt(interrupt_);
-    Result<void> copied = watch_.during(
-        access, *channel, [&] { return transfer(*channel, node, !request.source.empty(), listener); });
-    const bool is_lost = !copied && (copied.error().code() == Errc::node_unreachable ||
-                                     copied.error().code() == Errc::timeout);
-    if (!is_lost || request.is_dry_run || plan_.direction != CopyPlan::Direction::to_nodes) return copied;
-    return fail(copied.error().code(),
-                copied.error().message() + "; more files may have changed than are counted",
-                copied.error().detail());
+    Result<void> copied = watch_.during(access, *channel, [&] {
+      return transfer(*channel, node, offers, !request.source.empty(), listener);
+    });
+    return copied ? copied : fail(with_unknown_changes(copied.error()));
   }
 
-  Result<void> transfer(Channel& channel, const std::string& node, bool has_other_source,
+  [[nodiscard]] Error with_unknown_changes(const Error& error) const {
+    if (!is_connection_loss(error) || plan_.request.is_dry_run ||
+        plan_.direction != CopyPlan::Direction::to_nodes)
+      return error;
+    return {error.code(), error.message() + "; more files may have changed than are counted", error.detail()};
+  }
+
+  Result<void> transfer(Channel& channel, const std::string& node, TreeOffers& offers, bool has_other_source,
                         const CopyListener& listener) {
     if (plan_.direction == CopyPlan::Direction::to_nodes)
-      return send_tree(channel, {plan_.sources, has_other_source, &digests_, interrupt_}, listener);
+      return send_tree(channel, {plan_.sources, has_other_source, &digests_, interrupt_, &offers}, listener);
     if (plan_.direction == CopyPlan::Direction::from_nodes) return fetch(channel, node, listener);
     return receive_stream(channel, [&](std::string_view piece) {
       listener.on_bytes(piece.size(), false);
@@ -207,6 +252,8 @@ class CopyRun {
   CopyReport& report_;
   const int interrupt_;
   DigestCache digests_;
+  std::optional<CopyPlan::Relay> relay_ = plan_.relay;
+  bool is_unchecked_ = plan_.opens_at_once;
   bool has_failure_ = false;
   std::optional<Error> stopped_;
   std::optional<Error>
@@ -241,9 +288,12 @@ Result<int> run_copy(CliContext& cli, NodeSession& session, CopyPlan plan, std::
                      .keeps_stdout = plan.direction == CopyPlan::Direction::to_stdout,
                      .is_sandboxed = user.empty(),
                      .all_bytes = size.all});
-  CopyRun(cli, session, plan, nodes, user, report, interrupt.get())
-      .run(CopySpread(nodes.size(), may_pass_on && size.passable >= min_passed_on_copy, plan.batch),
-           finished.get());
+  const Result<void> ran =
+      CopyRun(cli, session, plan, nodes, user, report, interrupt.get())
+          .run(CopySpread(nodes.size(), may_pass_on && size.passable >= min_passed_on_copy, plan.batch),
+               finished.get());
+  report.clear_progress();
+  if (!ran) return fail(ran.error());
   const int status = report.finish();
   return status != 0 && session.client().cancelled() ? exit_interrupted : status;
 }

@@ -32,8 +32,11 @@ Result<std::vector<CopyNode>> select_copy_nodes(const Invocation& args, CliConte
     if (!node) return fail(node.error());
     return std::vector<CopyNode>{{*node}};
   }
-  if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
   const Result<Value> rows = fetch_list(session.client(), query, node_list);
+  // If every name and pattern matches a selected node, the list of all nodes would tell nothing more.
+  if (const auto select = names_and_tags(args);
+      !rows || !select || !select->unmatched((*rows)["nodes"]).empty())
+    if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
   if (!rows) return fail(rows.error());
   std::vector<CopyNode> nodes;
   for (const Value& row : (*rows)["nodes"].as_array())
@@ -115,8 +118,12 @@ Result<int> run_cp(const Invocation& args, CliContext& cli) {
                             "of only one node",
                             quantity(nodes->size(), "node")),
                 Value{{"hint", "select one node, or copy to a folder, such as logs/"}});
-  if (auto allowed = session.client().channel_access(nodes->front().id); !allowed)
-    return fail(allowed.error());
+  plan->opens_at_once = nodes->size() == 1 && !nodes->front().is_off && !session.is_protected();
+  if (!plan->opens_at_once) {
+    const Result<ChannelAccess> access = session.client().channel_access(nodes->front().id);
+    if (!access) return fail(access.error());
+    if (!nodes->front().is_relay) plan->relay = CopyPlan::Relay{*access, cli.clock.now()};
+  }
   const Result<std::size_t> batch = copy_batch_size(args, nodes->size());
   if (!batch) return fail(batch.error());
   plan->batch = *batch;
