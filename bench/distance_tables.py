@@ -14,17 +14,30 @@ from harness import BUILD, chosen_rows, goal
 ROUND_TRIP_MS, OUTPUT_BYTES, FILES = 100, 40_000_000, 500
 
 
-def output_tables(fleet, rounds):
-    far = fleet.network.add("far", "worker", "--coord", f"{fleet.network.ctl.address}:8001", round_trip_ms=ROUND_TRIP_MS)
-    fleet.network.workers(2)
-    fleet.keep_connection(fleet.network.client, far)
+def compare_output(fleet, rounds, way, client, host, *options):
     text, source = os.urandom(OUTPUT_BYTES // 2).hex("\n", 40)[:OUTPUT_BYTES], fleet.place / "text"
     source.write_text(text)
-    commands = {OURS: [BUILD / "p2p_admin", "run", "--raw", "--node", far.name, "--", "cat", source],
-                "ssh": [*fleet.ssh, far.address, "cat", source]}
-    title = f"{OUTPUT_BYTES // 10**6} MB of output from a machine {ROUND_TRIP_MS} ms away"
-    table = fleet.compare(title, commands, lambda output: output == text, rounds, fleet.network.client)
-    yield table | {"goals": [goal("distant output beside ssh", 1 / table["rows"]["ssh"]["ratio"], 1.1, "x")]}
+    commands = {OURS: [BUILD / "p2p_admin", "run", "--raw", "--node", host.name, *options, "--", "cat", source],
+                "ssh": [*fleet.ssh, host.address, "cat", source]}
+    title = " ".join([f"{OUTPUT_BYTES // 10**6} MB of output {way} {ROUND_TRIP_MS} ms away", *options])
+    table = fleet.compare(title, commands, lambda output: output == text, rounds, client)
+    return table | {"goals": [goal(f"{title} beside ssh", 1 / table["rows"]["ssh"]["ratio"], 1.1, "x")]}
+
+
+def output_tables(fleet, rounds, options=()):
+    network = fleet.network
+    if len(network.nodes) == 2:
+        network.add("far", "worker", "--coord", f"{network.ctl.address}:8001", round_trip_ms=ROUND_TRIP_MS)
+        fleet.keep_connection(network.client, network.workers(2)[-1])
+    yield compare_output(fleet, rounds, "from a machine", network.client, network.nodes[-1], *options)
+
+
+def root_output_tables(fleet, rounds):
+    return output_tables(fleet, rounds, ("--as", "root"))
+
+
+def laptop_output_tables(fleet, rounds):
+    yield compare_output(fleet, rounds, "to a laptop", fleet.client, fleet.workers[0])
 
 
 def run_tables(fleet, rounds):
@@ -63,7 +76,8 @@ def distance_tables(place, full):
     if os.geteuid() != 0:
         print("\ndistance: not measured, because its network namespaces need root")
         return []
-    rows = chosen_rows({"run": run_tables, "cp": copy_tables, "output": output_tables})
+    rows = chosen_rows({"run": run_tables, "cp": copy_tables, "output": output_tables, "root": root_output_tables,
+                        "laptop": laptop_output_tables})
     with contextlib.ExitStack() as stack:
         fleet = Fleet(stack, place, 1, ROUND_TRIP_MS)
         return [table for row in rows for table in row(fleet, 7 if full else 3)]
