@@ -1,11 +1,12 @@
 // The body of POST /jobs: an accepted one is read back unchanged from its saved form, or the job would be lost in a restart.
-// Also the package lines in the output of a patch job.
+// Also the package lines in the output of a patch job, and a step in the file of a job.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 
 #include "base/json.hpp"
 #include "jobs/job_intake.hpp"
+#include "jobs/job_text.hpp"
 #include "jobs/patch_report.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -13,7 +14,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto line = parse_package_line({reinterpret_cast<const char*>(data), size});
   if (line && (line->name.empty() || line->name.contains(' '))) std::abort();
   const Result<Value> body = json::parse({reinterpret_cast<const char*>(data), size});
+  (void)JobText::head_of({reinterpret_cast<const char*>(data), size});
   if (!body) return 0;
+  Value saved{{"nodes", Value::array({Value{{"node_id", "web-1"}}})}};
+  (void)JobText::apply(*body, saved);
   (void)JobRetryOptions::read(*body);
   const Result<JobSpec> spec = read_job_spec(*body);
   if (!spec || !spec->runbook.name.empty()) return 0;

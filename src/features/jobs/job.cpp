@@ -187,35 +187,47 @@ std::vector<std::string> JobRecord::node_ids() const {
   return ids;
 }
 
-Value JobRecord::to_saved() const {
-  Value rows = Value::array();
-  for (const JobNode& each : nodes) {
-    Value row = each.to_value();
-    if (!each.gaps.empty()) {
-      Value gaps = Value::array();
-      for (const auto& [begin, end] : each.gaps) gaps.push_back(Value::array({begin, end}));
-      row.set("gaps", std::move(gaps)).set("only_gaps", !each.has_dropped_output);
-    }
-    if (each.tunnels > 0) row.set("tunnels", each.tunnels);
-    if (each.lines > 0) row.set("lines", each.lines);
-    if (!each.instance.empty()) row.set("instance", each.instance);
-    rows.push_back(std::move(row));
+Value JobNode::to_saved() const {
+  Value row = to_value();
+  if (!gaps.empty()) {
+    Value pairs = Value::array();
+    for (const auto& [begin, end] : gaps) pairs.push_back(Value::array({begin, end}));
+    row.set("gaps", std::move(pairs)).set("only_gaps", !has_dropped_output);
   }
+  if (tunnels > 0) row.set("tunnels", tunnels);
+  if (lines > 0) row.set("lines", lines);
+  if (!instance.empty()) row.set("instance", instance);
+  return row;
+}
+
+Value JobRecord::saved_state() const {
+  return {{"status", job_statuses[static_cast<std::size_t>(status)]},
+          {"node_id", node_id},
+          {"takeovers", takeovers},
+          {"ended_at", ended_at.empty() ? Value() : Value(ended_at)},
+          {"stopped_by", stopped_by.empty() ? Value() : Value(stopped_by)},
+          {"cancelled", is_cancelled},
+          {"log_end", log_end},
+          {"owes_report", owes_report},
+          {"reported_count", reported_count},
+          {"successor", successor},
+          {"group", group},
+          {"joining", is_joining}};
+}
+
+Value JobRecord::to_saved(bool with_nodes) const {
+  Value saved = to_value(false), rows = Value::array();
+  for (const Value state = saved_state(); const auto& [member, value] : state.as_object())
+    saved.set(member, value);
+  for (std::size_t i = 0; with_nodes && i < nodes.size(); ++i) rows.push_back(nodes[i].to_saved());
+  if (with_nodes) saved.set("nodes", std::move(rows));
   Value scopes = Value::array();
   for (const Scope& scope : by.scopes) scopes.push_back(scope.text);
-  return to_value(false)
-      .set("nodes", std::move(rows))
-      .set("request", saved_request(spec))
+  saved.set("request", saved_request(spec))
       .set("earlier_outcomes", outcomes_value(earlier_outcomes))
       .set("restarts_nodes", traits_of(spec).restarts_nodes)
       .set("started_seconds", started_seconds)
-      .set("cancelled", is_cancelled)
-      .set("log_end", log_end)
-      .set("owes_report", owes_report)
-      .set("reported_count", reported_count)
       .set("runbook_digest", spec.runbook.digest)
-      .set("group", group)
-      .set("joining", is_joining)
       .set("caller", Value{{"subject", by.subject},
                            {"role", role_name(by.role)},
                            {"jti", by.jti},
@@ -223,6 +235,7 @@ Value JobRecord::to_saved() const {
                            {"user_id", by.user_id},
                            {"credential", by.credential ? by.credential->to_value() : Value()},
                            {"scopes", std::move(scopes)}});
+  return saved;
 }
 
 Result<JobRecord> JobRecord::from_saved(const Value& saved) {
@@ -293,9 +306,8 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   return job;
 }
 
-void JobRecord::apply_row(const Value& row) {
-  const auto node = std::ranges::find(nodes, text_in(row["node_id"]), &JobNode::id);
-  if (node != nodes.end() && !node->has_ended()) read_node(row, *node);
+void JobNode::apply_row(const Value& row) {
+  if (!has_ended()) read_node(row, *this);
 }
 
 std::size_t JobRecord::reachable_count() const {
@@ -304,24 +316,8 @@ std::size_t JobRecord::reachable_count() const {
       std::ranges::count_if(nodes, [](const JobNode& each) { return each.certainty != Certainty::was_off; }));
 }
 
-std::size_t JobRecord::batch_size() const {
-  if (spec.batch) return spec.batch->resolve(reachable_count(), 1);
-  return std::max<std::size_t>(1, reachable_count());
-}
-
-std::vector<std::size_t> JobRecord::apply_stop_rules() {
-  const auto failed = static_cast<std::size_t>(std::ranges::count_if(
-      nodes, [](const JobNode& each) { return each.has_failed() && each.certainty != Certainty::was_off; }));
-  if (stopped_by.empty() && spec.max_failures && failed > spec.max_failures->limit(reachable_count()))
-    stopped_by = "max_failures";
-  std::vector<std::size_t> changed;
-  if (stopped_by.empty()) return changed;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (nodes[i].status != JobNodeStatus::waiting) continue;
-    skip(nodes[i]);
-    changed.push_back(i);
-  }
-  return changed;
+std::size_t JobRecord::batch_size(std::size_t reachable) const {
+  return spec.batch ? spec.batch->resolve(reachable, 1) : std::max<std::size_t>(1, reachable);
 }
 
 void JobRecord::skip(JobNode& node) const {
@@ -334,51 +330,9 @@ void JobRecord::give_up(JobNode& node, std::string_view why) {
   node.error = std::string("outcome unknown: ").append(why).append("; check the machine before you retry");
 }
 
-std::optional<std::size_t> JobRecord::next_of_first() const {
-  for (const std::string& first : spec.first) {
-    const auto node = std::ranges::find(nodes, first, &JobNode::id);
-    if (node != nodes.end() && !node->has_ended() && !node->is_awaited())
-      return static_cast<std::size_t>(node - nodes.begin());
-  }
-  return std::nullopt;
-}
-
-std::vector<std::size_t> JobRecord::due() const {
-  std::vector<std::size_t> all;
-  if (!stopped_by.empty()) return all;
-  auto running =
-      static_cast<std::size_t>(std::ranges::count(nodes, JobNodeStatus::running, &JobNode::status));
-  const auto runs_alone = [](const JobNode& node) {
-    return node.status == JobNodeStatus::running && node.goes_alone;
-  };
-  if (running > 0 && (traits_of(spec).completes_batches || std::ranges::any_of(nodes, runs_alone)))
-    return all;
-  if (const std::optional<std::size_t> alone = next_of_first()) {
-    if (running == 0) all.push_back(*alone);
-    return all;
-  }
-  const std::size_t at_once = batch_size();
-  for (std::size_t i = 0; i < nodes.size() && running < at_once; ++i) {
-    if (nodes[i].status != JobNodeStatus::waiting || nodes[i].is_awaited()) continue;
-    if (nodes[i].goes_alone && running > 0) continue;
-    all.push_back(i);
-    if (nodes[i].goes_alone) break;
-    ++running;
-  }
-  return all;
-}
-
 std::uint64_t JobRecord::unsuccessful_count() const noexcept {
   return static_cast<std::uint64_t>(std::ranges::count_if(
       nodes, [](const JobNode& each) { return each.has_ended() && each.status != JobNodeStatus::done; }));
-}
-
-bool JobRecord::is_over() const noexcept { return std::ranges::all_of(nodes, &JobNode::has_ended); }
-
-bool JobRecord::only_awaits_machines() const noexcept {
-  return spec.wait_offline && !is_over() && std::ranges::all_of(nodes, [](const JobNode& each) {
-           return each.has_ended() || each.is_awaited();
-         });
 }
 
 bool JobRecord::has_undelivered_cancel() const noexcept {

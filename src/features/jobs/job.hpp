@@ -61,6 +61,9 @@ struct JobNode {
   std::string instance{};  ///< of a shared job: the start of the node to which its command was sent
 
   [[nodiscard]] Value to_value() const;
+  [[nodiscard]] Value to_saved() const;
+  /// Applies a row {"node": ...} of the output, unless what was saved is newer.
+  void apply_row(const Value& row);
   /// "ok", "failed", "not_run" or "unknown"; empty until it has ended.
   [[nodiscard]] std::string_view outcome() const noexcept;
   [[nodiscard]] bool lacks_output() const noexcept { return has_dropped_output || !gaps.empty(); }
@@ -113,21 +116,16 @@ struct JobRecord {
   }
   [[nodiscard]] Value audit_params() const;
   /// What is saved, and read again after a restart.
-  [[nodiscard]] Value to_saved() const;
+  [[nodiscard]] Value to_saved(bool with_nodes = true) const;
+  /// Those of its members that change during the life of a job, without the nodes.
+  [[nodiscard]] Value saved_state() const;
   [[nodiscard]] static Result<JobRecord> from_saved(const Value& saved);
 
-  /// Skips the nodes that wait when the job has stopped, or enough have failed. Returns those whose state has changed.
-  std::vector<std::size_t> apply_stop_rules();
   /// Leaves out a node whose command has not started, because of `stopped_by`.
   void skip(JobNode& node) const;
   /// Ends a node that this copy of the job has not started, although another copy may have.
   static void give_up(JobNode& node, std::string_view why);
-  /// The waiting nodes whose commands may start now.
-  [[nodiscard]] std::vector<std::size_t> due() const;
   [[nodiscard]] std::uint64_t unsuccessful_count() const noexcept;  ///< of the nodes that have ended
-  [[nodiscard]] bool is_over() const noexcept;
-  /// Whether all that is left to do is on machines that are off.
-  [[nodiscard]] bool only_awaits_machines() const noexcept;
   /// No command starts on a machine that was off after this time.
   [[nodiscard]] WallTime awaits_until() const {
     return WallTime(std::chrono::seconds(started_seconds + 1)) + wait_offline();
@@ -136,8 +134,6 @@ struct JobRecord {
   [[nodiscard]] bool has_undelivered_cancel() const noexcept;
   /// Sets `status` from the nodes, and `ended_at` if it is not set yet.
   void end(std::string now);
-  /// Applies a row {"node": ...} of the output, unless what was saved is newer.
-  void apply_row(const Value& node);
 
   [[nodiscard]] std::vector<std::string> node_ids() const;
   [[nodiscard]] const std::string& first_attempt() const {
@@ -153,12 +149,11 @@ struct JobRecord {
   /// Machines that were off are neither failures nor part of a batch, so percentages do not include them, unless
   /// the job waits for them.
   [[nodiscard]] std::size_t reachable_count() const;
-  [[nodiscard]] std::size_t batch_size() const;
+  [[nodiscard]] std::size_t batch_size() const { return batch_size(reachable_count()); }
+  [[nodiscard]] std::size_t batch_size(std::size_t reachable) const;
 
  private:
   void add_options(Value& document) const;
-  /// The first node of the request's `first` that is running or could start. While there is one, no other node starts.
-  [[nodiscard]] std::optional<std::size_t> next_of_first() const;
 };
 
 /// The node at which a job was started; empty when this is no id of a job.

@@ -58,7 +58,7 @@ FailedWork failure_of(const JobRecord& job) {
   if (job.status == JobStatus::cancelled && job.owes_report)
     text += "; its user's access has ended, or a service has cancelled it";
   std::string id = "job:" + job.id;
-  if (job.only_awaits_machines()) {
+  if (std::ranges::any_of(job.nodes, &JobNode::is_awaited)) {
     id += fmt::format(":{}", failed.size());
     text += "; it still waits for machines that are off";
   }

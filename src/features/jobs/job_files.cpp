@@ -9,47 +9,47 @@
 
 #include "base/json.hpp"
 #include "base/unique_fd.hpp"
+#include "jobs/job_progress.hpp"
+#include "jobs/job_text.hpp"
 #include "model/byte_rows.hpp"
+#include "state/cluster_keys.hpp"
 #include "state/restore_mark.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr json::Limits saved_limits{.values = 1'000'000, .string = 2 * JobLog::max_row_bytes};
-
 struct LoggedOutput {
   std::uint64_t bytes = 0, lines = 0;
 };
 
-void apply_logged_row(const Value& row, JobRecord& job, std::map<std::string, LoggedOutput>& outputs) {
-  if (const Value& node = row["node"]; !node.is_null()) job.apply_row(node);
+void apply_logged_row(const Value& row, JobRecord& job, const JobProgress& nodes,
+                      std::map<std::string, LoggedOutput>& outputs) {
+  if (const auto index = nodes.find(text_in(row["node"]["node_id"])))
+    job.nodes[*index].apply_row(row["node"]);
   if (const Value& lines = row["read"]; !lines.is_null())
     outputs[text_in(row["node_id"])].lines = unsigned_in(lines);
   if (const Value& size = row["size"]; !size.is_null() && row["late"].is_null())
     outputs[text_in(row["node_id"])].bytes = unsigned_in(row["offset"]) + unsigned_in(size);
   if (row.find("dropped") == nullptr) return;
-  const auto node = std::ranges::find(job.nodes, text_in(row["node_id"]), &JobNode::id);
-  if (node != job.nodes.end()) node->has_dropped_output = true;
+  if (const auto index = nodes.find(text_in(row["node_id"]))) job.nodes[*index].has_dropped_output = true;
 }
 
 /// The log is written more often than the record but is not synced, so after a crash either may be the newer one. The
 /// output of a running command is read again from where the log ends.
 void apply_log(JobRecord& job, const JobLog& log) {
   std::map<std::string, LoggedOutput> outputs;
-  std::vector<JobNode*> started;
-  for (JobNode& node : job.nodes)
-    if (node.status == JobNodeStatus::running) started.push_back(&node);
+  const JobProgress saved(job);
   for (std::uint64_t at = 0;;) {
     const Result<JobLog::Part> part = log.read(at, at);
     if (!part || part->rows.empty()) break;
     at = part->begin + part->rows.size();
     for (std::string_view text = part->rows; const auto next = first_byte_row(text);
          text.remove_prefix(next->size()))
-      if (const Result<Value> row = json::parse(next->line, saved_limits))
-        apply_logged_row(*row, job, outputs);
+      if (const Result<Value> row = json::parse(next->line, saved_job_limits))
+        apply_logged_row(*row, job, saved, outputs);
   }
-  for (JobNode* node : started)  // the log may end with a row from before the start
-    if (node->status == JobNodeStatus::waiting) node->status = JobNodeStatus::running;
+  for (const std::size_t index : saved.running())  // the log may end with a row from before the start
+    if (job.nodes[index].status == JobNodeStatus::waiting) job.nodes[index].status = JobNodeStatus::running;
   for (JobNode& node : job.nodes) {
     if (log.begin() > log.origin() && !outputs.contains(node.id)) continue;
     const LoggedOutput& logged = outputs[node.id];
@@ -153,7 +153,10 @@ Result<void> JobFiles::stop_restored_jobs(std::vector<Loaded>& all, Log& log) co
           "job {} was restored from a backup, so it does not start on its remaining nodes; check whether "
           "the command has already run there before you use `jobs retry`",
           each.job.id);
-    if (auto saved = save(each.job.id, json::dump(each.job.to_saved()) + '\n'); !saved) result = saved;
+    if (auto saved = journal_of(each.job.id).replace(json::dump(each.job.to_saved())); !saved) {
+      (void)mark_stopped(each.job.id);
+      result = saved;
+    }
   }
   return result;
 }
@@ -167,8 +170,12 @@ Result<void> JobFiles::record_origin() const {
 
 Result<JobRecord> JobFiles::read_record(const std::string& id) const {
   const Result<Secret> text = state_->read(record_of(id));
-  const Result<Value> saved = text ? json::parse(text->reveal(), saved_limits) : fail(text.error());
-  Result<JobRecord> job = saved ? JobRecord::from_saved(*saved) : fail(saved.error());
+  Result<Array> entries = text ? Journal::parse(text->reveal(), saved_job_limits) : fail(text.error());
+  if (!entries) return fail(entries.error());
+  for (std::size_t i = 1; i < entries->size(); ++i)
+    if (auto applied = JobText::apply((*entries)[i], entries->front()); !applied)
+      return fail(applied.error());
+  Result<JobRecord> job = JobRecord::from_saved(entries->front());
   if (job && job->id != id) return fail(Errc::parse_error, "it contains a different job id");
   std::error_code ignored;
   if (job && job->ended_at.empty() && job->stopped_by.empty() &&
@@ -182,10 +189,9 @@ std::shared_ptr<JobLog> JobFiles::new_log(const std::string& job, std::uint64_t 
                                   takeovers * JobLog::positions_per_keeper);
 }
 
-Result<void> JobFiles::save(const std::string& job, const std::string& document, bool stops_job) const {
-  Result<void> saved = state_->write(record_of(job), document);
-  if (!saved && stops_job) saved.error().with("is_marked", mark_stopped(job));
-  return saved;
+bool JobFiles::may_append(const JobRecord& job) const {
+  constexpr std::size_t least_machines = 64;  // a smaller record has only a few blocks
+  return job.nodes.size() >= least_machines && allow_journals(*state_);
 }
 
 bool JobFiles::mark_stopped(const std::string& job) const {

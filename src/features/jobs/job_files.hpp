@@ -1,5 +1,8 @@
 // JobFiles: the records of jobs in the state directory, JOB.json, and reading them back with their logs after a restart.
 //
+// The file of a job on many machines is a Journal of its steps. Release 1.2.0 refuses such a file as a whole, so it never
+// resumes a job from an outdated state.
+//
 // When a record cannot be saved, its job starts no further commands, and its user is told so. That promise must hold after
 // a restart too, although the record on disk still has waiting nodes. So an empty file JOB.stopped is left beside it, for
 // which even a full disk has room.
@@ -19,7 +22,7 @@
 #include "base/log.hpp"
 #include "jobs/job.hpp"
 #include "jobs/job_log.hpp"
-#include "state/state_dir.hpp"
+#include "state/journal.hpp"
 
 namespace p2p {
 
@@ -36,9 +39,11 @@ class JobFiles {
   [[nodiscard]] std::vector<Loaded> load(Log& log) const;
 
   [[nodiscard]] std::shared_ptr<JobLog> new_log(const std::string& job, std::uint64_t takeovers = 0) const;
-  /// Durable when it returns. `stops_job`: a failure leaves JOB.stopped.
-  [[nodiscard]] Result<void> save(const std::string& job, const std::string& document,
-                                  bool stops_job = true) const;
+  [[nodiscard]] Journal journal_of(const std::string& job) const { return {*state_, record_of(job)}; }
+  /// Whether its steps may be appended. Call it on the main loop.
+  [[nodiscard]] bool may_append(const JobRecord& job) const;
+  /// Leaves JOB.stopped.
+  [[nodiscard]] bool mark_stopped(const std::string& job) const;
   void remove(const std::string& job, JobLog& log) const;
 
  private:
@@ -49,7 +54,6 @@ class JobFiles {
   [[nodiscard]] bool is_restored() const;
   [[nodiscard]] Result<void> stop_restored_jobs(std::vector<Loaded>& all, Log& log) const;
   [[nodiscard]] Result<void> record_origin() const;
-  [[nodiscard]] bool mark_stopped(const std::string& job) const;
   [[nodiscard]] std::string record_of(const std::string& job) const { return folder_ + '/' + job + ".json"; }
   [[nodiscard]] std::filesystem::path mark_of(const std::string& job) const {
     return path_ / (job + ".stopped");

@@ -103,7 +103,10 @@ struct TestKeeper {
     return job;
   }
   void respond(Result<Value> result) {
-    cluster.remote.respond(std::move(result));
+    const auto& sent = cluster.remote.sent;
+    const std::size_t last = sent.size() - 1;  // the first read is sent with the start
+    const bool is_starting = sent[last].params.contains("await_start") && sent[last - 1].listener != nullptr;
+    cluster.remote.respond(std::move(result), is_starting ? last - 1 : last);
     settle();
   }
   void succeed() {

@@ -56,4 +56,10 @@ std::size_t JobMachines::tunnels_to(const std::string& id) const {
   return count;
 }
 
+void JobMachines::add_differing(const JobMachines& other, std::set<std::string>& ids) const {
+  for (const auto& [id, node] : nodes_)
+    if (const JobMachine& same = other[id]; same.is_up != node.is_up || same.is_expected != node.is_expected)
+      ids.insert(id);
+}
+
 }  // namespace p2p

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,8 @@ class JobMachines {
   [[nodiscard]] std::vector<std::string> central_beside(const std::string& id) const;
   /// The tunnels that end on the machine of this node.
   [[nodiscard]] std::size_t tunnels_to(const std::string& id) const;
+  /// Adds the nodes of this object for which `other` has another `is_up` or `is_expected`.
+  void add_differing(const JobMachines& other, std::set<std::string>& ids) const;
 
  private:
   std::map<std::string, JobMachine> nodes_;

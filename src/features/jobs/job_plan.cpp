@@ -56,11 +56,9 @@ Result<std::vector<std::string>> within_runbook(const JobSpec& spec, std::vector
   if (!own) return own;
   const NodeSelector wanted = read_selector(spec.select).value_or(NodeSelector()).resolved(rows);
   if (wanted.empty()) return own;
-  const std::set<std::string> allowed(own->begin(), own->end());
+  const std::set<std::string> allowed(own->begin(), own->end()), chosen(nodes.begin(), nodes.end());
   std::vector<std::string> outside = spec.retry_of.empty() ? wanted.exact_ids() : nodes;
-  std::erase_if(outside, [&](const std::string& id) {
-    return allowed.contains(id) || std::ranges::count(nodes, id) == 0;
-  });
+  std::erase_if(outside, [&](const std::string& id) { return allowed.contains(id) || !chosen.contains(id); });
   std::erase_if(nodes, [&](const std::string& id) { return !allowed.contains(id); });
   if (outside.empty() && !nodes.empty()) return nodes;
   return fail(outside.empty() ? Errc::node_not_found : Errc::invalid_params,

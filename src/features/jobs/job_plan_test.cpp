@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 
 #include "jobs/job_kind.hpp"
+#include "jobs/job_progress.hpp"
 #include "jobs/kinds/upgrade_command.hpp"
 #include "jobs/restart_rule.hpp"
 
@@ -74,7 +75,7 @@ Value run_to_end(JobRecord job, const JobMachines& machines, std::mt19937* rando
   Value batches = Value::array();
   for (std::vector<std::size_t> running;;) {
     Value batch = Value::array();
-    for (const std::size_t index : job.due()) {
+    for (const std::size_t index : JobProgress(job).due()) {
       job.nodes[index].status = JobNodeStatus::running;
       running.push_back(index);
       batch.push_back(job.nodes[index].id);

@@ -12,14 +12,14 @@ namespace {
 constexpr std::size_t mib = std::size_t{1} << 20;
 constexpr std::size_t max_unwritten = 8 * mib;  // in memory while the disk is full; further output is dropped
 /// Of one read, and of rows that wait for the disk. Both together stay below the 1 MiB from which every buffer is mapped
-/// anew (base/returned_memory.hpp). A command's output travels at most this fast for each round trip.
+/// anew (base/returned_memory.hpp).
 constexpr std::size_t max_read = std::size_t{448} << 10;
-constexpr std::size_t min_read = std::size_t{64} << 10, max_reads_of_all_nodes = 32 * mib;
+constexpr std::size_t min_read = std::size_t{8} << 10, max_reads_of_all_nodes = 32 * mib;
 /// How far a follower may be behind until the commands wait for it.
 constexpr std::uint64_t max_lag = 64 * mib;
 /// What a follower has read from the log may still be in buffers, and is asked for again after a broken connection.
 constexpr std::uint64_t resend_margin = 32 * mib;
-/// Bytes of JobNode::call, for one node and for all: they are saved with each step of the job.
+/// Bytes of JobNode::call, for one node and for all: they are part of its record.
 constexpr std::size_t max_call_row = std::size_t{64} << 10, max_call_rows = 8 * mib;
 constexpr std::size_t max_error = 2000;  // bytes
 constexpr std::chrono::seconds time_for_first_follower{10}, write_retry_interval{2};
@@ -113,12 +113,12 @@ void JobRun::cancel(bool is_reported) {
   step();
 }
 
-void JobRun::tick() {
+void JobRun::tick(const std::set<std::string>& changed_machines) {
   if (is_suspended_ || on_first_save_ || !job_.ended_at.empty()) return;
   join_group();
   if (job_.spec.wait_offline && !is_writing_) share();  // its group may be ending
   if (!job_.spec.wait_offline && holds_.empty() && reconnecting_.empty() && !unfollowed_since_) return;
-  look_for_absent();
+  if (job_.spec.wait_offline) look_for_absent(changed_machines);
   check_tunnels();
   step();
 }
@@ -182,16 +182,16 @@ void JobRun::after(Executor::TimerId& timer, std::chrono::milliseconds pause, st
 /// After each change: starts what is due, and ends the job when nothing is left.
 void JobRun::step() {
   if (is_suspended_) return;
-  for (const std::size_t skipped : job_.apply_stop_rules()) changed(skipped);
+  for (const std::size_t skipped : progress_.apply_stop_rules()) changed(skipped);
   const auto wait = job_.spec.batch_wait;
-  if (wait.count() == 0)
+  if (wait.count() == 0 && !is_writing_)  // else `on_written` steps again, once for all changes until then
     mark_due();
-  else if (!job_.due().empty())
+  else if (wait.count() > 0 && batch_timer_ == 0 && !progress_.due().empty())
     after(batch_timer_, wait, [this] {
       mark_due();
       flush();
     });
-  if (job_.is_over()) {
+  if (progress_.is_over()) {
     job_.end(rfc3339(calls_.loop.clock().wall()));
     job_.spec.env = env_without_values(job_.spec);
   }
@@ -199,7 +199,7 @@ void JobRun::step() {
 }
 
 void JobRun::mark_due() {
-  std::vector<std::size_t> due = job_.due();
+  std::vector<std::size_t> due = progress_.due();
   std::erase_if(
       due, [this](std::size_t index) { return holds_.contains(index) && now() < holds_[index].next_try; });
   if (due.empty() || waits_for_client() || (job_.spec.wait_offline && !write_error_.empty())) return;
@@ -208,6 +208,7 @@ void JobRun::mark_due() {
     job_.nodes[index].status = JobNodeStatus::running;
     job_.nodes[index].protocol_level = calls_.protocol_level(job_.nodes[index].id);
     if (!job_.group.empty()) job_.nodes[index].instance = hooks_.shared->instance_of(job_.nodes[index].id);
+    update(index);
     unsent_.push_back(index);
     needs_save_ = true;
   }
@@ -243,7 +244,15 @@ MachineCall& JobRun::make_command(std::size_t index) {
   return *commands_[index];
 }
 
+void JobRun::update(std::size_t index) {
+  progress_.update(index);
+  text_.update(index);
+  if (const JobNode& node = job_.nodes[index]; has_looked_ && node.status == JobNodeStatus::waiting)
+    to_look_for_.insert(index);
+}
+
 void JobRun::changed(std::size_t index) {
+  update(index);
   needs_save_ = needs_publishing_ = true;
   add_state_row(job_.nodes[index], pending_);
 }
@@ -253,6 +262,7 @@ void JobRun::on_output(std::size_t index, const Value& item) {
   if (recall != recalls_.end() && recall->second.is_over) return;  // its gaps are settled
   add_output_rows(item, recall != recalls_.end() ? recall->second.read : job_.nodes[index],
                   log_->unwritten_bytes() < max_unwritten, pending_);
+  update(index);
   if (item.find("ended") == nullptr) flush();  // else `on_end` follows, and both are written together
 }
 
@@ -301,6 +311,7 @@ void JobRun::on_found(std::size_t index) {
 void JobRun::on_started(std::size_t index) {
   if (!traits_.has_input || recalls_.contains(index)) return;
   job_.nodes[index].accepts_input = true;
+  update(index);
   add_state_row(job_.nodes[index], pending_);
   flush();
 }
@@ -320,17 +331,23 @@ void JobRun::on_away(std::size_t index) {
 }
 
 std::size_t JobRun::room() {
-  if (pending_.size() >= max_read) return 0;  // `on_written` proceeds
+  // A machine keeps only so much of what was read, for the case that this node crashes before it is in the log.
+  const std::uint64_t unlogged = pending_.size() + flushed_until_ - std::min(flushed_until_, log_->end());
+  if (pending_.size() >= max_read || (is_writing_ && unlogged >= 2 * max_read)) {
+    owes_room_ = true;
+    return 0;  // `on_written` proceeds
+  }
   const std::optional<std::uint64_t> slowest = feed_->slowest_position(now());
   // What a cancelled command still has to send is bounded, and its end must not wait for a reader.
   if (!slowest || job_.is_cancelled || log_->end() < std::max(*slowest, log_->begin()) + max_lag)
     return std::clamp(max_reads_of_all_nodes / job_.nodes.size(), min_read, max_read);
+  owes_room_ = true;
   after(room_timer_, room_check_interval, [this] { proceed(); });
   return 0;
 }
 
 void JobRun::proceed() {
-  if (room() == 0) return;
+  if (room() == 0 || !std::exchange(owes_room_, false)) return;
   for (const auto& command : commands_)
     if (command != nullptr) command->proceed();
 }
@@ -342,24 +359,29 @@ void JobRun::flush() {
   is_writing_ = true;
   flushed_until_ = log_->end() + pending_.size();
   std::string record;
+  bool is_change = false;
   std::vector<std::size_t> ended;
   if (std::exchange(needs_save_, false)) {
     job_.log_end = std::max(job_.log_end, log_->end() + pending_.size());
-    record = json::dump(job_.to_saved()) + '\n';
+    record = text_.take_change();
+    if (journal_->has_room(record.size())) is_change = may_append_ = may_append_ || files_.may_append(job_);
+    if (!is_change) record = text_.whole(job_.saved_state());
     ended = std::exchange(unreleased_, {});
   }
   const std::uint64_t slowest = feed_->slowest_position(now()).value_or(UINT64_MAX);
   run_on_pool(
       calls_.loop, alive_,
       [log = log_, files = files_, id = job_.id, rows = std::exchange(pending_, {}),
-       record = std::move(record),
+       record = std::move(record), is_change, journal = journal_,
        stops = !job_.spec.wait_offline || !job_.stopped_by.empty() || (on_first_save_ && !is_group_saved_),
        ended = std::move(ended), needed_from = slowest - std::min(slowest, resend_margin)] {
         Written written{.rows = log->append(rows, needed_from),
                         .record = {},
                         .has_record = !record.empty(),
                         .ended = ended};
-        if (written.has_record) written.record = files.save(id, record, stops);
+        if (written.has_record)
+          written.record = is_change ? journal->append(record) : journal->replace(record);
+        if (!written.record && stops) written.record.error().with("is_marked", files.mark_stopped(id));
         return written;
       },
       [this, starts = std::exchange(unsent_, {})](const Written& written) { on_written(written, starts); });
@@ -381,7 +403,10 @@ void JobRun::on_written(const Written& written, const std::vector<std::size_t>& 
   if (written.record) releasable_.insert(releasable_.end(), written.ended.begin(), written.ended.end());
   release_ended();
   if (!written.record && job_.spec.wait_offline)
-    for (const std::size_t index : starts) job_.nodes[index].status = JobNodeStatus::waiting;
+    for (const std::size_t index : starts) {
+      job_.nodes[index].status = JobNodeStatus::waiting;
+      update(index);
+    }
   else if (job_.group.empty() || !written.record)
     send_starts(starts);
   else
@@ -391,6 +416,7 @@ void JobRun::on_written(const Written& written, const std::vector<std::size_t>& 
   proceed();
   step();
   share();
+  if (!job_.ended_at.empty() && job_.group.empty()) text_.shrink();
   if (!job_.ended_at.empty() && !is_writing_ && is_end_settled() && std::exchange(needs_publishing_, false))
     publish_end();
 }
@@ -433,6 +459,8 @@ void JobRun::on_write_error(const Written& written) {
 
 void JobRun::publish_end() {
   is_end_published_ = true;
+  for (std::size_t i = 0; i < commands_.size() && !traits_.runs_in_task; ++i)
+    if (job_.nodes[i].certainty == Certainty::ran) commands_[i].reset();
   feed_->end(document(true));
   hooks_.on_ended(job_);
 }

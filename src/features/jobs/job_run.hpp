@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@
 #include "jobs/job_feed.hpp"
 #include "jobs/job_files.hpp"
 #include "jobs/job_kind.hpp"
+#include "jobs/job_progress.hpp"
+#include "jobs/job_text.hpp"
 #include "jobs/remote_command.hpp"
 #include "jobs/restart_rule.hpp"
 #include "jobs/shared_jobs.hpp"
@@ -57,8 +60,9 @@ class JobRun final : private RemoteCommandListener {
   void take_over(const std::string& from, bool is_recent);
   /// As OutputHandover::Receiver. Without rows: whether all earlier ones are written.
   [[nodiscard]] Result<void> recover_output(std::string_view rows);
-  /// Looks for the machines that the job waits for. Call it once a second.
-  void tick();
+  /// Looks for the machines that the job waits for. Call it once a second, with those that have come, gone or been
+  /// forgotten since the last call.
+  void tick(const std::set<std::string>& changed_machines);
   void cancel(bool is_reported = true);
   /// The failures so far have been reported.
   void settle_report();
@@ -73,6 +77,7 @@ class JobRun final : private RemoteCommandListener {
 
   [[nodiscard]] const JobRecord& job() const noexcept { return job_; }
   [[nodiscard]] const JobTraits& traits() const noexcept { return traits_; }
+  [[nodiscard]] const JobProgress& progress() const noexcept { return progress_; }
   /// It counts as running until readers can find all of its output.
   [[nodiscard]] bool is_running() const noexcept { return !is_end_published_; }
   [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
@@ -108,6 +113,8 @@ class JobRun final : private RemoteCommandListener {
   void send_starts(const std::vector<std::size_t>& nodes);
   MachineCall& make_command(std::size_t index);
   void record_end(std::size_t index, CommandEnd end);
+  /// Every change of a node ends with one of these two. The second also has it saved and shown at once.
+  void update(std::size_t index);
   void changed(std::size_t index);
   void flush();
   void on_written(const Written& written, const std::vector<std::size_t>& starts);
@@ -131,7 +138,8 @@ class JobRun final : private RemoteCommandListener {
   void check_tunnels();
 
   // job_run_offline.cpp
-  void look_for_absent();
+  void look_for_absent(const std::set<std::string>& changed_machines);
+  void look_for(std::size_t index, bool has_expired);
   [[nodiscard]] bool has_waited_enough();
   [[nodiscard]] bool await_again(std::size_t index);
   [[nodiscard]] bool refuse_late_start(std::size_t index);
@@ -159,6 +167,10 @@ class JobRun final : private RemoteCommandListener {
   CommandCalls& calls_;
   const JobFiles files_;
   JobRecord job_;
+  JobProgress progress_{job_};
+  JobText text_{job_};
+  const std::shared_ptr<Journal> journal_ = std::make_shared<Journal>(files_.journal_of(job_.id));
+  bool may_append_ = false;
   const JobTraits traits_;
   const std::shared_ptr<JobLog> log_;
   const std::shared_ptr<JobFeed> feed_;
@@ -179,6 +191,9 @@ class JobRun final : private RemoteCommandListener {
   std::optional<Instant> unfollowed_since_;
   std::map<std::size_t, Instant>
       retry_at_;  // for nodes that gossip shows as alive, but that a start has not reached
+  std::set<std::size_t> to_look_for_;  // at the next tick
+  bool has_looked_ = false;            // for all nodes
+  bool owes_room_ = false;             // a command was told that there is none
   SharedJobs::Known known_ = SharedJobs::Known::stored;
   std::string shared_stop_state_;
   int failed_shares_ = 0;

@@ -13,7 +13,9 @@ constexpr std::chrono::minutes longest_wrong_clock{30};
 
 /// The wall clock may be wrong for a while, so it counts only when it has said so for some time, or the steady clock agrees.
 bool JobRun::has_waited_enough() {
-  if (calls_.loop.clock().wall() < job_.awaits_until()) {
+  const bool is_late = calls_.loop.clock().wall() >= job_.awaits_until();
+  if (is_late != expires_at_.has_value()) has_looked_ = false;
+  if (!is_late) {
     expires_at_.reset();
     return false;
   }
@@ -22,26 +24,37 @@ bool JobRun::has_waited_enough() {
   return now() >= *expires_at_;
 }
 
-/// No machine starts while the clock is in doubt.
-void JobRun::look_for_absent() {
+void JobRun::look_for_absent(const std::set<std::string>& changed_machines) {
   const bool has_expired = has_waited_enough();
-  std::erase_if(retry_at_, [this](const auto& each) { return each.second <= now(); });
-  for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
-    JobNode& node = job_.nodes[i];
-    if (node.status != JobNodeStatus::waiting || node.absence == Absence::none) continue;
-    const Absence absence =
-        calls_.is_up(node.id) && !retry_at_.contains(i) && !expires_at_ ? Absence::returned : Absence::off;
-    if (has_expired) {
-      give_up_on(i, (node.is_awaited() ? "the machine did not return within "
-                                       : "the machine has returned, but its batch did not begin within ") +
-                        rounded_text(job_.wait_offline()));
-    } else if (hooks_.is_forgotten(node.id)) {
-      give_up_on(i, "the machine was off, and has been removed from the inventory");
-    } else if (absence != node.absence) {
-      node.absence = absence;
-      holds_.erase(i);
-      add_state_row(node, pending_);
-    }
+  std::erase_if(retry_at_, [this](const auto& each) {
+    if (each.second > now()) return false;
+    to_look_for_.insert(each.first);
+    return true;
+  });
+  if (!std::exchange(has_looked_, true) || has_expired)
+    for (std::size_t i = 0; i < job_.nodes.size(); ++i) look_for(i, has_expired);
+  for (const std::string& id : changed_machines)
+    if (const auto index = progress_.find(id)) look_for(*index, has_expired);
+  for (const std::size_t index : std::exchange(to_look_for_, {})) look_for(index, has_expired);
+}
+
+/// No machine starts while the clock is in doubt.
+void JobRun::look_for(std::size_t index, bool has_expired) {
+  JobNode& node = job_.nodes[index];
+  if (node.status != JobNodeStatus::waiting || node.absence == Absence::none) return;
+  const Absence absence =
+      calls_.is_up(node.id) && !retry_at_.contains(index) && !expires_at_ ? Absence::returned : Absence::off;
+  if (has_expired) {
+    give_up_on(index, (node.is_awaited() ? "the machine did not return within "
+                                         : "the machine has returned, but its batch did not begin within ") +
+                          rounded_text(job_.wait_offline()));
+  } else if (hooks_.is_forgotten(node.id)) {
+    give_up_on(index, "the machine was off, and has been removed from the inventory");
+  } else if (absence != node.absence) {
+    node.absence = absence;
+    holds_.erase(index);
+    update(index);
+    add_state_row(node, pending_);
   }
 }
 

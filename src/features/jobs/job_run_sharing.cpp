@@ -19,9 +19,8 @@ constexpr int failed_shares_before_notice = 6;  // an election takes less
 /// A job may wait for days, and by then its nodes have forgotten how their commands ended. The end of a restart lets
 /// other jobs continue.
 std::string JobRun::stop_state() const {
-  const auto ended = job_.only_awaits_machines() || traits_.restarts_nodes
-                         ? std::ranges::count_if(job_.nodes, &JobNode::has_ended)
-                         : 0;
+  const std::size_t ended =
+      progress_.only_awaits_machines() || traits_.restarts_nodes ? progress_.ended_count() : 0;
   return job_.stopped_by + (job_.is_cancelled ? " cancelled" : "") +
          (ended > 0 ? " " + std::to_string(ended) : "") +
          (hold_count_ > 0 ? " holds " + std::to_string(hold_count_) : "");
@@ -39,7 +38,7 @@ void JobRun::share() {
     return;
   is_sharing_ = true;
   if (withdraws) shared_stop_state_ = "withdrawn";  // if that stays unconfirmed, the record is written again
-  hooks_.shared->share(job_, known_, withdraws,
+  hooks_.shared->share(job_, text_, progress_, known_, withdraws,
                        [this, alive = std::weak_ptr(alive_), starts = std::exchange(unshared_, {}),
                         is_last = has_ended || withdraws, stop = stop_state(),
                         is_cancelled = job_.is_cancelled](SharedJobs::Outcome outcome) {
@@ -112,11 +111,12 @@ void JobRun::leave_group() {
 
 /// Also those that were skipped: the other coordinators have not learnt of that.
 void JobRun::give_up_unstarted(const std::vector<std::size_t>& starts) {
+  std::set<std::size_t> marked(starts.begin(), starts.end());
+  for (const std::size_t index : std::exchange(unshared_, {})) marked.insert(index);
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
     JobNode& node = job_.nodes[i];
-    const bool is_marked = std::erase(unshared_, i) > 0 || std::ranges::count(starts, i) > 0;
     const bool is_skipped = node.certainty == Certainty::not_run && node.error.empty();
-    if (node.status != JobNodeStatus::waiting && !is_marked && !is_skipped) continue;
+    if (node.status != JobNodeStatus::waiting && !marked.contains(i) && !is_skipped) continue;
     JobRecord::give_up(
         node,
         "this node was cut off from the other coordinators, and one of them may have continued the job");
@@ -148,11 +148,13 @@ void JobRun::take_over(const std::string& from, bool is_recent) {
       if (node.output_bytes == 0) continue;
       recalls_[i].read = {.id = node.id, .protocol_level = node.protocol_level};
       node.gaps.clear();
+      update(i);
       make_command(i).resume();
       continue;
     }
     node.output_bytes = node.lines = 0;
     node.gaps.clear();
+    update(i);
     add_state_row(node, pending_);
     MachineCall& command = make_command(i);
     if (job_.is_cancelled) command.cancel();
@@ -176,17 +178,17 @@ Result<void> JobRun::recover_output(std::string_view rows) {
   const std::size_t before = pending_.size();
   for (; const auto row = first_byte_row(rows); rows.remove_prefix(row->size())) {
     const Value chunk = row->bytes.empty() ? Value() : json::parse(row->line).value_or(Value());
-    const auto node = chunk.is_null()
-                          ? job_.nodes.end()
-                          : std::ranges::find(job_.nodes, text_in(chunk["node_id"]), &JobNode::id);
-    if (node == job_.nodes.end()) continue;
+    const std::optional<std::size_t> index = progress_.find(text_in(chunk["node_id"]));
+    if (!index) continue;
+    JobNode& node = job_.nodes[*index];
     // What the machine itself may still deliver is waited for.
-    const auto recall = recalls_.find(static_cast<std::size_t>(node - job_.nodes.begin()));
-    const bool is_ahead = unsigned_in(chunk["offset"]) + row->bytes.size() > node->output_bytes;
-    if (recall != recalls_.end() ? !recall->second.is_over : is_ahead && !node->has_ended())
+    const auto recall = recalls_.find(*index);
+    const bool is_ahead = unsigned_in(chunk["offset"]) + row->bytes.size() > node.output_bytes;
+    if (recall != recalls_.end() ? !recall->second.is_over : is_ahead && !node.has_ended())
       result = not_yet();
     else
-      add_recovered_rows(chunk, row->bytes, *node, pending_);
+      add_recovered_rows(chunk, row->bytes, node, pending_);
+    update(*index);
   }
   if (pending_.size() == before) return result;
   recovered_until_ = std::max(log_->end(), flushed_until_) + pending_.size();
@@ -203,6 +205,7 @@ void JobRun::end_recall(std::size_t index) {
   node.gaps = recall.read.gaps;
   if (recall.read.output_bytes < node.output_bytes)
     node.gaps.emplace(recall.read.output_bytes, node.output_bytes);
+  update(index);
   if (traits_.runs_in_task) unreleased_.push_back(index);
   needs_save_ = true;
   step();

@@ -59,6 +59,7 @@ std::vector<std::size_t> JobRun::hold_by_restart_rule(std::vector<std::size_t> n
     const std::optional<StartObstacle> obstacle = obstacle_to_restart(node.id, machines, restarting);
     if (obstacle) hold(index, *obstacle);
     node.tunnels = std::max(node.tunnels, machines.tunnels_to(node.id));
+    if (node.tunnels > 0) update(index);
     return obstacle.has_value();
   });
   return nodes;

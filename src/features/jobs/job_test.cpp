@@ -1,11 +1,14 @@
 #include "jobs/job.hpp"
 
 #include <fstream>
+#include <random>
 
 #include <gtest/gtest.h>
 
 #include "base/json.hpp"
 #include "jobs/job_kind.hpp"
+#include "jobs/job_progress.hpp"
+#include "jobs/job_text.hpp"
 #include "jobs/jobs_feature.hpp"
 
 namespace p2p {
@@ -22,7 +25,7 @@ JobRecord job_on(int nodes, Value options = Value::object()) {
 }
 
 void begin(JobRecord& job) {
-  for (const std::size_t index : job.due()) job.nodes[index].status = JobNodeStatus::running;
+  for (const std::size_t index : JobProgress(job).due()) job.nodes[index].status = JobNodeStatus::running;
 }
 
 std::string wrong(const Value& body) {
@@ -54,41 +57,44 @@ TEST(JobRequest, names_the_member_that_is_wrong) {
   EXPECT_EQ(wrong({{"command", "a"}, {"comand", "b"}}), "unknown member comand");
 }
 
-TEST(Job, begins_everywhere_at_once_without_a_batch) { EXPECT_EQ(job_on(100).due().size(), 100U); }
+TEST(Job, begins_everywhere_at_once_without_a_batch) {
+  JobRecord job = job_on(100);
+  EXPECT_EQ(JobProgress(job).due().size(), 100U);
+}
 
 TEST(Job, begins_on_the_next_node_when_one_of_the_batch_has_ended) {
   JobRecord job = job_on(4, {{"batch", "50%"}});
   begin(job);
-  EXPECT_TRUE(job.due().empty());
+  EXPECT_TRUE(JobProgress(job).due().empty());
   job.nodes[1].status = JobNodeStatus::done;
-  EXPECT_EQ(job.due(), std::vector<std::size_t>{2});
+  EXPECT_EQ(JobProgress(job).due(), std::vector<std::size_t>{2});
 }
 
 TEST(Job, runs_the_nodes_of_first_alone_and_in_their_order) {
   JobRecord job = job_on(5, {{"first", Value::array({"web-4", "elsewhere", "web-1", "web-2"})}});
   job.nodes[0].absence = Absence::off;
   for (const std::size_t expected : {3U, 1U}) {
-    EXPECT_EQ(job.due(), std::vector{expected});
+    EXPECT_EQ(JobProgress(job).due(), std::vector{expected});
     begin(job);
-    EXPECT_TRUE(job.due().empty());
+    EXPECT_TRUE(JobProgress(job).due().empty());
     job.nodes[expected].status = JobNodeStatus::done;
   }
-  EXPECT_EQ(job.due(), (std::vector<std::size_t>{2, 4}));
+  EXPECT_EQ(JobProgress(job).due(), (std::vector<std::size_t>{2, 4}));
   begin(job);
   job.nodes[0].absence = Absence::returned;
-  EXPECT_TRUE(job.due().empty());
+  EXPECT_TRUE(JobProgress(job).due().empty());
   job.nodes[2].status = job.nodes[4].status = JobNodeStatus::done;
-  EXPECT_EQ(job.due(), std::vector<std::size_t>{0});
+  EXPECT_EQ(JobProgress(job).due(), std::vector<std::size_t>{0});
 }
 
 TEST(Job, skips_the_nodes_that_wait_when_more_have_failed_than_allowed) {
   JobRecord job = job_on(3, {{"batch", 1}, {"max_failures", 0}});
   begin(job);
-  EXPECT_TRUE(job.apply_stop_rules().empty());
+  EXPECT_TRUE(JobProgress(job).apply_stop_rules().empty());
   job.nodes[0].status = JobNodeStatus::failed;
-  EXPECT_EQ(job.apply_stop_rules(), (std::vector<std::size_t>{1, 2}));
+  EXPECT_EQ(JobProgress(job).apply_stop_rules(), (std::vector<std::size_t>{1, 2}));
   EXPECT_EQ(job.stopped_by, "max_failures");
-  EXPECT_TRUE(job.is_over());
+  EXPECT_TRUE(JobProgress(job).is_over());
   job.end("now");
   const Value document = job.to_value(true);
   EXPECT_EQ(document["status"], Value("failed"));
@@ -102,10 +108,10 @@ TEST(Job, machines_that_were_off_are_no_failures_and_no_part_of_a_percentage) {
     job.nodes[i].leave_out(JobNodeStatus::unreachable, "off");
     job.nodes[i].certainty = Certainty::was_off;
   }
-  EXPECT_TRUE(job.apply_stop_rules().empty());
-  EXPECT_EQ(job.due(), std::vector<std::size_t>{5});
+  EXPECT_TRUE(JobProgress(job).apply_stop_rules().empty());
+  EXPECT_EQ(JobProgress(job).due(), std::vector<std::size_t>{5});
   job.nodes[5].status = JobNodeStatus::failed;
-  EXPECT_EQ(job.apply_stop_rules().size(), 2U) << "one of three is more than a quarter";
+  EXPECT_EQ(JobProgress(job).apply_stop_rules().size(), 2U) << "one of three is more than a quarter";
 }
 
 TEST(Job, is_interrupted_when_it_is_unknown_how_a_command_ended) {
@@ -140,7 +146,8 @@ TEST(Job, is_the_same_after_it_was_saved) {
   EXPECT_EQ(read->nodes[0].lines, 17U);
   EXPECT_EQ(read->by.role, Role::admin);
   EXPECT_EQ(read->by.scopes.size(), 1U);
-  EXPECT_TRUE(read->due().empty()) << "the first node still runs";
+  job = *read;
+  EXPECT_TRUE(JobProgress(job).due().empty()) << "the first node still runs";
 }
 
 TEST(Job, of_release_1_2_0_is_saved_again_with_every_member_and_no_new_one_in_its_request) {
@@ -154,6 +161,43 @@ TEST(Job, of_release_1_2_0_is_saved_again_with_every_member_and_no_new_one_in_it
     kinds += text_in(after["kind"]) + ' ';
   }
   EXPECT_EQ(kinds, "command command command reboot upgrade ");
+}
+
+TEST(Job, its_index_its_text_and_its_changes_agree_with_the_record_after_any_steps) {
+  for (unsigned seed = 0; seed < 30; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    JobRecord job =
+        job_on(12, {{"batch", "30%"}, {"max_failures", "60%"}, {"first", Value::array({"web-3"})}});
+    job.nodes.back().goes_alone = true;
+    JobProgress progress(job);
+    JobText text(job);
+    Value replayed = json::parse(text.whole(job.saved_state())).value();
+    const auto read = [](const Value& saved) { return JobRecord::from_saved(saved).value().to_saved(); };
+    for (job.log_end = 0; job.log_end < 60; ++job.log_end) {
+      const std::size_t index = random() % job.nodes.size();
+      job.nodes[index].status = static_cast<JobNodeStatus>(random() % 4);
+      job.nodes[index].certainty = static_cast<Certainty>(random() % 5);
+      job.nodes[index].absence = static_cast<Absence>(random() % 3);
+      job.nodes[index].error = "a tab\t, and\na line";
+      progress.update(index);
+      text.update(index);
+      JobRecord copy = job;
+      const std::vector<std::size_t> skipped = progress.apply_stop_rules();
+      ASSERT_EQ(skipped, JobProgress(copy).apply_stop_rules());
+      ASSERT_EQ(progress.due(), JobProgress(copy).due());
+      ASSERT_TRUE(
+          std::cmp_equal(progress.ended_count(), std::ranges::count_if(job.nodes, &JobNode::has_ended)));
+      for (const std::size_t each : skipped) text.update(each);
+      if (random() % 5 == 0) text.shrink();
+      if (random() % 2 == 0) continue;
+      const std::string whole = text.whole(job.saved_state());
+      ASSERT_TRUE(JobText::apply(json::parse(text.take_change()).value(), replayed));
+      ASSERT_EQ(replayed, json::parse(whole).value());
+      ASSERT_EQ(read(replayed), read(job.to_saved()));
+      ASSERT_EQ(JobText::head_of(whole), job.saved_state());
+    }
+  }
 }
 
 TEST(JobEnd, its_audit_record_says_where_the_command_failed) {
@@ -175,9 +219,9 @@ TEST(JobRecord, a_reboot_begins_a_batch_only_when_the_last_one_is_complete) {
   job.spec = read_job_spec(Value{{"reboot", Value::object()}, {"batch", 2}}).value();
   job.nodes = {
       {.id = "a", .status = JobNodeStatus::done}, {.id = "b", .status = JobNodeStatus::running}, {.id = "c"}};
-  EXPECT_TRUE(job.due().empty());
+  EXPECT_TRUE(JobProgress(job).due().empty());
   job.nodes[1].status = JobNodeStatus::done;
-  EXPECT_EQ(job.due(), std::vector<std::size_t>{2});
+  EXPECT_EQ(JobProgress(job).due(), std::vector<std::size_t>{2});
 }
 
 TEST(JobRecord, a_reboot_takes_the_jobs_own_machine_last_and_alone) {
@@ -185,13 +229,13 @@ TEST(JobRecord, a_reboot_takes_the_jobs_own_machine_last_and_alone) {
   job.node_id = "ctl";
   job.spec = read_job_spec(Value{{"reboot", Value::object()}, {"batch", 3}}).value();
   job.nodes = {{.id = "web-1"}, {.id = "ctl", .goes_alone = true}};
-  EXPECT_EQ(job.due(), std::vector<std::size_t>{0});
+  EXPECT_EQ(JobProgress(job).due(), std::vector<std::size_t>{0});
   job.nodes[0].status = JobNodeStatus::running;
-  EXPECT_TRUE(job.due().empty());
+  EXPECT_TRUE(JobProgress(job).due().empty());
   job.nodes[0].status = JobNodeStatus::done;
-  EXPECT_EQ(job.due(), std::vector<std::size_t>{1});
+  EXPECT_EQ(JobProgress(job).due(), std::vector<std::size_t>{1});
   job.nodes[0].status = JobNodeStatus::unreachable;
-  EXPECT_EQ(job.apply_stop_rules(), std::vector<std::size_t>{1});
+  EXPECT_EQ(JobProgress(job).apply_stop_rules(), std::vector<std::size_t>{1});
 }
 
 }  // namespace

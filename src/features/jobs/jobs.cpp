@@ -32,11 +32,14 @@ class KeptJobs {
   std::pair<std::size_t, bool> add(const JobRun& run) {
     const bool is_automatic = run.job().is_automatic();
     const std::uint64_t size = run.feed()->log->bytes();
-    auto& [count, bytes] = used_[is_automatic ? run.job().by.subject : std::string(run.traits().quota)];
+    auto& [count, bytes, machines] =
+        used_[is_automatic ? run.job().by.subject : std::string(run.traits().quota)];
     const bool is_newest = ++count == 1;
     bytes += size;
+    machines += run.job().nodes.size();
     if (!is_automatic)
-      return {count, is_newest || (count <= Jobs::max_kept && bytes <= Jobs::max_kept_bytes)};
+      return {count, is_newest || (count <= Jobs::max_kept && bytes <= Jobs::max_kept_bytes &&
+                                   machines <= Jobs::max_kept_machines)};
     if (!is_newest && (count > Jobs::max_kept_per_schedule || bytes > Jobs::max_bytes_per_schedule))
       return {count, false};
     automatic_bytes_ += size;
@@ -45,7 +48,7 @@ class KeptJobs {
   }
 
  private:
-  std::map<std::string, std::pair<std::size_t, std::uint64_t>> used_;
+  std::map<std::string, std::tuple<std::size_t, std::uint64_t, std::size_t>> used_;
   std::uint64_t automatic_ = 0, automatic_bytes_ = 0;
 };
 
@@ -132,15 +135,19 @@ void Jobs::resume() {
 }
 
 void Jobs::tick() {
-  for (JobRun& run : runs_) run.tick();
+  if (std::ranges::any_of(runs_,
+                          [](const JobRun& run) { return run.is_running() && run.job().spec.wait_offline; }))
+    (void)machines();
+  for (const std::set<std::string> changed = std::exchange(changed_machines_, {}); JobRun & run : runs_)
+    run.tick(changed);
   if (!is_stopping_) report_failures();
   if (shared_ && files_ && !is_stopping_) shared_->tick();
   if (handover_ && !is_stopping_) handover_->tick();
 }
 
 bool Jobs::awaits_report(const JobRun& run) const {
-  return parts_.report_failure && (!run.is_running() || run.job().only_awaits_machines()) &&
-         has_unreported_failure(run.job());
+  return parts_.report_failure && (!run.is_running() || run.progress().only_awaits_machines()) &&
+         run.progress().unsuccessful_count() != run.job().reported_count && has_unreported_failure(run.job());
 }
 
 /// The duty is saved with the job, so after a crash a failure may be reported twice, but is never lost.
@@ -164,8 +171,7 @@ std::vector<std::string> Jobs::machines_in_maintenance() {
     const auto* const patch = std::get_if<PatchJob>(&run.job().spec.work);
     if (!run.is_running() || !(run.traits().restarts_nodes || (patch != nullptr && !patch->preview)))
       continue;
-    for (const JobNode& node : run.job().nodes)
-      if (node.status == JobNodeStatus::running) ids.push_back(node.id);
+    for (const std::size_t index : run.progress().running()) ids.push_back(run.job().nodes[index].id);
   }
   return ids;
 }
@@ -261,11 +267,13 @@ Result<void> Jobs::check_room(const JobRecord& job) {
         Value{{"hint", "p2p_admin jobs"}, {"retry_after", 60}});
   const std::string_view quota = traits_of(job.spec).quota;
   const auto is_busy = [&](const JobRun& run) {
-    return run.is_running() && run.traits().quota == quota && !run.job().only_awaits_machines() &&
+    return run.is_running() && run.traits().quota == quota && !run.progress().only_awaits_machines() &&
            !run.job().is_automatic();
   };
   const auto is_starting = [&](const auto& each) {
-    return traits_of(each->spec).quota == quota && !each->only_awaits_machines() && !each->is_automatic();
+    const auto is_idle = [](const JobNode& node) { return node.has_ended() || node.is_awaited(); };
+    return traits_of(each->spec).quota == quota && !std::ranges::all_of(each->nodes, is_idle) &&
+           !each->is_automatic();
   };
   if (std::ranges::count_if(runs_, is_busy) + std::ranges::count_if(reserved(), is_starting) <
       static_cast<std::ptrdiff_t>(max_running))
@@ -314,8 +322,8 @@ RestartingNodes Jobs::restarting(const std::string& except_job) {
   RestartingNodes nodes = shared_ ? shared_->restarting() : RestartingNodes();
   for (const JobRun& run : runs_) {
     if (!run.is_running() || !run.traits().restarts_nodes || run.job().id == except_job) continue;
-    for (const JobNode& node : run.job().nodes)
-      if (node.status == JobNodeStatus::running) nodes.emplace(node.id, run.job().id);
+    for (const std::size_t index : run.progress().running())
+      nodes.emplace(run.job().nodes[index].id, run.job().id);
   }
   return nodes;
 }
@@ -492,21 +500,31 @@ void Jobs::reopen_commands() {
   for (const auto& [instance, hooks] : hooks_) hooks.set_closed(false);
 }
 
-Value Jobs::read_machines() {
+bool Jobs::renew_machine_sources() {
   JobMachines::Voters voters;
   if (const Leadership* const leadership = parts_.leadership;
       leadership != nullptr && leadership->store().is_shared())
     for (const std::string& id : leadership->coordinators())
       voters.emplace(id, id == node_id_ || leadership->store().reaches(id));
-  Value rows = parts_.known_nodes();
-  machines_ = JobMachines(rows, parts_.hubs ? parts_.hubs() : std::vector<std::string>(), std::move(voters));
   machines_valid_until_ = parts_.loop.clock().now() + max_age_of_nodes;
+  const std::tuple sources(parts_.fleet ? parts_.fleet() : nullptr,
+                           parts_.hubs ? parts_.hubs() : std::vector<std::string>(), std::move(voters));
+  return std::exchange(machine_sources_, sources) != sources || !parts_.fleet;
+}
+
+Value Jobs::read_machines() {
+  renew_machine_sources();
+  const auto& [view, hubs, voters] = machine_sources_;
+  Value rows = parts_.known_nodes();
+  const JobMachines before = std::exchange(machines_, JobMachines(rows, hubs, voters));
+  machines_.add_differing(before, changed_machines_);
+  before.add_differing(machines_, changed_machines_);
   return rows;
 }
 
 /// Many commands ask in the same moment, and each would cost the rows of all nodes.
 const JobMachines& Jobs::machines() {
-  if (parts_.loop.clock().now() >= machines_valid_until_) read_machines();
+  if (parts_.loop.clock().now() >= machines_valid_until_ && renew_machine_sources()) read_machines();
   return machines_;
 }
 

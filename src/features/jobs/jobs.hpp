@@ -11,7 +11,9 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <system/node_jobs.hpp>
@@ -34,7 +36,8 @@ class Jobs final : public system_service::NodeJobs {
   static constexpr std::size_t max_waiting = 200;
   static constexpr std::size_t max_kept = 200;  ///< ended ones; all limits apply to each JobTraits::quota
   static constexpr std::uint64_t max_kept_bytes =
-      std::uint64_t{256} * 1024 * 1024;  ///< of their output, on disk
+      std::uint64_t{256} * 1024 * 1024;                      ///< of their output, on disk
+  static constexpr std::size_t max_kept_machines = 400'000;  ///< their sum; each takes memory
   /// Instead of these limits, for each schedule or receiver of notifications, and for all of them, also removed ones.
   static constexpr std::size_t max_kept_per_schedule = 20, max_kept_automatic = 2500;
   static constexpr std::uint64_t max_bytes_per_schedule = max_kept_bytes / 16,
@@ -56,6 +59,7 @@ class Jobs final : public system_service::NodeJobs {
     std::function<void(const std::string& job, const Value& options, CallerPtr by, NodeDone done)> retry{};
     ResolveVar resolve_var{};
     std::function<Result<void>(const JobRecord& job)> report_failure{};  ///< repeated until it succeeds
+    std::function<ClusterViewPtr()> fleet{};  ///< the view from which `known_nodes` makes its rows
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);
@@ -134,6 +138,8 @@ class Jobs final : public system_service::NodeJobs {
   JobRun& add(JobRecord job, std::shared_ptr<JobLog> log);
   void adopt(JobRecord job, const std::string& from, bool is_recent);
   void drop(const std::string& id, const std::string& keeper);
+  /// Returns whether they may have changed.
+  bool renew_machine_sources();
   void remove_old();
   void report_failures();
   [[nodiscard]] bool awaits_report(const JobRun& run) const;
@@ -152,6 +158,8 @@ class Jobs final : public system_service::NodeJobs {
   std::optional<SharedJobs> shared_;
   std::optional<OutputHandover> handover_;
   JobMachines machines_;
+  std::tuple<ClusterViewPtr, std::vector<std::string>, JobMachines::Voters> machine_sources_;
+  std::set<std::string> changed_machines_;  // since the last tick
   Instant machines_valid_until_{}, next_report_{};
   std::vector<std::weak_ptr<const JobRecord>> reserved_;
   std::map<std::string, NodeDone> end_listeners_;

@@ -42,7 +42,8 @@ class JobsFeature final : public Feature, public JobSubmitter {
                [&node] { return node.hubs(); }, std::bind_front(&JobsFeature::retry, this), node.resolve_var,
                [&node](const JobRecord& job) {
                  return node.report_failure ? node.report_failure(failure_of(job)) : Result<void>();
-               }},
+               },
+               [&node] { return node.peers.machines(); }},
               node.facts.node_id, node.home + "/jobs"),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),

@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "base/json.hpp"
 #include "bridge/bridge_harness_test.hpp"
 #include "jobs/job_intake.hpp"
+#include "state/cluster_keys.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
 
@@ -27,8 +29,12 @@ class JobsTest : public testing::Test {
   void open() {
     intake_.reset();
     jobs_.reset();
-    jobs_.emplace(Jobs::Parts{executor_, peers_, *state_, log_, random_, [this] { return cluster_.rows; }},
-                  "node-1", "jobs");
+    Jobs::Parts parts{executor_, peers_, *state_, log_, random_, [this] {
+                        ++readings_;
+                        return cluster_.rows;
+                      }};
+    parts.fleet = [this] { return fleet_; };
+    jobs_.emplace(std::move(parts), "node-1", "jobs");
     intake_.emplace(JobIntake::Parts{*jobs_, peers_, leadership_, *state_, "keys",
                                      [this](const AuditEvent&, const auto& done) { done(recorded_); }});
   }
@@ -70,6 +76,8 @@ class JobsTest : public testing::Test {
   SystemRandom random_;
   Result<Value> response_;
   Result<void> recorded_;
+  ClusterViewPtr fleet_ = std::make_shared<const ClusterView>();
+  int readings_ = 0;
   Leadership leadership_{peers_};
   std::optional<Jobs> jobs_;
   std::optional<JobIntake> intake_;
@@ -148,6 +156,65 @@ TEST_F(JobsTest, after_a_restart_a_command_is_followed_and_not_started_again) {
   settle();
   ASSERT_EQ(cluster_.remote.sent.size(), calls + 1);
   EXPECT_EQ(cluster_.remote.sent.back().path, "system/follow_command");
+}
+
+TEST_F(JobsTest, steps_are_appended_only_when_no_rollback_is_left_and_no_crash_repeats_a_start) {
+  ASSERT_TRUE(load_cluster_keys(*state_, random_));
+  std::filesystem::remove(state_->path() / format_permit_file);
+  for (int i = 0; i < 100; ++i)
+    cluster_.rows.push_back(Value{{"node_id", "off-" + std::to_string(i)}, {"status", "dead"}});
+  for (const bool is_allowed : {false, true}) {
+    ASSERT_TRUE(!is_allowed || state_->write(format_permit_file, ""));
+    begin(Value{{"select", Value{{"nodes", Value::array({"web-1", "web-2", "off-*"})}}}, {"batch", 1}});
+    settle();
+    const std::string job = response_.value()["job_id"].as_string(), file = "jobs/" + job + ".json";
+    const std::string before(state_->read(file).value().reveal());
+    respond(fail(Errc::method_failed, "no shell"));
+    const std::string after(state_->read(file).value().reveal());
+    EXPECT_EQ(after.starts_with(before), is_allowed);
+    EXPECT_LT(after.size(), before.size() + 1000);
+    EXPECT_EQ(json::parse(after).has_value(), !is_allowed) << "release 1.2.0 reads all of it or nothing";
+    ASSERT_TRUE(state_->write(file, after + R"({"state":{"sta)"));
+    ASSERT_TRUE(std::filesystem::remove(state_->path() / "jobs" / (job + ".0.rows")));
+    open();
+    EXPECT_EQ(jobs_->find(job)["nodes"][0]["status"], Value("failed"));
+    EXPECT_EQ(jobs_->find(job)["nodes"][1]["status"], Value("running"));
+  }
+}
+
+TEST_F(JobsTest, the_calls_of_jobs_do_not_use_up_the_limit_of_other_calls) {
+  const auto by = std::make_shared<Caller>();
+  by->role = Role::admin;
+  by->job = "k7m2xq-node-1";
+  for (std::size_t i = 0; i <= OutstandingCalls::max_calls; ++i) {
+    CallRequest request;
+    request.path = {"system", "follow_command"};
+    request.target = "web-1";
+    request.caller = by;
+    peers_.call(std::move(request), "job", [](const Result<Value>&) {});
+  }
+  settle();
+  EXPECT_GT(cluster_.remote.sent.size(), OutstandingCalls::max_calls);
+  EXPECT_TRUE(cluster_.node.runner.outstanding().check_limit());
+}
+
+TEST_F(JobsTest, a_waiting_job_reads_the_machines_only_when_they_have_changed) {
+  Value& row = *std::ranges::find(cluster_.rows.make_array(), Value("web-1"),
+                                  [](const Value& each) { return each["node_id"]; });
+  const auto pass = [this] {
+    executor_.advance(1s);
+    jobs_->tick();
+    settle();
+  };
+  row.set("status", "dead");
+  begin(Value{{"select", Value{{"nodes", "web-1"}}}, {"wait_offline_ms", 3'600'000}});
+  for (int i = 0; i < 5; ++i) pass();
+  EXPECT_EQ(readings_, 1);
+  EXPECT_TRUE(cluster_.remote.sent.empty());
+  row.set("status", "alive");
+  fleet_ = std::make_shared<const ClusterView>();
+  pass();
+  EXPECT_FALSE(cluster_.remote.sent.empty());
 }
 
 TEST_F(JobsTest, the_end_of_a_job_is_saved_once_the_disk_has_room) {

@@ -13,7 +13,6 @@ constexpr std::string_view job_record_prefix = "job/";
 constexpr const char* withdrawal_record = "job-withdrawal";
 /// After that the jobs are shared again, because the removal has not followed.
 constexpr std::chrono::seconds time_for_removal{30};
-constexpr json::Limits shared_record_limits{.values = 1'000'000, .string = std::size_t{4} << 20};
 /// Each coordinator holds all records in memory, and reads them at its start.
 constexpr std::size_t max_shared_bytes = std::size_t{48} << 20;
 /// Besides the time that gossip takes to declare it dead.
@@ -27,7 +26,7 @@ Value stored_record(const ControlStore& store, const std::string& id) {
   const auto found = store.documents().find(record_name(id));
   return found == store.documents().end()
              ? Value()
-             : json::parse(found->second.text, shared_record_limits).value_or(Value());
+             : json::parse(found->second.text, saved_job_limits).value_or(Value());
 }
 
 }  // namespace
@@ -62,11 +61,16 @@ std::string SharedJobs::instance_of(const std::string& node) const {
   return member == nullptr ? std::string() : std::string(member->tag("inst"));
 }
 
-std::string SharedJobs::text_of(const JobRecord& job, bool withdraws) const {
+/// All that `header_of` needs, so that no coordinator parses the whole record after each step.
+Value SharedJobs::head_of(const JobRecord& job, const JobProgress& progress, bool withdraws) const {
   const auto now = std::chrono::floor<std::chrono::seconds>(peers_.loop().clock().wall());
-  Value record = job.to_saved();
-  if (withdraws) record.set("ended_at", rfc3339(now));
-  return json::dump(record.set("shared_seconds", now.time_since_epoch().count()));
+  Value head = job.saved_state(), running = Value::array();
+  if (withdraws) head.set("ended_at", rfc3339(now));
+  if (traits_of(job.spec).restarts_nodes)
+    for (const std::size_t index : progress.running()) running.push_back(job.nodes[index].id);
+  return head.set("shared_seconds", now.time_since_epoch().count())
+      .set("waits_offline", job.spec.wait_offline.has_value())
+      .set("restarting", std::move(running));
 }
 
 std::vector<std::string> SharedJobs::stored_ids() const {
@@ -81,9 +85,13 @@ const SharedJobs::Header* SharedJobs::header_of(const std::string& id) {
   if (stored == store_.documents().end()) return nullptr;
   Header& header = headers_[id];
   if (header.revision == stored->second.revision) return &header;
-  const Value record = stored_record(store_, id);
+  const Value record = JobText::head_of(stored->second.text);
   header = {stored->second.revision, unsigned_in(record["takeovers"]), text_in(record["node_id"]),
-            !record["ended_at"].is_null(), !record["request"]["wait_offline_ms"].is_null()};
+            !record["ended_at"].is_null(), record["waits_offline"] == Value(true)};
+  for (std::size_t i = 0; i < record["restarting"].size(); ++i)
+    header.restarting.push_back(text_in(record["restarting"][i]));
+  // Release 1.2.0 and a takeover write the record without a head.
+  if (!record["request"]["wait_offline_ms"].is_null()) header.waits_offline = true;
   if (record["restarts_nodes"] == Value(true))
     for (const Value& node : record["nodes"].as_array())
       if (node["status"] == Value("running")) header.restarting.push_back(text_in(node["node_id"]));
@@ -143,7 +151,8 @@ Result<void> SharedJobs::withdraw_all(const std::string& leaving) {
             {"hint", "try again in a few seconds; if its coordinator runs release 1.2.0, cancel the job"}});
 }
 
-void SharedJobs::share(const JobRecord& job, Known known, bool withdraws, std::function<void(Outcome)> done) {
+void SharedJobs::share(const JobRecord& job, JobText& record, const JobProgress& progress, Known known,
+                       bool withdraws, std::function<void(Outcome)> done) {
   if (store_.group() != job.group || !store_.has_majority())
     return peers_.loop().post(
         [done = std::move(done),
@@ -158,7 +167,8 @@ void SharedJobs::share(const JobRecord& job, Known known, bool withdraws, std::f
   store_.catch_up(
       [this, alive = std::weak_ptr(alive_), id = job.id, takeovers = job.takeovers, known,
        done = std::move(done),
-       text = is_obsolete ? std::nullopt : std::optional(text_of(job, withdraws))](bool is_current) mutable {
+       text = is_obsolete ? std::nullopt : std::optional(record.whole(head_of(job, progress, withdraws)))](
+          bool is_current) mutable {
         if (alive.expired()) return;
         if (!is_current) return done(Outcome::no_majority);
         const Header* const header = header_of(id);

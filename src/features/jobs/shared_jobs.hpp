@@ -20,6 +20,8 @@
 #include <string>
 
 #include "fleet/leadership.hpp"
+#include "jobs/job_progress.hpp"
+#include "jobs/job_text.hpp"
 #include "jobs/restart_rule.hpp"
 
 namespace p2p {
@@ -64,7 +66,8 @@ class SharedJobs {
   [[nodiscard]] std::string instance_of(const std::string& node) const;
 
   /// Stores the job as it is now. `done` runs in a later turn of the loop.
-  void share(const JobRecord& job, Known known, bool withdraws, std::function<void(Outcome)> done);
+  void share(const JobRecord& job, JobText& record, const JobProgress& progress, Known known, bool withdraws,
+             std::function<void(Outcome)> done);
   /// Call it once a second.
   void tick();
 
@@ -82,7 +85,7 @@ class SharedJobs {
   void take_over(const std::string& id);
   void replace(const std::string& id, std::optional<std::string> text, std::function<void()> confirmed);
   [[nodiscard]] std::vector<std::string> stored_ids() const;
-  [[nodiscard]] std::string text_of(const JobRecord& job, bool withdraws) const;
+  [[nodiscard]] Value head_of(const JobRecord& job, const JobProgress& progress, bool withdraws) const;
   [[nodiscard]] Result<void> withdraw_all(const std::string& leaving);
   /// Empty when no withdrawal is requested.
   [[nodiscard]] std::string_view leaving_coordinator() const;
