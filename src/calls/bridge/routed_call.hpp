@@ -52,7 +52,7 @@ class RoutedCall : public OutstandingCall, public std::enable_shared_from_this<R
   void finish(Result<Value> result) {
     const auto self = std::move(self_);  // keeps this object alive until the end of the function
     run_on_caller_loop([this, result = std::move(result)]() mutable {
-      caller_.outstanding().on_ended();
+      caller_.outstanding().on_ended(is_of_job);
       if (record_ != nullptr) on_result(std::move(result));
     });
   }

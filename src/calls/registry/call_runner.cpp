@@ -251,7 +251,8 @@ CallRecord* CallRunner::start_check(const MethodEntry& method, CallRequest reque
 }
 
 CallRecord* CallRunner::start_remote(CallRequest request, CallReceiver& receiver) {
-  if (auto room = outstanding_.check_limit(); !room) {
+  const bool is_of_job = request.caller != nullptr && !request.caller->job.empty();
+  if (auto room = outstanding_.check_limit(is_of_job); !room) {
     receiver.call_ended(fail(std::move(room.error())));
     return nullptr;
   }

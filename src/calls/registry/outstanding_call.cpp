@@ -44,8 +44,8 @@ CallRequest make_request(CallRecord& record) {
 
 // ---------------------------------------------------------------- to begin a call
 
-Result<void> OutstandingCalls::check_limit() const {
-  if (count_ < max_calls) return {};
+Result<void> OutstandingCalls::check_limit(bool is_of_job) const {
+  if (is_of_job ? job_count_ < max_job_calls : count_ < max_calls) return {};
   return fail(Errc::overloaded, "too many calls on this node are waiting for a result; retry in a second",
               Value{{"retry_after", 1}, {"sent", false}});
 }
@@ -70,7 +70,7 @@ Result<void> OutstandingCalls::prepare(detail::PendingCall& call) const {
 /// The deadline is watched here too, since the other loop or node may be busy or gone.
 void OutstandingCalls::start(CallRecord& record, std::shared_ptr<OutstandingCall> call,
                              std::int64_t deadline_ns) {
-  ++count_;
+  ++(call->is_of_job ? job_count_ : count_);
   record.outstanding = std::move(call);
   runner_.watch_deadline(record, deadline_ns);
   record.outstanding->send();
@@ -159,7 +159,9 @@ void OutstandingCalls::send_to_node(CallRecord& record, CallRequest request) {
   remote.call = std::move(request);
   remote.call.caller = record.caller;
   remote.call.options.wants_items = record.receiver->wants_items;
-  start(record, router_->make_call(runner_, record, std::move(remote)), deadline);
+  std::shared_ptr<OutstandingCall> call = router_->make_call(runner_, record, std::move(remote));
+  call->is_of_job = record.caller != nullptr && !record.caller->job.empty();
+  start(record, std::move(call), deadline);
 }
 
 // ---------------------------------------------------------------- results

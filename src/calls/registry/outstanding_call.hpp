@@ -51,6 +51,8 @@ class OutstandingCall {
   [[nodiscard]] virtual std::int64_t age_ns() const noexcept { return -1; }
   /// Whether the result means failure, by the method's option `failed_if`.
   [[nodiscard]] virtual bool reported_failure() const noexcept { return false; }
+
+  bool is_of_job = false;  ///< which limit it counts against
 };
 
 /// A call to another node. `call.path` and `call.target` are views, valid only during
@@ -100,6 +102,8 @@ class RemoteRouter {
 class OutstandingCalls {
  public:
   static constexpr std::size_t max_calls = 4096;  ///< at once; beyond it a call fails immediately
+  /// A job has a call or two open on each of its machines. These have their own limit, so that they displace no others.
+  static constexpr std::size_t max_job_calls = 65'536;
 
   explicit OutstandingCalls(CallRunner& runner) noexcept : runner_(runner) {}
 
@@ -111,7 +115,7 @@ class OutstandingCalls {
   // receiver's. After an error nothing has begun.
 
   /// Whether one more call may begin: overloaded if not.
-  [[nodiscard]] Result<void> check_limit() const;
+  [[nodiscard]] Result<void> check_limit(bool is_of_job = false) const;
   /// Whether other nodes offer a method that this one does not have, or may do so: also true while the
   /// catalogue of some node is unknown.
   [[nodiscard]] bool may_be_offered_remotely(const detail::PendingCall& call) const;
@@ -132,7 +136,7 @@ class OutstandingCalls {
   // For the OutstandingCall.
 
   /// The call has ended, whether its caller still waits or not.
-  void on_ended() noexcept { --count_; }
+  void on_ended(bool is_of_job = false) noexcept { --(is_of_job ? job_count_ : count_); }
   /// Gives the result to the caller, which waits.
   void finish(CallRecord& record, Value result, std::optional<Error> error);
   /// There is something to read.
@@ -152,7 +156,7 @@ class OutstandingCalls {
 
   CallRunner& runner_;
   RemoteRouter* router_ = nullptr;
-  std::size_t count_ = 0;
+  std::size_t count_ = 0, job_count_ = 0;
 };
 
 }  // namespace p2p
