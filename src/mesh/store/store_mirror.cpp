@@ -59,6 +59,17 @@ std::vector<std::string> chunk_keys(std::string_view name, std::string_view mani
   return keys;
 }
 
+/// The top bits of the rolling hash depend only on the last 64 bytes, so an edit moves no boundary further away.
+std::string_view first_chunk(std::string_view text) {
+  text = text.substr(0, max_chunk);
+  std::uint64_t rolling = 0;
+  for (std::size_t size = 1; size <= text.size(); ++size) {
+    rolling = (rolling << 1U) + byte_noise[static_cast<unsigned char>(text[size - 1])];
+    if (size >= min_chunk && rolling >> (64 - boundary_bits) == 0) return text.substr(0, size);
+  }
+  return text;
+}
+
 }  // namespace
 
 std::uint64_t etcd_number(const Value& number) {
@@ -77,27 +88,41 @@ Value etcd_put(std::string_view key, std::string_view value) {
   return {{"request_put", Value{{"key", detail::to_base64(key)}, {"value", detail::to_base64(value)}}}};
 }
 
-/// The top bits of the rolling hash depend only on the last 64 bytes, so an edit moves no boundary further away.
 std::vector<std::string_view> split_into_chunks(std::string_view text) {
   std::vector<std::string_view> chunks;
-  std::uint64_t rolling = 0;
-  std::size_t begin = 0;
-  for (std::size_t end = 1; end <= text.size(); ++end) {
-    rolling = (rolling << 1U) + byte_noise[static_cast<unsigned char>(text[end - 1])];
-    const std::size_t size = end - begin;
-    const bool is_boundary = size >= min_chunk && rolling >> (64 - boundary_bits) == 0;
-    if (!is_boundary && size < max_chunk && end < text.size()) continue;
-    chunks.push_back(text.substr(begin, size));
-    begin = end;
-  }
+  while (!text.empty()) text.remove_prefix(chunks.emplace_back(first_chunk(text)).size());
   return chunks;
+}
+
+std::span<const StoreMirror::Cut> StoreMirror::cuts_of(std::string_view name) const {
+  const auto found = cuts_.find(name);
+  return found == cuts_.end() ? std::span<const Cut>() : found->second;
+}
+
+std::vector<StoreMirror::Cut> StoreMirror::cut(std::string_view name, std::string_view text) const {
+  const std::span<const Cut> old = cuts_of(name);
+  const std::string_view before = old.empty() ? std::string_view() : documents_.find(name)->second.text;
+  std::map<std::string_view, const Cut*> by_beginning;
+  for (std::size_t i = 0; i + 1 < old.size(); ++i)  // the last one does not end at a boundary
+    by_beginning.emplace(before.substr(old[i].begin, min_chunk), &old[i]);
+  std::vector<Cut> cuts;
+  for (std::size_t at = 0; at < text.size(); at += cuts.back().size) {
+    const auto same = by_beginning.find(text.substr(at, min_chunk));
+    if (same != by_beginning.end() &&
+        text.substr(at).starts_with(before.substr(same->second->begin, same->second->size))) {
+      cuts.push_back({at, same->second->size, same->second->hash});
+    } else {
+      const std::string_view chunk = first_chunk(text.substr(at));
+      cuts.push_back({at, chunk.size(), chunk_hash(chunk)});
+    }
+  }
+  return cuts;
 }
 
 StoreMirror::Chunks StoreMirror::chunks_of(std::string_view name) const {
   Chunks chunks;
-  if (const auto known = documents_.find(name); known != documents_.end())
-    for (const std::string_view chunk : split_into_chunks(known->second.text))
-      chunks.emplace(chunk_key(name, chunk_hash(chunk)), chunk);
+  for (const auto& [begin, size, hash] : cuts_of(name))
+    chunks.emplace(chunk_key(name, hash), documents_.find(name)->second.text.substr(begin, size));
   return chunks;
 }
 
@@ -173,7 +198,12 @@ void StoreMirror::finish_reading() {
   for (const auto& [name, manifest] : reading.manifests) {
     if (!is_newer(name, manifest)) continue;
     std::string text;
-    for (const std::string& key : chunk_keys(name, manifest.text)) text += chunks.at(key);
+    std::vector<Cut> cuts;
+    for (const std::string& key : chunk_keys(name, manifest.text)) {
+      cuts.push_back({text.size(), chunks.at(key).size(), key.substr(key.rfind('/') + 1)});
+      text += chunks.at(key);
+    }
+    cuts_[name] = std::move(cuts);
     documents_[name] = {std::move(text), manifest.revision};
   }
   revision_ = reading.revision;
@@ -181,6 +211,7 @@ void StoreMirror::finish_reading() {
   std::erase_if(documents_, [&](const auto& each) {
     return each.second.revision <= revision_ && !reading.manifests.contains(each.first);
   });
+  std::erase_if(cuts_, [this](const auto& each) { return !documents_.contains(each.first); });
 }
 
 Value StoreMirror::is_unchanged(std::string_view name) const {
@@ -192,16 +223,18 @@ Value StoreMirror::is_unchanged(std::string_view name) const {
 
 void StoreMirror::add_writing(std::string_view name, std::optional<std::string_view> text,
                               Array& operations) const {
-  const Chunks stored = chunks_of(name);
-  std::set<std::string> needed;
+  const std::string_view bytes = text.value_or("");
+  const std::vector<Cut> cuts = cut(name, bytes);
+  std::set<std::string_view> stored, needed;
+  for (const Cut& each : cuts_of(name)) stored.insert(each.hash);
   std::string manifest(manifest_format);
-  for (const std::string_view chunk : split_into_chunks(text.value_or(""))) {
-    const std::string hash = chunk_hash(chunk), key = chunk_key(name, hash);
+  for (const auto& [begin, size, hash] : cuts) {
     manifest += hash;
-    if (needed.insert(key).second && !stored.contains(key)) operations.push_back(etcd_put(key, chunk));
+    if (needed.insert(hash).second && !stored.contains(hash))
+      operations.push_back(etcd_put(chunk_key(name, hash), bytes.substr(begin, size)));
   }
-  for (const auto& [key, chunk] : stored)
-    if (!needed.contains(key)) operations.push_back(etcd_delete(key));
+  for (const std::string_view hash : stored)
+    if (!needed.contains(hash)) operations.push_back(etcd_delete(chunk_key(name, hash)));
   operations.push_back(text ? etcd_put(manifest_key(name), manifest) : etcd_delete(manifest_key(name)));
 }
 
@@ -211,9 +244,13 @@ void StoreMirror::written(std::string_view name, std::optional<std::string_view>
   const std::string key(name);
   if (revision <= revision_ || !is_newer(key, {{}, revision})) return;  // the response was overtaken
   if (text) {
-    documents_[key] = {std::string(*text), revision};
+    cuts_[key] = cut(name, *text);
+    StoredDocument& document = documents_[key];
+    document.text = *text;
+    document.revision = revision;
   } else {
     documents_.erase(key);
+    cuts_.erase(key);
     removed_at_[key] = revision;
   }
 }

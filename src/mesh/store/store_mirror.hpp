@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,12 +56,19 @@ class StoreMirror {
  private:
   using Chunks = std::map<std::string, std::string, std::less<>>;
 
+  struct Cut {
+    std::size_t begin = 0, size = 0;
+    std::string hash;
+  };
   struct Reading {
     std::uint64_t revision = 0;
     StoredDocuments manifests;
     std::vector<std::string> missing;  ///< keys of chunks, once all manifests have arrived
   };
 
+  [[nodiscard]] std::span<const Cut> cuts_of(std::string_view name) const;
+  /// As `split_into_chunks`, but the chunks that the document already has are only compared.
+  [[nodiscard]] std::vector<Cut> cut(std::string_view name, std::string_view text) const;
   [[nodiscard]] Chunks chunks_of(std::string_view name) const;
   [[nodiscard]] bool is_newer(const std::string& name, const StoredDocument& manifest) const;
   [[nodiscard]] Result<void> find_missing_chunks();
@@ -70,6 +78,7 @@ class StoreMirror {
   Reading reading_;
   Chunks gathered_;  // of the documents that the reading will replace
   StoredDocuments documents_;
+  std::map<std::string, std::vector<Cut>, std::less<>> cuts_;  // of each document
   std::uint64_t revision_ = 0;
   std::map<std::string, std::uint64_t, std::less<>> removed_at_;  // by this node, after `revision_`
 };

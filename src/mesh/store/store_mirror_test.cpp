@@ -77,6 +77,23 @@ Result<int> read_all(StoreMirror& mirror, KeySpace& etcd) {
   return read_rest(mirror, etcd, etcd.run(mirror.first_page()));
 }
 
+TEST(StoreChunks, an_edited_document_is_cut_as_a_new_one_would_be) {
+  std::mt19937 random(1);
+  StoreMirror mirror;
+  std::string text;
+  for (int revision = 1; revision <= 200; ++revision) {
+    std::string piece(random() % (revision % 20 == 1 ? 70'000 : 300), 'x');
+    if (random() % 3 > 0) std::ranges::generate(piece, [&] { return static_cast<char>(random()); });
+    const std::size_t at = random() % 4 == 0 ? text.size() : random() % (text.size() + 1);
+    text.replace(at, random() % 3000, piece);
+    Array edited, fresh;
+    mirror.add_writing("job", text, edited);
+    StoreMirror().add_writing("job", text, fresh);
+    ASSERT_EQ(edited.back(), fresh.back()) << revision;
+    mirror.written("job", text, Value{{"header", Value{{"revision", std::to_string(revision)}}}});
+  }
+}
+
 TEST(StoreMirror, all_pages_of_a_large_store_are_of_one_revision) {
   KeySpace etcd;
   StoreMirror writer, reader;
