@@ -37,15 +37,23 @@ async function loadServices(): Promise<void> {
   services.value = list.services;
 }
 
-/** Runs `load` soon, once for all calls in between. Errors are left to the next run: the stream tells of lost nodes. */
+/**
+ * Runs `load` soon, once for all calls in between. A slow load, as in a large fleet, is followed by a longer pause.
+ * Errors are left to the next run: the stream tells of lost nodes.
+ */
 function soon(load: () => Promise<void>): () => void {
-  let timer = 0;
+  let isBusy = false;
+  let isWanted = false;
+  const run = async () => {
+    const began = performance.now();
+    isWanted = false;
+    await Promise.race([load().catch(() => {}), new Promise((done) => setTimeout(done, listInterval))]);
+    isBusy = isWanted;
+    if (isWanted) setTimeout(run, Math.min(200 + 4 * (performance.now() - began), listInterval));
+  };
   return () => {
-    if (timer) return;
-    timer = setTimeout(() => {
-      timer = 0;
-      load().catch(() => {});
-    }, 200);
+    if (!isBusy) setTimeout(run, 200);
+    isBusy = isWanted = true;
   };
 }
 export const reloadNodes = soon(loadNodes);
