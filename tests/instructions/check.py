@@ -52,6 +52,10 @@ def total(out):
     return int(re.search(r"^(?:totals|summary): (\d+)", out.read_text(), re.M)[1])
 
 
+def arming_timers(out):
+    return sum(map(int, re.findall(r"^cfn=p2p::Loop::post_at\(.*\ncalls=.*\n\S+ (\d+)", out.read_text(), re.M)))
+
+
 def callgrind(programs, out, *options):
     return ["env", f"LD_LIBRARY_PATH={programs}", "valgrind", "--tool=callgrind", f"--callgrind-out-file={out}", "--quiet",
             *options]
@@ -66,8 +70,7 @@ class CountedNode(Node):
 
     def command(self, argv):
         return callgrind(self.programs, self.out, f"--toggle-collect={SERVING}", f"--dump-after={SERVING}",
-                         f"--zero-before={SERVING}", "--toggle-collect=p2p::Loop::post_at(*",
-                         self.programs / "p2p_admin", *argv[1:])
+                         "--compress-strings=no", self.programs / "p2p_admin", *argv[1:])
 
 
 def answers(stream, count):
@@ -90,7 +93,7 @@ def per_request(node, make, pipeline):
             s.sendall(b"".join(sent[at:at + pipeline]))
             answers(stream, pipeline)
             time.sleep(pipeline / MOST_PER_SECOND)
-    counts = [total(path) for path in dumps()[before:-1]]   # the last may be incomplete
+    counts = [total(path) - arming_timers(path) for path in dumps()[before:-1]]   # the last may be incomplete
     reads = round(len(counts) / ROUNDS)   # a pipeline takes several
     return statistics.median(sum(counts[at:at + reads]) for at in range(len(counts) - reads)) / pipeline
 
