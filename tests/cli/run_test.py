@@ -41,6 +41,8 @@ class Runs(Fleet):
 
     def test_an_earlier_release_that_cannot_list_its_nodes_causes_a_warning(self):
         def answer(_, path, body):
+            if path.startswith("/jobs?"):
+                return 400, problem("invalid_request", 400, "unknown query parameter follow")
             if path != "/jobs":
                 return 503, problem("unavailable", 503)
             if b'"env"' in body:
