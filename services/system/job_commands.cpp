@@ -93,7 +93,8 @@ void JobCommands::drop_old() {
   }
   for (const bool is_unread : {false, true})
     for (const auto& each : all_) {
-      if (bytes <= max_ended_bytes) break;
+      // All commands that can run at once may end before their readers have caught up.
+      if (bytes <= (is_unread ? CommandPool::max_commands * OutputBuffer::max_bytes : max_ended_bytes)) break;
       if (each->ticket || each->output->has_unread() != is_unread) continue;
       bytes -= each->output->bytes();
       each->output->drop_all();
