@@ -174,6 +174,11 @@ Result<JobSpec> read_submission(Jobs& jobs, Value body) {
   const Result<NodeSelector> terms = read_selector(
       Value{{"nodes", select["nodes"]}, {"tags", select["tags"]}, {"labels", select["labels"]}});
   if (!terms) return fail(terms.error());
+  const auto is_id = [&](const std::string& name) { return !jobs.machines()[name].id.empty(); };
+  const auto excludes = [](const std::string& term) { return term.starts_with('!'); };
+  if (std::ranges::all_of(terms->nodes, is_id) && std::ranges::none_of(terms->tags, excludes) &&
+      std::ranges::none_of(terms->labels, excludes))
+    return spec;  // without the rows of all machines
   const std::vector<NodeSelector::Unmatched> unmatched = terms->unmatched(jobs.read_machines());
   if (unmatched.empty()) return spec;
   return invalid_job("strict_select: '" + unmatched.front().term +
