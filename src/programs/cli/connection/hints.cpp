@@ -74,7 +74,7 @@ Error with_service_hint(P2PClient& client, const std::string& name, Error error)
 }
 
 std::string coord_option_for(P2PClient& client, const Value& nodes) {
-  const Result<Value> known = client.get("/cluster/nodes");
+  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   return known ? coord_option((*known)["nodes"], nodes) : std::string();
 }
 
