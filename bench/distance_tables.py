@@ -45,8 +45,10 @@ def run_tables(fleet, rounds):
     commands = {OURS: [BUILD / "p2p_admin", "run", "--node", host.name, "--", "echo", "hi"],
                 "ssh": [*fleet.ssh, host.address, "echo hi"]}
     table = fleet.compare(f"echo hi from a laptop {ROUND_TRIP_MS} ms away", commands, has_lines("hi", 1), rounds)
-    trips = table["rows"][OURS]["seconds"] * 1000 // ROUND_TRIP_MS
-    yield table | {"goals": [goal("run from a distant laptop, whole round trips", trips, 3)]}
+    near = fleet.compare("the same from nearby", {OURS: commands[OURS]}, has_lines("hi", 1), rounds, fleet.network.client)
+    trips = (table["rows"][OURS]["seconds"] - near["rows"][OURS]["seconds"]) * 1000 / ROUND_TRIP_MS
+    print(f"  the distance adds {trips:.2f} round trips")
+    yield table | {"goals": [goal("run from a distant laptop, round trips", round(trips), 3)]}
 
 
 def copy_tables(fleet, rounds):

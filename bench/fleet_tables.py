@@ -106,12 +106,15 @@ def copy_table(fleet, rounds):
 
     copy = [*fleet.clush, "--copy", source, "--dest", target]
     sync = [*fleet.clush, f"sync {target}{source.name} {target}"]   # a plain `sync` would also wait for the other machines
+    both = [*fleet.clush, f"cat >{target}{source.name} && {sync[-1]}"]   # one session; neither atomic nor verified
     commands = {OURS: [BUILD / "p2p_admin", "cp", source, f":{target}", "--node", "web-*"],
                 "clush": copy,
-                "clush with sync": ["sh", "-c", " && ".join(shlex.join(map(str, argv)) for argv in (copy, sync))],
+                "clush, cat and sync": ["sh", "-c", 'exec "$@" <"$0"', source, *both],
+                "clush, then sync": ["sh", "-c", " && ".join(shlex.join(map(str, argv)) for argv in (copy, sync))],
                 "Ansible": [*fleet.ansible, "-m", "copy", "-a", f"src={source} dest={target}"]}
     table = fleet.compare(f"{FILE_BYTES // 10**6} MB to {len(fleet.workers)} machines", commands, has_arrived, rounds)
-    return table | {"goals": [goal("clush with sync beside cp", table["rows"]["clush with sync"]["ratio"], 2, "x", ">=")]}
+    return table | {"goals": [goal(f"{name} beside cp", table["rows"][name]["ratio"], 2, "x", ">=")
+                              for name in commands if name.endswith("sync")]}
 
 
 def fleet_tables(place, full):
