@@ -95,15 +95,12 @@ void Hub::on_tunnel(StreamSocket socket, const Endpoint& origin) {
   const TlsPeer certificate = *socket.tls_peer();
   const Result<CertificateIdentity> identity = CertificateIdentity::parse(certificate.uri);
   // Not by name: a removed machine could then keep its replacement out.
-  const auto is_same = [&](const auto& entry) {
-    return entry.second.certificate.serial == certificate.serial;
-  };
-  if (!identity ||
-      std::cmp_greater_equal(std::ranges::count_if(clients_, is_same), max_tunnels_per_certificate)) {
+  if (!identity || serials_.count(certificate.serial) >= max_tunnels_per_certificate) {
     ++refusals_;
     return;
   }
   ++last_;
+  serials_.insert(certificate.serial);
   Client& client = clients_[last_] = {last_, *identity, certificate, origin.unmapped()};
   client.since = loop_.clock().now();
   client.tunnel =
@@ -113,6 +110,7 @@ void Hub::on_tunnel(StreamSocket socket, const Endpoint& origin) {
                          [this, &client](const std::string& why) {
                            log_.debug("Hub", "the tunnel of {} has closed: {}", client.identity.node_id, why);
                            drop(client, why);
+                           serials_.erase(serials_.find(client.certificate.serial));
                            clients_.erase(Number(client.number));
                          },
                      .opened = std::bind_front(&Hub::on_stream, this, std::ref(client))});

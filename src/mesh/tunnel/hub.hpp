@@ -12,6 +12,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,7 @@ namespace p2p {
 class Hub {
  public:
   /// Every node gets the rows of all others, so the traffic grows with the square of this.
-  static constexpr std::size_t max_dial_out_nodes = 2'000;
+  static constexpr std::size_t max_dial_out_nodes = 10'000;
   static constexpr std::size_t max_tunnels_per_certificate = 4;
   static constexpr std::size_t events_per_second = 32;  ///< of one tunnel
   /// From a worker to one other node, whose tunnel it could otherwise fill.
@@ -110,11 +111,13 @@ class Hub {
   std::string listen_error_;
   std::map<Number, Client> clients_;
   std::map<std::string, Number, std::less<>> names_;  // of the attached ones
+  std::multiset<std::string> serials_;                // of all clients
   std::map<std::string, Goodbye> goodbyes_;
   ClusterViewPtr gossip_ = std::make_shared<const ClusterView>();
   MemberFeed dial_out_feed_, whole_feed_;  // for members of gossip, and for nodes that dial out
   Executor::TimerId publish_timer_ = 0;
   Instant published_at_{}, retires_at_ = Instant::max();
+  bool has_unsent_changes_ = false, has_unsent_snapshots_ = false;  // of `whole_feed_`
   Number last_ = 0;
   std::vector<std::string> new_guests_;  // the addresses of those admitted in this second
   std::size_t lost_events_ = 0;          // in this second

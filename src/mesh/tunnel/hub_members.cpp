@@ -1,6 +1,8 @@
 // Hub: decides which tunnel holds a name, and announces the members.
 #include <algorithm>
+#include <ranges>
 
+#include "base/json.hpp"
 #include "tunnel/hub.hpp"
 
 namespace p2p {
@@ -9,6 +11,11 @@ namespace {
 /// Between announcements. Each is sent on every tunnel, so the pause grows with their number.
 constexpr std::chrono::milliseconds pause_per_tunnel{1}, shortest_publish_pause{10},
     longest_publish_pause{1000};
+/// A long announcement to many nodes is sent in parts, so that it takes neither the memory nor the time of their calls.
+constexpr std::size_t max_published_at_once = std::size_t{4} << 20U;
+constexpr std::chrono::milliseconds pause_between_parts{20};
+/// Nodes refuse a longer message than `max_hub_message`.
+constexpr std::size_t max_feed_bytes = max_hub_message / 8 * 7;
 
 }  // namespace
 
@@ -29,6 +36,14 @@ void Hub::on_row(Client& client, const Value& row) {
     member->endpoint = client.origin;
     member->endpoint.port = 0;
   }
+  const auto grows = [&, known = whole_feed_.rows().find(member->id)] {
+    return known == whole_feed_.rows().end() ||
+           json::dump(member_row(*member)).size() > json::dump(known->second).size();
+  };
+  if (member->dials_out() && whole_feed_.bytes() > max_feed_bytes && grows())
+    return refuse(client, "busy",
+                  "the hub's list of machines and their tags has reached its limit of " +
+                      std::to_string(max_feed_bytes >> 20U) + " MiB");
   client.row = *std::move(member);
   if (!is_first) return announce(client.row.id);
   client.since = loop_.clock().now();
@@ -107,15 +122,33 @@ void Hub::publish_soon() {
 /// A node that has not taken the last message gets nothing now, and a snapshot later.
 void Hub::publish() {
   publish_timer_ = 0;
-  dial_out_feed_.advance();
-  whole_feed_.advance();
-  for (auto& [number, client] : clients_) {
+  const Instant now = loop_.clock().now();
+  const bool is_due =
+      !(has_unsent_changes_ || has_unsent_snapshots_) || now - published_at_ >= longest_publish_pause;
+  if (is_due) dial_out_feed_.advance();
+  if (is_due && !has_unsent_changes_) whole_feed_.advance();  // else the remaining nodes would need snapshots
+  has_unsent_changes_ = has_unsent_snapshots_ = false;
+  const StreamBudget& budget = *resources_->budget;
+  const std::size_t most =
+      budget.queued > budget.max_queued / 2 ? StreamBudget::small_window : max_published_at_once;
+  std::size_t change_bytes = 0, snapshot_bytes = 0;
+  for (auto& [number, client] : std::views::reverse(clients_)) {  // the newest wait to be accepted
     MemberFeed& feed = client.row.dials_out() ? whole_feed_ : dial_out_feed_;
     const bool listens = client.state == Client::State::attached || client.state == Client::State::renewing;
     if (!listens || client.version == feed.version() || client.tunnel->backlog() > 0) continue;
-    client.tunnel->send_encoded(feed.since(std::exchange(client.version, feed.version())));
-    published_at_ = loop_.clock().now();
+    const bool is_change = client.version + 1 == feed.version();
+    std::size_t& sent = is_change ? change_bytes : snapshot_bytes;
+    if (client.row.dials_out() && sent >= most) {
+      (is_change ? has_unsent_changes_ : has_unsent_snapshots_) = true;
+      continue;
+    }
+    const std::string_view message = feed.since(std::exchange(client.version, feed.version()));
+    client.tunnel->send_encoded(message);
+    sent += message.size();
+    if (is_due) published_at_ = now;
   }
+  if (has_unsent_changes_ || has_unsent_snapshots_)
+    publish_timer_ = loop_.post_at(loop_.clock().now() + pause_between_parts, [this] { publish(); });
 }
 
 }  // namespace p2p

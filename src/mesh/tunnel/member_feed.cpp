@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/json.hpp"
 #include "state/node_id.hpp"
 #include "tunnel/tunnel_message.hpp"
 
@@ -74,13 +75,17 @@ Result<ClusterMember> read_member_row(const Value& row) {
 void MemberFeed::set(const ClusterMember& member) {
   Value row = member_row(member);
   if (Value& known = rows_[member.id]; known != row) {
+    bytes_ = bytes_ + json::dump(row).size() - (known.is_null() ? 0 : json::dump(known).size());
     known = std::move(row);
     changed_.insert(member.id);
   }
 }
 
 void MemberFeed::erase(const std::string& id) {
-  if (rows_.erase(id) > 0) changed_.insert(id);
+  const auto row = rows_.extract(id);
+  if (!row) return;
+  bytes_ -= json::dump(row.mapped()).size();
+  changed_.insert(id);
 }
 
 bool MemberFeed::add_event(const TunnelEvent& event, bool is_from_gossip) {

@@ -38,6 +38,8 @@ class MemberFeed {
   void set(const ClusterMember& member);
   void erase(const std::string& id);
   [[nodiscard]] const std::map<std::string, Value>& rows() const noexcept { return rows_; }
+  /// Of all rows, as JSON.
+  [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
   /// `is_from_gossip`: every hub passes it on. False when there is no room for it.
   [[nodiscard]] bool add_event(const TunnelEvent& event, bool is_from_gossip);
 
@@ -51,6 +53,7 @@ class MemberFeed {
   std::map<std::string, Value> rows_;
   std::set<std::string> changed_;
   Array events_;
+  std::size_t bytes_ = 0;
   std::uint64_t version_ = 1;
   std::string change_, snapshot_;  // of the current version; the snapshot is made when it is needed
 };

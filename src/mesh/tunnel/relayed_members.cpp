@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "tunnel/member_feed.hpp"
 #include "tunnel/tunnel_message.hpp"
@@ -59,7 +60,10 @@ Result<void> RelayedMembers::apply(const std::string& hub, const Value& message,
   const bool is_complete = message["complete"] == Value(true);
   if (!rows.is_array() || (!is_complete && (!gone.is_array() || !follows(hub))))
     return fail(Errc::invalid_params, "the hub has sent an invalid list of members");
-  if (rows.size() + (is_complete ? 0 : hubs_[hub].size()) > max_rows)
+  const auto is_new = [&](const Value& row) { return !hubs_[hub].contains(message_text(row["id"])); };
+  if (rows.size() > max_rows ||
+      (!is_complete &&
+       std::cmp_greater(std::ranges::count_if(rows.as_array(), is_new), max_rows - hubs_[hub].size())))
     return fail(Errc::too_large, "the hub lists more than " + std::to_string(max_rows) + " members");
   std::vector<ClusterMember> changed;
   for (const Value& row : rows.as_array()) {

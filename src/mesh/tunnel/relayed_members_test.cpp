@@ -52,6 +52,23 @@ class RelayedMembersTest : public testing::Test {
   std::vector<gossip::MemberEvent> events;
 };
 
+TEST_F(RelayedMembersTest, only_new_rows_count_against_the_limit) {
+  MemberFeed feed;
+  const auto change = [&](const std::string& prefix, const std::string& instance) {
+    for (std::size_t i = 0; i <= RelayedMembers::max_rows / 2; ++i)
+      feed.set(dialling(prefix + std::to_string(i), instance));
+    feed.advance();
+    return members.apply("hub", decoded(feed.since(feed.version() - 1)), now);
+  };
+  announce("hub", {});
+  EXPECT_TRUE(change("till", "1-a"));
+  const std::size_t bytes = feed.bytes();
+  EXPECT_TRUE(change("till", "2-a"));
+  EXPECT_EQ(feed.bytes(), bytes);
+  EXPECT_FALSE(change("shop", "1-a"));
+  EXPECT_EQ(feed.bytes(), 2 * bytes);
+}
+
 TEST_F(RelayedMembersTest, a_member_is_alive_while_any_hub_lists_it_then_suspected_for_a_minute) {
   announce("a", {dialling("edge")});
   announce("b", {dialling("edge")});
