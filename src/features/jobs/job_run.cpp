@@ -21,7 +21,7 @@ constexpr std::uint64_t max_lag = 64 * mib;
 constexpr std::uint64_t resend_margin = 32 * mib;
 /// Bytes of JobNode::call, for one node and for all: they are part of its record.
 constexpr std::size_t max_call_row = std::size_t{64} << 10, max_call_rows = 8 * mib;
-constexpr std::size_t max_error = 2000;  // bytes
+constexpr std::size_t max_error = 2000, max_errors = 3 * mib;  // the same for JobNode::error
 constexpr std::chrono::seconds time_for_first_follower{10}, write_retry_interval{2};
 constexpr std::chrono::milliseconds room_check_interval{10};
 
@@ -292,7 +292,7 @@ void JobRun::record_end(std::size_t index, CommandEnd end) {
     end.note = "the machine's full response is too large to keep; its outcome and output are kept";
   if (end.certainty == Certainty::lost && !traits_.lost_error.empty() && !job_.is_cancelled)
     end.error = traits_.lost_error;
-  node.error = shortened(std::move(end.error), max_error);
+  node.error = shortened(std::move(end.error), std::min(max_error, max_errors / job_.nodes.size()));
   if (traits_.runs_in_task) unreleased_.push_back(index);
   if (!end.note.empty()) add_notice_row(node.id, shortened(std::move(end.note), max_error), pending_);
   changed(index);
