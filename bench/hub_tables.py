@@ -1,19 +1,25 @@
-"""What a hub costs: 1,000 light nodes behind one address, and `cp` through a hub beside a direct one. It needs root.
+"""What a hub costs: many light nodes behind one address, and `cp` through a hub beside a direct one. It needs root and etcd.
 
-The light nodes are p2p_bench_hub_clients. They share this machine's cores with the coordinator and the hub."""
+The light nodes are p2p_bench_hub_clients. They share this machine's cores with three coordinators and the hub.
+There are 1,000, with `full` 10,000, or as many as P2P_BENCH_MACHINES says.
+P2P_BENCH_ROWS selects among cp, run, steps, restart and waiting."""
 import contextlib
 import json
 import os
+import pathlib
 import re
+import resource
+import shutil
 import signal
 import statistics
 import time
 
 from file_tables import CopyNetwork, in_turns, random_file
-from harness import BUILD, goal, status_kib, wait_until
+from harness import BUILD, chosen_rows, cpu_ns, goal, status_kib, wait_until
 from network import Host
 
-PROGRAM = BUILD / "p2p_admin"
+PROGRAM, CLIENTS = BUILD / "p2p_admin", BUILD / "p2p_bench_hub_clients"
+NODES_PER_PROCESS = 1000   # each takes eight open files
 
 
 class HubNetwork(CopyNetwork):
@@ -22,23 +28,79 @@ class HubNetwork(CopyNetwork):
     def __init__(self, stack, place):
         super().__init__(stack, place)
         self.hub, self.direct = self.workers(2)
+        self.rows, self.peaks = {}, {}
         self.address = f"{self.hub.address}:8443"
-        self.admin("hub", "add", self.hub.name, "--address", self.address)
+        self.cli("hub", "add", self.hub.name, "--address", self.address)
 
-    def admin(self, *words, check=True):
+    def cli(self, *words, check=True):
         return self.client.run(PROGRAM, *words, check=check)
 
     def machines(self):
-        return json.loads(self.admin("hub", "ls", "-o", "json", check=False).stdout)["hubs"][0]["machines"]
+        return json.loads(self.cli("hub", "ls", "-o", "json", check=False).stdout)["hubs"][0]["machines"]
 
     def add_edge(self):
         edge = Host(self.stack, self.place, "edge", 100, self.switch)
-        token = self.admin("token", "join", "--dial-out", "-q").stdout.strip()
+        token = self.cli("token", "join", "--dial-out", "-q").stdout.strip()
         edge.serve(PROGRAM, "worker", "--hub", self.address, "--join-token", token, "--node-id", "edge", "--proxy", "none",
                    "--services-dir", edge.env["HOME"])
         wait_until("the machine that dials out", lambda: self.machines() == 1, 60, 0.2)
         self.nodes.append(edge)
         return edge
+
+    def add_coordinators(self):
+        self.coordinators = [self.ctl]
+        for number in (2, 3):
+            host = Host(self.stack, self.place, f"ctl{number}", 100 + number, self.switch)
+            token = self.cli("token", "join", "--coordinator", "-q").stdout.strip()
+            host.node_pid = host.serve(PROGRAM, "coordinator", "--listen", "0.0.0.0", "--node-id", host.name,
+                                       "--join-token", token,
+                                       "--coord", f"{self.ctl.address}:8001", "--services-dir", host.env["HOME"])
+            self.coordinators.append(host)
+            wait_until("a coordinator", lambda: host.name in self.cli("coordinators", check=False).stdout, 60, 0.5)
+
+        def all_vote():
+            quorum = json.loads(self.cli("coordinators", "-o", "json", check=False).stdout or "{}").get("quorum", {})
+            return (quorum.get("state"), quorum.get("voters")) == ("ok", 3)
+        wait_until("the coordinators to vote", all_vote, 120, 0.5)
+
+    def add_light_nodes(self, count):
+        self.count, self.all_machines = count, self.machines() + count
+        self.token = self.cli("token", "issue", "-q").stdout.strip()
+        self.light, self.light_pids = Host(self.stack, self.place, "light", 101, self.switch), []
+        for first in range(0, count, NODES_PER_PROCESS):
+            more = min(NODES_PER_PROCESS, count - first)
+            self.light_pids.append(self.light.serve(CLIENTS, self.place / "state", self.address, first, more))
+            wait_until("the light nodes", lambda: self.machines() == self.all_machines - count + first + more, 600, 0.5)
+        self.wait_for_links()
+
+    def wait_for_links(self):
+        def links(host):
+            metrics = host.run("curl", "-sk", "-H", f"Authorization: Bearer {self.token}", "https://127.0.0.1:8001/metrics")
+            return int(re.search(r'^p2p_peer_links.*"open".* (\d+)', metrics.stdout, re.M)[1])
+        wait_until("the links", lambda: all(links(host) >= self.all_machines for host in self.coordinators), 600, 1)
+
+    def run_true(self, *flags):
+        summary = self.cli("run", "--node", "light-*", "--yes", *flags, "--", "true").stderr
+        assert f"{self.count} of {self.count} ok" in summary.replace(",", ""), summary
+
+    def measure(self, name, action, rounds=1):
+        """Prints a row. The CPU time does not include etcd and the command line."""
+        groups = ([self.ctl.node_pid], [host.node_pid for host in self.coordinators[1:]], [self.hub.node_pid], self.light_pids)
+
+        def counters():
+            written = re.search(r"^write_bytes: (\d+)", pathlib.Path(f"/proc/{self.ctl.node_pid}/io").read_text(), re.M)
+            return [time.monotonic(), *(sum(map(cpu_ns, pids)) / 1e9 for pids in groups), int(written[1]) / 1e6]
+
+        def once():
+            before = counters()
+            action()
+            return [now - then for now, then in zip(counters(), before)]
+        row = [statistics.median(column) for column in zip(*(once() for _ in range(rounds)))]
+        print(f"  {name:<56}" + "".join(f"{figure:>9.2f}" for figure in row), flush=True)
+        self.rows[name] = row
+        for host in (*self.coordinators, self.hub):
+            self.peaks[host.name] = max(self.peaks.get(host.name, 0), status_kib(host.node_pid, "VmHWM")[0] / 1024)
+        return row[0]
 
     def restart_hub(self):
         os.kill(self.hub.node_pid, signal.SIGKILL)
@@ -46,12 +108,6 @@ class HubNetwork(CopyNetwork):
         wait_until("the loss of the hub", lambda: self.machines() is None, 30, 0.05)
         self.hub.node_pid = self.hub.serve(PROGRAM, "worker", "--listen", "0.0.0.0", "--port", 8002, "--node-id", self.hub.name,
                                            "--state-dir", self.place / "state", "--services-dir", self.hub.env["HOME"])
-
-
-def seconds_of(action):
-    began = time.monotonic()
-    action()
-    return time.monotonic() - began
 
 
 def copy_table(network, full):
@@ -68,50 +124,79 @@ def copy_table(network, full):
                            "x")]}
 
 
-def light_nodes_table(network, count):
-    print(f"\n{count:,} light nodes behind one address, on one hub")
-    all_machines = network.machines() + count
-    host = Host(network.stack, network.place, "light", 101, network.switch)
-    host.serve(BUILD / "p2p_bench_hub_clients", network.place / "state", network.address, count)
-    wait_until("the light nodes", lambda: network.machines() == all_machines, 300, 0.5)
+def run_rows(network):
+    most = 2 if network.count <= 1000 else 5
+    first = network.measure("the first `run -- true`", network.run_true)
+    usual = network.measure("`run -- true`, median of 5", network.run_true, 5)
+    return [goal(f"{name} on {network.count:,} light nodes", seconds, most, " s")
+            for name, seconds in (("the first run", first), ("run", usual))]
 
-    def run_true():
-        summary = network.admin("run", "--node", "light-*", "--yes", "--", "true").stderr
-        assert f"{count} of {count} ok" in summary.replace(",", ""), summary
 
-    def has_all_links():
-        metrics = network.ctl.run("curl", "-s", "--unix-socket", network.place / "state/nodes/8001/run/api.sock", "-H",
-                                  f"Authorization: Bearer {token}", "http://ctl/metrics").stdout
-        return int(re.search(r'^p2p_peer_links.*"open".* (\d+)', metrics, re.M)[1]) >= all_machines
+def step_rows(network):
+    network.measure("`run --batch 10 -- true`", lambda: network.run_true("--batch", 10))
+    return []
 
-    token = network.admin("token", "issue", "-q").stdout.strip()
-    rows = {"the coordinator has its links, after the last has connected": seconds_of(
-                lambda: wait_until("the links", has_all_links, 120, 0.2)),
-            "the first `run -- true`": seconds_of(run_true),
-            "`run -- true`, median of 5": statistics.median(seconds_of(run_true) for _ in range(5))}
-    peak = status_kib(network.hub.node_pid, "VmHWM")[0] / 1024
+
+def restart_rows(network):
     network.restart_hub()
-    rows["all are back after the hub was killed and started"] = seconds_of(
-        lambda: wait_until("their return", lambda: network.machines() == all_machines, 300, 0.5))
-    rows["`run -- true` at once, while the links are opened again"] = seconds_of(run_true)
-    peak = max(peak, status_kib(network.hub.node_pid, "VmHWM")[0] / 1024)
-    logs = "".join(node.disk.with_suffix(".log").read_text() for node in network.nodes)
-    deaths = logs.count("now dead") + sum(f"{name} (" in line for line in logs.splitlines() if " is dead" in line
-                                          for name in ("ctl", "web-2"))
-    for name, seconds in rows.items():
-        print(f"  {name:<62}{seconds:>7.2f} s")
-    print(f"  {'peak memory of the hub':<62}{peak:>7.0f} MiB\n  {'nodes wrongly declared dead':<62}{deaths:>7}")
-    _, first, usual, back, _ = rows.values()
-    return {"case": "light nodes", "seconds": rows, "hub_mib": peak,
-            "goals": [goal("the first run on all light nodes", first, 2, " s"), goal("run on all light nodes", usual, 2, " s"),
-                      goal("all light nodes are back", back, 60, " s"), goal("memory of the hub", peak, 300, " MiB"),
-                      goal("nodes wrongly declared dead", deaths, 0)]}
+    back = network.measure("all are back after the hub was killed and started", lambda: wait_until(
+        "their return", lambda: network.machines() == network.all_machines, 300, 0.5))
+    network.measure("`run -- true` at once, while the links are opened again", network.run_true)
+    return [goal("all light nodes are back", back, 60, " s")]
+
+
+def waiting_rows(network):
+    """The last row, because it stops the light nodes. The coordinators' store has no room for larger jobs."""
+    for pid in network.light_pids:
+        os.kill(pid, signal.SIGTERM)
+    network.light_pids = []
+    wait_until("their death",
+               lambda: '"dead"' in network.cli("nodes", "--node", "light-0000", "-o", "json", check=False).stdout, 120, 2)
+    time.sleep(12)   # until only the inventory knows them
+    network.measure("five seconds with all light nodes off", lambda: time.sleep(5))
+    selection = [word for hundred in range(7) for word in ("--node", f"light-0{hundred}*")]
+    for _ in range(200):
+        network.cli("run", *selection, "--yes", "--detach", "--wait-offline", "1h", "--", "true")
+    time.sleep(2)
+    network.measure("the same while 200 jobs wait for 700 of them", lambda: time.sleep(5))
+
+
+def light_nodes_table(network, count, rows):
+    wanted = count
+    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    # A coordinator needs two for each, and accepts no connection beyond 90% of its limit.
+    if count > (possible := int(files * 0.9 - 1000) // 2):
+        print(f"\n{count:,} light nodes: not measured, because `ulimit -Hn` allows only {files:,} open files")
+        count = possible
+    print(f"\n{count:,} light nodes behind one address, on one hub, with three coordinators")
+    network.add_coordinators()
+    began = time.monotonic()
+    network.add_light_nodes(count)
+    print(f"  all have connected, and have links to all coordinators, after {time.monotonic() - began:.0f} s")
+    print(f"  {'':<56}" + "".join(f"{head:>9}" for head in ("seconds", "CPU: ctl", "2 others", "hub", "nodes", "MB saved")))
+    goals = [each for row in rows if row is not waiting_rows for each in row(network)]
+    logs = "".join(node.disk.with_suffix(".log").read_text() for node in (*network.nodes, *network.coordinators[1:]))
+    deaths = len(re.findall(r"(?:ctl\d?|web-2) \(.* is dead", logs)) + logs.count("now dead")
+    if waiting_rows in rows:
+        waiting_rows(network)
+    print("  peak memory: " + ", ".join(f"{name} {mib:.0f} MiB" for name, mib in network.peaks.items()) + "; web-1 is the hub")
+    etcd = [mib for host in network.coordinators for name, mib in host.peaks_mib().items() if name.startswith("etcd")]
+    print(f"  no figure above includes etcd; the peak memory of its largest process is {max(etcd):.0f} MiB")
+    print(f"  nodes wrongly declared dead: {deaths}")
+    return {"case": "light nodes", "count": count, "rows": network.rows, "peaks_mib": network.peaks,
+            "goals": [*goals, goal("light nodes that could not be measured", wanted - count, 0),
+                      goal("nodes wrongly declared dead", deaths, 0),
+                      goal("memory of each coordinator and the hub", max(network.peaks.values()), 1024, " MiB")]}
 
 
 def hub_tables(place, full):
-    if os.geteuid() != 0:
-        print("\nhubs: not measured, because its network namespaces need root")
+    if os.geteuid() != 0 or not shutil.which("etcd"):
+        print("\nhubs: not measured, because it needs root and etcd")
         return []
+    rows = chosen_rows({"cp": copy_table, "run": run_rows, "steps": step_rows, "restart": restart_rows, "waiting": waiting_rows})
+    count = int(os.environ.get("P2P_BENCH_MACHINES", 10_000 if full else 1000))
     with contextlib.ExitStack() as stack:
         network = HubNetwork(stack, place)
-        return [copy_table(network, full), light_nodes_table(network, 1000)]
+        tables = [rows.pop(0)(network, full)] if copy_table in rows else []
+        return tables + ([light_nodes_table(network, count, rows)] if rows else [])
