@@ -167,6 +167,12 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
   std::vector<std::string> warnings = var_warnings(change.entries, after, cluster);
   if (table.changes.size() >= VarTable::kept_changes) table.changes.erase(table.changes.begin());
   table.changes.push_back(std::move(change));
+  // Each change lists its machines, and the table must stay within its size.
+  constexpr std::size_t max_listed = 25'000;
+  std::size_t listed = 0;
+  for (const VarChange& each : table.changes) listed += each.machines.size();
+  for (; listed > max_listed && table.changes.size() > 1; table.changes.erase(table.changes.begin()))
+    listed -= table.changes.front().machines.size();
   if (is_forced || !is_for_services) table.decide({});
   return warnings;
 }

@@ -121,6 +121,12 @@ TEST(VarRollout, a_copy_that_is_placed_after_the_plan_tries_the_value) {
   EXPECT_TRUE(world.table.changes.back().is_tried_on("web-0"));
 }
 
+TEST(VarRollout, a_change_for_a_full_inventory_can_be_read_again) {
+  VarTable table;
+  table.changes.emplace_back().machines.resize(20'000);
+  EXPECT_TRUE(VarTable::parse(table.serialise()));
+}
+
 TEST(VarRollout, whatever_happens_a_refusal_stops_at_its_batch_and_all_machines_end_with_one_value) {
   using Kind = VarProgress::Kind;
   for (unsigned seed = 0; seed < 60; ++seed) {

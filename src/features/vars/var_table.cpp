@@ -110,7 +110,7 @@ std::string VarTable::serialise() const {
 
 /// The error quotes nothing of the text.
 Result<VarTable> VarTable::parse(std::string_view text) try {
-  const Value document = json::parse(text).value_or(Value());
+  const Value document = json::parse(text, {.values = max_bytes / 8}).value_or(Value());
   VarTable table{static_cast<std::uint64_t>(document["version"].as_int()),
                  read_stored_vars(document["vars"])};
   for (const Value& change : document["changes"].as_array()) table.changes.push_back(read_var_change(change));
