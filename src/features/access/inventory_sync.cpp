@@ -68,6 +68,35 @@ bool have_same_node_epochs(const AccessTablePtr& one, const AccessTablePtr& othe
           }));
 }
 
+/// Whether `changes` has only machines that have just joined, which `view` neither has nor gains.
+bool leaves_view_alone(const Value& changes, const ClusterViewPtr& view) {
+  return view != nullptr && changes["deleted"].size() == 0 &&
+         std::ranges::all_of(changes["machines"].as_array(), [&view](const Value& row) {
+           return row["last_seen"].as_int() == 0 && view->find(row["name"].as_string()) == nullptr;
+         });
+}
+
+/// `completed` was made from `before`. Null unless only live members have changed since, as their tags do at each join.
+ClusterViewPtr with_live_members(const ClusterView& completed, const ClusterView& before,
+                                 const ClusterView& now) {
+  const auto is_alike = [](const ClusterMember& a, const ClusterMember& b) {
+    return a.id == b.id && a.status == b.status && a.tag("inst") == b.tag("inst") &&
+           (a.is_living() || (a.tags == b.tags && a.incarnation == b.incarnation &&
+                              a.status_since == b.status_since && a.via == b.via));
+  };
+  if (!std::ranges::equal(before.members(), now.members(), is_alike)) return nullptr;
+  std::vector<ClusterMember> members;
+  members.reserve(completed.members().size());
+  completed.compare_with(now, [&members](const ClusterMember* live, const ClusterMember& known) {
+    ClusterMember& member = members.emplace_back(live != nullptr && live->is_living() ? *live : known);
+    member.hostname = known.hostname;
+    member.labels = known.labels;
+    member.is_ephemeral = known.is_ephemeral;
+    member.is_dropped = known.is_dropped;
+  });
+  return std::make_shared<const ClusterView>(now.with_members(std::move(members)));
+}
+
 /// What an audit record says about the machine that is its object; nothing if it is not about enrolment.
 std::optional<Machine::State> state_after_record(std::string_view line) {
   constexpr std::string_view key = R"("action":")";
@@ -189,9 +218,13 @@ Result<void> InventorySync::adopt_changes() {
   const std::string_view all = shared_changes();
   if (!all.starts_with(adopted_changes_)) adopted_changes_.clear();
   if (const std::string_view added = all.substr(adopted_changes_.size()); !added.empty()) {
+    const ClusterViewPtr before = view_;
     changed();
-    if (auto merged = merge_journal(inventory_, Journal::parse(added, route.response_limits), false); !merged)
-      return merged;
+    const Result<Array> entries = Journal::parse(added, route.response_limits);
+    if (auto merged = merge_journal(inventory_, entries, false); !merged) return merged;
+    if (std::ranges::all_of(*entries,
+                            [&before](const Value& each) { return leaves_view_alone(each, before); }))
+      view_ = before;
     adopted_changes_ += added;
   }
   return is_unsaved_ ? write(inventory_) : Result<void>();
@@ -295,11 +328,12 @@ std::string InventorySync::problem() const {
 ClusterViewPtr InventorySync::view() const {
   ClusterViewPtr source = parts_.peers.members();
   AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
-  if (view_ == nullptr || source != view_source_ || !have_same_node_epochs(table, view_table_)) {
+  if (!have_same_node_epochs(table, view_table_)) view_ = nullptr;
+  if (view_ != nullptr && source != view_source_) view_ = with_live_members(*view_, *view_source_, *source);
+  if (view_ == nullptr)
     view_ = std::make_shared<const ClusterView>(
         inventory_.complete(*source, parts_.clock.now(), parts_.clock.wall()));
-    view_source_ = std::move(source);
-  }
+  view_source_ = std::move(source);
   view_table_ = std::move(table);
   return view_;
 }
@@ -626,7 +660,8 @@ Result<void> InventorySync::take_response(const Result<Value>& changes) {
   if (!lost) return fail(std::move(lost.error()));
   if (is_complete) find_lost(*lost);
   find_lost_labels((*changes)["machines"]);
-  if ((*changes)["machines"].size() > 0) changed();
+  if ((*changes)["machines"].size() > 0) is_unsaved_ = true;
+  if (is_complete || !leaves_view_alone(*changes, view_)) view_ = nullptr;
   return {};
 }
 
