@@ -24,7 +24,11 @@ Result<Array> Journal::parse(std::string_view text, const json::Limits& limits) 
 
 Result<void> Journal::replace(std::string document) {
   document += '\n';
-  Result<void> written = state_->write(file_, document);
+  Result<void> written =
+      document.size() > StateDir::max_file_bytes
+          ? fail(Errc::too_large,
+                 file_ + ": would exceed 16 MiB, the limit for a file in the state directory")
+          : state_->write(file_, document);
   size_ = document.size();
   max_size_ = written ? std::min(2 * size_, StateDir::max_file_bytes) : 0;
   return written;
