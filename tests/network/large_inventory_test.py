@@ -29,7 +29,7 @@ class LargeInventory(QuorumCase):
 
     def test_the_new_form_waits_for_all_coordinators_and_survives_a_failover(self):
         self.start_three()
-        (self.hub3.state / "format-4.allowed").unlink()   # as after an upgrade
+        permit = (self.hub3.state / "format-4.allowed").rename(self.hub3.home / "permit")   # as after an upgrade
         token = self.token(90)
         self.join("a", 70, token)
         until(lambda: "a-69" in entries_of(self.hub3), self.logs)
@@ -37,12 +37,12 @@ class LargeInventory(QuorumCase):
         self.assertEqual(json.loads((self.hub3.state / "cluster.json").read_text())["format"], 3)
         self.assertNotIn("token_series", table_of(self.hub))
 
-        (self.hub3.state / "format-4.allowed").touch(0o600)
+        permit.rename(self.hub3.state / "format-4.allowed")
         writer = self.writer()
         until(lambda: all(entries_of(writer)[each.name].get("reads_journals") for each in self.hubs), self.logs)
         self.join("b", 10, token, writer)
         writer.stop(signal.SIGKILL)
-        self.assertEqual([row["uses"] for row in table_of(writer)["token_series"]], [10])
+        self.assertEqual(sum(row["uses"] for row in table_of(writer)["token_series"]), 10)
         other = self.others(writer)[0]
         until(lambda: self.writer(other) is not writer, self.logs, 60)
         self.join("c", 10, token, other)

@@ -38,9 +38,10 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Valu
                 "nodes of an earlier release cannot tell a standby from the writer; first upgrade " + old);
   if (!request.is_null() && request["reads_journals"] != Value(true) &&
       (trial.has_series() || parts_.etcd->all_read_journals()))
-    return fail(Errc::conflict, node_id +
-                                    " runs an earlier release, which cannot read this cluster's state; "
-                                    "upgrade it first; the join token is still valid");
+    return fail(Errc::conflict,
+                node_id +
+                    " runs or may return to an earlier release, which cannot read this cluster's state; "
+                    "upgrade it and run `p2p_admin upgrade finish` first; the join token is still valid");
   if (!trial.uses_etcd()) return {};
   if (const std::string old = earlier_nodes(parts_.node, etcd_level, "coordinator"); !old.empty())
     return fail(Errc::conflict, "an earlier release supports only two coordinators; first upgrade " + old);

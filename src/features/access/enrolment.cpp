@@ -437,8 +437,13 @@ AccessTable::SpentToken Enrolment::use_for(const Admission& admission) {
         known.epoch == use.epoch)
       return known;  // the request is repeated
   if (use.uses_left == 0 || !table->uses_left(use.id) || !parts_.inventory->all_read_journals()) return use;
-  if (start_id_.empty()) start_id_ = fmt::format("{:016x}", parts_.random.next());
-  use.series = use.id + start_id_;
+  // A copy that continues from a snapshot of this process must soon count in a series of its own, so that the uses add up.
+  constexpr int uses_per_series = 250;
+  constexpr std::chrono::minutes time_per_series{10};
+  if (start_id_.empty() || use.uses_left % uses_per_series == 0)
+    start_id_ = fmt::format("{:016x}", parts_.random.next());
+  use.series =
+      fmt::format("{}{}{:x}", use.id, start_id_, parts_.clock.wall().time_since_epoch() / time_per_series);
   use.uses = table->uses_in(use.series) + 1;
   return use;
 }

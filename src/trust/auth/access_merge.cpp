@@ -195,7 +195,8 @@ std::vector<AccessTable::SpentToken> uses_of_spent_tokens(
     if (const auto missing = use.uses - known - std::ssize(found); missing > 0)
       merged.notes.push_back(fmt::format(
           "{} of the machines that joined with the used-up token {} could not be removed, because the "
-          "inventory no longer has them (find them in the audit log, and remove them)",
+          "inventory no longer has them (find them in the audit log, and remove them if you have not done "
+          "so)",
           missing, use.id));
   }
   return all;

@@ -15,6 +15,7 @@
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
 #include "pki/enrolment_token.hpp"
+#include "state/cluster_keys.hpp"
 #include "state/joined_cluster.hpp"
 #include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
@@ -292,7 +293,8 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
     request.set("role", "coordinator")
         .set("port", *order.coordinator_port)
         .set("etcd", order.etcd_version.has_value());
-  request.set("reads_journals", true);
+  request.set("reads_journals", read_cluster_id(state).value_or("").empty() || has_newest_format(state) ||
+                                    state.read(format_permit_file).has_value());
   if (order.etcd_version) request.set("etcd_version", *order.etcd_version);
   const Result<JoinResponse> response =
       request_certificate(order, *token, request, own ? &*own : nullptr, cli);
