@@ -2,6 +2,7 @@
 
 one, three  Joins with one token, one after another over kept connections, at each coordinator in turn. The machines never come
             online. There are 1,000, with `full` 10,000, or as many as P2P_BENCH_MACHINES says.
+            P2P_BENCH_PREFILL=9000 first writes that many machines into the inventory; compare with a run without it.
 lists       Commands with 1,000 and 10,000 machines that are off, written into the state directory of one coordinator."""
 import contextlib
 import ctypes
@@ -73,12 +74,16 @@ class Coordinator(Host):
 
 
 @contextlib.contextmanager
-def coordinators(place, count):
+def coordinators(place, count, prefill=0):
     (place / "target").mkdir(parents=True)
     with contextlib.ExitStack() as stack:
         switch = Host(stack, place, "switch", 254)
         first, *others = hosts = [Coordinator(stack, place, f"ctl{n}", n, switch) for n in range(1, count + 1)]
         first.start()
+        if prefill:
+            first.stop()
+            add_machines(first.state, prefill)
+            first.start()
         for host in others:
             host.start("--coord", f"{first.address}:8001", "--join-token", first.admin("token", "join", "--coordinator", "-q"))
 
@@ -105,8 +110,10 @@ def cost_of(hosts, action, times=1):
 
 
 def joins(place, size, count):
-    print(f"\n{f'one join, with {size} coordinator' + 's' * (size > 1):<36}{'ms':>9}{'CPU ms':>9}{'kB out':>9}", flush=True)
-    with coordinators(place / f"joins-{size}", size) as hosts:
+    prefill = int(os.environ.get("P2P_BENCH_PREFILL", 0))
+    print(f"\njoins of machines that stay off, after {prefill:,} written entries")
+    print(f"{f'one join, with {size} coordinator' + 's' * (size > 1):<36}{'ms':>9}{'CPU ms':>9}{'kB out':>9}", flush=True)
+    with coordinators(place / f"joins-{size}", size, prefill) as hosts:
         _, token_id, secret, _ = hosts[0].admin("token", "join", "--uses", count, "--ttl", "24h", "-q").split(".")
         signing = hosts[0].run("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                                "-keyout", place / "key", "-subj", "/CN=web").stdout
@@ -114,7 +121,7 @@ def joins(place, size, count):
 
         def join():
             n = next(numbers)
-            hosts[n % size].request("/auth/join", {"token_id": token_id, "secret": secret, "node_id": f"web-{n}",
+            hosts[n % size].request("/auth/join", {"token_id": token_id, "secret": secret, "node_id": f"new-{n}",
                                                    "certificate_request": signing})
         for host in hosts:
             host.connect()
@@ -126,7 +133,7 @@ def joins(place, size, count):
             print(f"  {f'mean of {begin + 1:,} to {end:,}':<34}" + "".join(f"{each:>9.1f}" for each in rows[end]), flush=True)
     return {"case": f"joins with {size}", "rows": rows,
             "goals": [goal(f"{what} of join {count:,} beside join 100, with {size}", rows[count][i] / rows[130][i], 2, "x")
-                      for i, what in enumerate(("time", "CPU"))]}
+                      for i, what in enumerate(("time", "CPU")) if not prefill]}
 
 
 def add_machines(state, count):
@@ -165,7 +172,7 @@ def list_costs(place, count):
 
 def lists(place):
     (small, small_kib), (large, large_kib) = (list_costs(place, count) for count in (1000, 10_000))
-    print(f"\n{'ms, and ms of CPU on the coordinator':<46}{'1,000 machines':>18}{'10,000 machines':>18}")
+    print(f"\n{'machines that are off: ms, ms of node CPU':<46}{'1,000 machines':>18}{'10,000 machines':>18}")
     for name in small:
         print(f"  {name:<44}" + "".join(f"{each:>9.0f}" for each in small[name] + large[name]))
     print(f"  {'peak memory, MiB':<44}{small_kib >> 10:>18}{large_kib >> 10:>18}")
