@@ -33,7 +33,7 @@ struct OutputChunk {
 class OutputBuffer final : public CommandSink {
  public:
   /// Memory for each command. What is not unread is kept for a reader that asks again after a crash.
-  static constexpr std::size_t max_bytes = std::size_t{12} << 20;
+  static constexpr std::size_t max_bytes = std::size_t{14} << 20;
   /// Twice a reader's window, so that the responses to one window can offer the next.
   static constexpr std::size_t max_unread_bytes = std::size_t{6} << 20;
   static constexpr std::size_t max_line_bytes = std::size_t{1} << 20;  ///< longer lines take several chunks

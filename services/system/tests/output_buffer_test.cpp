@@ -61,7 +61,7 @@ TEST(OutputBuffer, a_very_long_line_is_cut_between_characters_and_marked) {
 TEST(OutputBuffer, drops_the_oldest_output_when_nobody_has_read_for_long_and_leaves_a_gap) {
   OutputBuffer buffer(0);
   const std::string line = std::string(999, 'x') + '\n';
-  for (int i = 0; i < 24'000; ++i) buffer.write(false, line);
+  for (int i = 0; i < 26'000; ++i) buffer.write(false, line);
   EXPECT_TRUE(buffer.has_room());
   EXPECT_LE(buffer.bytes(), OutputBuffer::max_bytes);
   const std::uint64_t first = buffer.read(10, 1).chunks.at(0).offset;

@@ -18,7 +18,7 @@ namespace p2p {
 namespace {
 
 /// How long the task waits for a release: after the command's end, and after that end has been read. Meanwhile it costs
-/// an idle process and up to 12 MiB of output.
+/// an idle process and up to 14 MiB of output.
 constexpr std::chrono::minutes time_to_collect{24 * 60}, time_to_release{10};
 constexpr std::chrono::milliseconds time_for_node{10'000}, expiry_check_interval{2000};
 constexpr std::size_t max_task_connections = 32;  // each has a thread
