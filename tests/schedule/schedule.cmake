@@ -36,8 +36,8 @@ slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotat
 slow(190 network.quorum_exclusive)
 slow(30 api.config_set browser.jobs guide.watch-certificates network.masking network.quorum_jobs)
 slow(135 network.exclusive)
-slow(100 network.notify network.schedules)
-slow(50 api.notify api.schedules network.runbooks)
+slow(100 api.schedules network.notify network.schedules)
+slow(50 api.notify network.large_inventory network.runbooks)
 slow(20 api.cluster_figures api.events api.examples api.host_crash api.system network.audit network.channels
   network.full_disk)
 slow(15 api.vars api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages openapi.tools)
