@@ -230,11 +230,11 @@ class Mail(NotifyCase):
         self.cli("runbook", "set", "mail", "--script", MAIL, "--node", self.node.id, *(f"--var={name}" for name in self.settings))
         self.cli("notify", "set", "admins", "--runbook", "mail", "--on", "failed")
         ops = self.receiver("ops", "--after", "1s")
-        self.replies[b"RCPT"] = b"451 later"
+        self.replies[b"MAIL"] = b"451 later"
         self.assertIn("not delivered", self.cli("notify", "test", "admins", code=1))
         job = self.fail_job()
         ops.wait("problem", "receiver admins")
-        del self.replies[b"RCPT"]
+        del self.replies[b"MAIL"]
         until(lambda: "receiver admins" not in self.problems(), self.problems, 90)
         (mail,) = self.mails
         self.assertIn(job, mail.get_payload(decode=True).decode())
