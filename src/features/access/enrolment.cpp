@@ -17,6 +17,8 @@
 namespace p2p {
 namespace {
 
+constexpr std::size_t use_mark_size = 6;  // 36 random bits
+constexpr int uses_per_series = 85;       // a text of the access table has at most 512 bytes
 constexpr std::int64_t max_uses = 10'000, default_ttl = 3600, max_ttl = 30 * 24 * 3600;
 constexpr std::int64_t coordinator_ttl = 600, max_port = 65535, usual_coordinator_port = 8001;
 
@@ -426,7 +428,7 @@ void Enrolment::join_now(const Value& request, const RequestOrigin& from, const 
   });
 }
 
-/// In a large cluster, the uses between a token's first and its last are only counted, so that the access table stays small.
+/// In a large cluster, the uses between a token's first and its last each add only a short mark, so that the access table stays small.
 AccessTable::SpentToken Enrolment::use_for(const Admission& admission) {
   const AccessTablePtr table = parts_.access_table();
   AccessTable::SpentToken use = use_of(*admission.tokens.find(admission.token_id));
@@ -437,14 +439,12 @@ AccessTable::SpentToken Enrolment::use_for(const Admission& admission) {
         known.epoch == use.epoch)
       return known;  // the request is repeated
   if (use.uses_left == 0 || !table->uses_left(use.id) || !parts_.inventory->all_read_journals()) return use;
-  // A copy that continues from a snapshot of this process must soon count in a series of its own, so that the uses add up.
-  constexpr int uses_per_series = 250;
-  constexpr std::chrono::minutes time_per_series{10};
-  if (start_id_.empty() || use.uses_left % uses_per_series == 0)
-    start_id_ = fmt::format("{:016x}", parts_.random.next());
-  use.series =
-      fmt::format("{}{}{:x}", use.id, start_id_, parts_.clock.wall().time_since_epoch() / time_per_series);
-  use.uses = table->uses_in(use.series) + 1;
+  for (const AccessTable::SpentToken& known : table->spent_tokens)
+    if (known.id == use.id && !known.series.empty() && known.uses < uses_per_series) {
+      use.series = known.series;
+      use.uses = known.uses + 1;
+    }
+  use.series += base64url(as_text(sha256(std::to_string(parts_.random.next())))).substr(0, use_mark_size);
   return use;
 }
 
@@ -452,7 +452,8 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
   const Result<ClusterKeys> keys = load_cluster_keys(parts_.state, parts_.random);
   if (!keys) return fail(keys.error());
   AccessTable::SpentToken use = use_for(admission);
-  admission.machine.token_use = {use.series, use.uses};
+  if (!use.series.empty())
+    admission.machine.token_use = {use.series.substr(use.series.size() - use_mark_size), use.uses};
   const CallRight right =
       admission.tokens.find(admission.token_id)->terms.forbids_calls ? CallRight::no_calls : CallRight::calls;
   const Result<std::string> certificate =

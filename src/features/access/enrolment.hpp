@@ -157,7 +157,6 @@ class Enrolment {
   ClusterCa ca_;
   EnrolmentRegister tokens_;
   Parts parts_;
-  std::string start_id_;  // random; names the series of this start
   std::set<std::string> held_tokens_;
   std::vector<Job> held_requests_;  // each has a connection, and those are limited
 };

@@ -55,7 +55,7 @@ struct Machine {
   SignedLabels suspended_labels{};
   /// When it was dropped, and when an earlier machine of this name was dropped or replaced. Zero: never, or unknown.
   WallTime dropped_at{}, replaced_at{};
-  /// The `series` and `uses` of the AccessTable::SpentToken with which it has joined; the first is empty if it has its own row.
+  /// The mark of its join in AccessTable::SpentToken::series, and its place there; the first is empty if it has its own row.
   std::pair<std::string, int> token_use{};
   bool reads_journals = false;  ///< of a coordinator: its state has format 4
 

@@ -188,7 +188,9 @@ std::vector<AccessTable::SpentToken> uses_of_spent_tokens(
     const int known = other.uses_in(use.series);
     std::set<int> found{use.uses};
     for (const AccessTable::SpentToken& earlier : series_uses) {
-      if (earlier.series != use.series || earlier.uses <= known || earlier.uses >= use.uses) continue;
+      if (earlier.uses <= known || earlier.uses >= use.uses) continue;
+      const std::size_t end = earlier.series.size() * static_cast<std::size_t>(earlier.uses);
+      if (!std::string_view(use.series).substr(0, end).ends_with(earlier.series)) continue;
       all.emplace_back(earlier).id = use.id;
       found.insert(earlier.uses);
     }

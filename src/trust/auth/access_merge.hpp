@@ -25,7 +25,7 @@ struct MergedTable {
 
 /// `own`: the table of the coordinator that merges, whose changes count as the later ones. `writer`: as in
 /// AccessTable::begin_version. If the two use different keys, the result makes the coordinator replace them.
-/// `series_uses`: the single uses behind the series of `own`, each with `series`, `uses`, `node_id` and `epoch`.
+/// `series_uses`: the single uses behind the series of `own`, each with its mark as `series`, `uses`, `node_id` and `epoch`.
 [[nodiscard]] MergedTable merge_tables(const AccessTable& own, const AccessTable& other,
                                        const std::string& writer, WallTime now,
                                        const std::vector<AccessTable::SpentToken>& series_uses = {});

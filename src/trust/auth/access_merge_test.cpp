@@ -157,7 +157,7 @@ TEST_F(AccessMerge, the_uses_of_a_token_in_both_tables_add_up) {
             3);
 }
 
-TEST_F(AccessMerge, counted_uses_merge_like_single_ones_wherever_the_backup_was_made) {
+TEST_F(AccessMerge, the_uses_of_a_series_merge_like_single_ones_wherever_the_backup_was_made) {
   constexpr int uses = 5;
   const auto outcome = [&](bool counts, int saved, int lost, int later) {
     std::vector<AccessTable::SpentToken> all;
@@ -166,16 +166,19 @@ TEST_F(AccessMerge, counted_uses_merge_like_single_ones_wherever_the_backup_was_
         const int left = table.uses_left("join").value_or(uses) - 1;
         all.push_back(
             {.id = "join", .until = backup_day, .uses_left = left, .node_id = start + std::to_string(left)});
+        AccessTable::SpentToken use = all.back();
         if (counts && left != 0 && left != uses - 1) {
-          all.back().series = start;
-          all.back().uses = table.uses_in(start) + 1;
+          all.back().series = std::to_string(left) + start.front();
+          use.series = table.spent_tokens.back().series + all.back().series;
+          use.uses = all.back().uses = uses - 1 - left;
         }
-        table = changed(table, start, [&](AccessTable& next) { return next.spend_token(all.back()); });
+        table = changed(table, start, [&](AccessTable& next) { return next.spend_token(use); });
       }
       return table;
     };
     const AccessTable common = join(backup, "first", saved), other = join(common, "first", lost),
                       own = join(common, "second", later);
+    std::erase_if(all, [](const auto& use) { return use.series.empty(); });
     const MergedTable result = merge_tables(own, other, "merger", backup_day, all);
     EXPECT_TRUE(includes(other, common) && includes(result.table, own) && includes(result.table, other));
     return std::pair(result.table.uses_left("join"), std::set(result.notes.begin(), result.notes.end()));

@@ -62,6 +62,16 @@ std::string change_name(const AccessTable& table) {
   return fmt::format("{} {}", table.last_writer(), table.version);
 }
 
+/// Tables that have diverged continue one series with different marks.
+int uses_among(std::span<const AccessTable::SpentToken> rows, std::string_view series) noexcept {
+  std::ptrdiff_t most = 0;
+  if (series.empty()) return 0;
+  for (const AccessTable::SpentToken& row : rows)
+    if (const auto same = std::ranges::mismatch(series, row.series).in1 - series.begin(); same > 0)
+      most = std::max(most, same * row.uses / std::ssize(row.series));
+  return static_cast<int>(most);
+}
+
 }  // namespace
 
 bool is_user_name(std::string_view name) noexcept {
@@ -145,16 +155,13 @@ std::optional<int> AccessTable::uses_left(std::string_view token_id) const noexc
   for (const SpentToken& spent : spent_tokens) {
     if (spent.id != token_id) continue;
     least = uses == 0 ? spent.uses_left : std::min(least, spent.uses_left);
-    uses += spent.uses;
+    uses += spent.uses - uses_among({spent_tokens.data(), &spent}, spent.series);
     most = std::max(most, spent.uses_left);
   }
   return uses == 0 ? std::nullopt : std::optional(std::clamp(most + 1 - uses, 0, least));
 }
 
-int AccessTable::uses_in(std::string_view series) const noexcept {
-  const auto found = std::ranges::find(spent_tokens, series, &SpentToken::series);
-  return found == spent_tokens.end() ? 0 : found->uses;
-}
+int AccessTable::uses_in(std::string_view series) const noexcept { return uses_among(spent_tokens, series); }
 
 bool AccessTable::has_use(const SpentToken& use) const noexcept {
   return use.series.empty() ? std::ranges::find(spent_tokens, use) != spent_tokens.end()
@@ -168,7 +175,9 @@ bool AccessTable::has_series() const noexcept {
 void AccessTable::add_use(SpentToken use) {
   if (has_use(use)) return;
   if (!use.series.empty())
-    std::erase_if(spent_tokens, [&use](const SpentToken& earlier) { return earlier.series == use.series; });
+    std::erase_if(spent_tokens, [&use](const SpentToken& earlier) {
+      return !earlier.series.empty() && use.series.starts_with(earlier.series);
+    });
   spent_tokens.push_back(std::move(use));
 }
 

@@ -107,7 +107,7 @@ struct AccessTable {
     std::string node_id{};    ///< the machine that has joined, ...
     std::uint64_t epoch = 0;  ///< ... and the epoch of its certificate
     std::string key{};        ///< the public key that has logged in
-    /// Not empty: this is the latest of `uses` uses of the token during one start of a coordinator, and stands for them all.
+    /// Not empty: this row stands for `uses` uses of the token. Each has appended a random mark, all of the same length.
     std::string series{};
     int uses = 1;
     bool operator==(const SpentToken&) const = default;
@@ -215,7 +215,7 @@ struct AccessTable {
                                 std::optional<std::uint64_t> epoch) const noexcept;
   /// How often a join or claim token may still be used; nothing when it has neither been used nor revoked.
   [[nodiscard]] std::optional<int> uses_left(std::string_view token_id) const noexcept;
-  /// The `uses` of this series; 0: there is none.
+  /// How many of the first uses of this series the table has.
   [[nodiscard]] int uses_in(std::string_view series) const noexcept;
   [[nodiscard]] bool has_use(const SpentToken& use) const noexcept;
   /// Whether a coordinator of release 1.2.0 would lose uses of tokens.
