@@ -194,7 +194,7 @@ TEST(P2PClient, a_token_is_not_sent_to_another_node_that_has_the_address_now) {
     EXPECT_TRUE(client->get("/b"));
     const std::string signature = "Bearer signed-for-p2p://c/worker/two";
     EXPECT_EQ(sent, is_open ? (std::vector<std::string>{"", signature, "Bearer new"})
-                            : (std::vector<std::string>{"", signature, "Bearer new", "Bearer new"}));
+                            : (std::vector<std::string>{signature, "Bearer new", "Bearer new"}));
   }
 }
 
