@@ -35,6 +35,7 @@ class Exclusive(NetworkCase):
         self.hub.run("deploy", self.solo.write(self.hub.home), "--copies", "1", "--node", "web1,web2", "--healthy-for", "0s")
         self.assertLess(time.monotonic() - began, 25, "no earlier writer can have granted this lease")
         first = self.solo.next_run()
+        until(lambda: self.hub.ran("call", "solo.health_check").returncode == 0, self.solo.logs)   # gossip brings its catalogue
         call = self.hub.beside("call", "solo.count", "pause=7")
         until(lambda: self.solo.pids("calls"), self.solo.logs)
         self.hub.run("drain", first.node)

@@ -41,6 +41,8 @@ class Failover(QuorumCase):
             self.addCleanup(done, "umount", "--lazy", self.hub.state.parent)
         self.hub.start("coordinator", "--listen", "0.0.0.0", "--node-id", "hub")
         self.net["web"].joins(self.hub)
+        for name in "hub", "web":
+            self.net[name].wait_nodes("hub", "web")
         self.command = f"echo $(($(env -u LD_PRELOAD date +%s) + $(tr -d s <{self.clock.file}))) >>{self.trace}"
 
     def grow_to_three(self) -> None:

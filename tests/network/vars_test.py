@@ -99,7 +99,8 @@ class NodeSettings(NetworkCase):
         net = self.enterContext(cluster("ctl", spare=("web",)))
         ctl, web = net["ctl"], net["web"]
         web.joins(ctl, "--port", "8001")
-        ctl.wait_nodes("ctl", "web")
+        for machine in ctl, web:
+            machine.wait_nodes("ctl", "web")
         ctl.run("config", "set", "node.threads=2", "--node", "web")
         web.stop()
         net.unplug("web")
