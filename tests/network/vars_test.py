@@ -114,8 +114,9 @@ class NodeSettings(NetworkCase):
         net.change_address("web", address)
         web.start("worker", "--advertise", address, ready=False)
         self.assertEqual(json.loads((web.state / "network.json").read_text())["worker"]["advertise"], address)
+        until(lambda: not ctl.nodes("dead"), ctl.text, 90)   # its earlier address stays registered for a while
         ctl.wait_nodes("ctl", "web")
-        self.assertNotIn("ctl cannot reach this node", web.text())
+        self.assertNotIn("ctl cannot reach this node", web.text().rpartition("worker web, pid")[2])
 
 
 class Restoring(NetworkCase):
