@@ -22,6 +22,7 @@ if(P2P_RELEASE)   # assertions and debug information name files as src/..., wher
   # Debian's hardening flags, as dpkg-buildflags gives them with hardening=+all. clang makes PIE programs by default.
   add_compile_options(-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wformat -Werror=format-security)
   add_link_options(LINKER:-z,relro,-z,now)
+  add_compile_options(-ffunction-sections)   # so that the linker can drop, merge and order single functions
 endif()
 if(P2P_PORTABLE)   # after the flags, which also apply to the libraries that it compiles
   include(packaging/portable/libraries.cmake)

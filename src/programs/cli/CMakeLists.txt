@@ -26,7 +26,9 @@ if(P2P_RELEASE)
   # Less to load at the start of every command.
   target_link_options(p2p_admin PRIVATE LINKER:--as-needed,--gc-sections)
   if(CMAKE_EXE_LINKER_FLAGS MATCHES "-fuse-ld=lld")
-    target_link_options(p2p_admin PRIVATE LINKER:--icf=safe)
+    set(order ${CMAKE_CURRENT_SOURCE_DIR}/function_order.txt)   # tools/order_functions.py explains it
+    target_link_options(p2p_admin PRIVATE LINKER:--icf=safe,--symbol-ordering-file=${order},--no-warn-symbol-ordering)
+    set_property(TARGET p2p_admin APPEND PROPERTY LINK_DEPENDS ${order})
   endif()
   include(CheckCXXSymbolExists)
   check_cxx_symbol_exists(DT_RELR elf.h P2P_HAS_RELR)   # glibc 2.36, so not in the portable build
