@@ -138,6 +138,7 @@ def joins(place, size, count):
 
 def add_machines(state, count):
     inventory = json.loads((state / "inventory.json").read_text())
+    (state / "nodes/8001/facts").mkdir(mode=0o700, exist_ok=True)
     own = {key: value for key, value in inventory["machines"][0].items() if key != "labels"}
     for name in (f"web-{i}" for i in range(count)):
         inventory["machines"].append(own | {"name": name, "hostname": name, "address": "127.0.0.1", "port": 1, "state": "left",
@@ -167,7 +168,9 @@ def list_costs(place, count):
             if name.startswith("var"):
                 time.sleep(max(0, ready - time.monotonic()))
             rows[name] = [statistics.median(column) for column in zip(*(cost_of([host], action) for _ in range(3)))][:2]
-        return rows | {"an idle second": cost_of([host], lambda: time.sleep(1), 3)[:2]}, status_kib(host.node_pid, "VmHWM")[0]
+        # A coordinator that no machine has answered since its start tries all of them every five seconds.
+        rows["a second of trying to reach them"] = cost_of([host], lambda: time.sleep(1), 10)[:2]
+        return rows, status_kib(host.node_pid, "VmHWM")[0]
 
 
 def lists(place):

@@ -88,9 +88,14 @@ class LargeInventory(QuorumCase):
             return [(row["node_id"], *row) for row in json.loads(self.hub.ran(*words, "-o", "json").stdout)["nodes"]]
         self.assertEqual(len(shape("status")), 1101)
         self.assertEqual(shape("nodes"), shape("nodes", "--node", "*"))
-        self.assertEqual(len(self.hub.ran("facts", "-o", "name").stdout.split()), 1101)
-        self.assertRegex(self.hub.run("allow", "ls"), r"\b1,?100\b")
-        self.assertEqual(len(json.loads(self.hub.run("allow", "ls", "-o", "json"))["rules"][0]["machines"]), 1100)
+        names = self.hub.run("nodes", "--role", "worker", "--sort", "-node_id", "-o", "name").split()
+        self.assertEqual(len(set(names)), 1100)
+        self.assertEqual(names, self.hub.run("nodes", "--role", "worker", "--sort", "node_id", "-o", "name").split()[::-1])
+        self.hub.run("forget", "a-0", "--yes")
+        self.assertEqual(self.hub.run("nodes", "--role", "worker", "--sort", "-node_id", "-o", "name").split(), names[:-1])
+        self.assertEqual(len(self.hub.ran("facts", "-o", "name").stdout.split()), 1100)
+        self.assertRegex(self.hub.run("allow", "ls"), r"\b1,?099\b")
+        self.assertEqual(len(json.loads(self.hub.run("allow", "ls", "-o", "json"))["rules"][0]["machines"]), 1099)
 
 
 if __name__ == "__main__":

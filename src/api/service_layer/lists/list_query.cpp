@@ -32,6 +32,10 @@ bool value_contains_text(const Value& value, std::string_view lowercase_text) {
   return false;
 }
 
+Error expired_cursor() {
+  return bad_cursor("expired, because the last row of the previous page no longer exists");
+}
+
 }  // namespace
 
 bool contains_text(std::string_view text, std::string_view lowercase_text) {
@@ -111,8 +115,7 @@ Result<std::size_t> ListQuery::first_row(const Array& rows) const {
   if (after_.empty()) return 0;
   const auto last =
       std::ranges::find_if(rows, [&](const Value& row) { return row[shape_->key].as_string() == after_; });
-  if (last == rows.end())
-    return fail(bad_cursor("expired, because the last row of the previous page no longer exists"));
+  if (last == rows.end()) return fail(expired_cursor());
   return static_cast<std::size_t>(last - rows.begin()) + 1;
 }
 
@@ -124,10 +127,37 @@ Value ListQuery::projected(Value row) const {
   return chosen;
 }
 
-Result<Value> ListQuery::page(Value result) const {
-  Array& rows = result.make_array();
+void ListQuery::select_and_sort(Array& rows) const {
   std::erase_if(rows, [&](const Value& row) { return !matches_text(row); });
   if (!order_.columns().empty()) order_.sort(rows);
+}
+
+std::vector<std::string> ListQuery::keys_in_order(Value rows) const {
+  select_and_sort(rows.make_array());
+  std::vector<std::string> keys;
+  for (const Value& row : rows.as_array()) keys.push_back(row[shape_->key].as_string());
+  return keys;
+}
+
+Result<Value> ListQuery::page_of_keys(std::span<const std::string> keys,
+                                      const std::function<Value(const std::string& key)>& build) const {
+  auto next = keys.begin();
+  if (!is_first_page()) {
+    next = std::ranges::find(keys, after_);
+    if (next == keys.end()) return fail(expired_cursor());
+    ++next;
+  }
+  Array rows;
+  for (; next != keys.end() && rows.size() < limit_; ++next)
+    if (Value row = build(*next); !row.is_null()) rows.push_back(projected(std::move(row)));
+  Value cursor;
+  if (next != keys.end() && !rows.empty()) cursor = make_cursor(query_digest_, *std::prev(next));
+  return document(std::move(rows), keys.size(), std::move(cursor));
+}
+
+Result<Value> ListQuery::page(Value result) const {
+  Array& rows = result.make_array();
+  select_and_sort(rows);
   const Result<std::size_t> begin = first_row(rows);
   if (!begin) return fail(begin.error());
   const std::size_t end = std::min(rows.size(), *begin + limit_);
@@ -147,12 +177,11 @@ Value ListQuery::document(Value rows, std::size_t total, Value next_cursor) cons
 }
 
 Result<Value> ListQuery::page(const Keys& keys, const std::function<Value(const Keys* chosen)>& build) const {
-  if (!search_text_.empty() || !order_.columns().empty()) return page(build(nullptr));
+  if (searches_or_sorts()) return page(build(nullptr));
   auto next = keys.begin();
   if (!after_.empty()) {
     next = keys.find(after_);
-    if (next == keys.end())
-      return fail(bad_cursor("expired, because the last row of the previous page no longer exists"));
+    if (next == keys.end()) return fail(expired_cursor());
     ++next;
   }
   Keys chosen;

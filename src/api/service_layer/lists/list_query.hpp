@@ -46,8 +46,20 @@ class ListQuery {
   [[nodiscard]] Result<Value> page(const Keys& keys,
                                    const std::function<Value(const Keys* chosen)>& build) const;
 
+  /// For a list that remembers its order between pages: the keys of the rows that the query selects, in its order.
+  [[nodiscard]] std::vector<std::string> keys_in_order(Value rows) const;
+  /// The requested page of such keys. `build` makes one row, or null if that is gone.
+  [[nodiscard]] Result<Value> page_of_keys(std::span<const std::string> keys,
+                                           const std::function<Value(const std::string& key)>& build) const;
+
+  [[nodiscard]] bool is_first_page() const noexcept { return after_.empty(); }
+  [[nodiscard]] bool searches_or_sorts() const { return !search_text_.empty() || !order_.columns().empty(); }
+  /// The same for all pages of one query.
+  [[nodiscard]] const std::string& digest() const noexcept { return query_digest_; }
+
  private:
   [[nodiscard]] bool matches_text(const Value& row) const;
+  void select_and_sort(Array& rows) const;
   [[nodiscard]] Result<std::size_t> first_row(const Array& rows) const;
   [[nodiscard]] Value projected(Value row) const;
   [[nodiscard]] Value document(Value rows, std::size_t total, Value next_cursor) const;

@@ -22,6 +22,8 @@ class NodeFilter {
 
   /// Call it before `matches` and `selector`: see NodeSelector::resolved.
   NodeFilter& resolve(const NodeView& node);
+  /// The same for a caller that has all rows of /cluster/nodes.
+  void resolve(const Value& rows) { selector_ = selector_.resolved(rows); }
   /// `node` is a row of /cluster/nodes.
   [[nodiscard]] bool matches(const Value& node) const { return selector_.matches(node); }
   [[nodiscard]] const NodeSelector& selector() const noexcept { return selector_; }

@@ -8,10 +8,10 @@
 namespace p2p {
 namespace {
 
+/// In place: a copy of the list for each node would cost the square of the fleet.
 void add_node(Value& row, const std::string& node) {
-  Value nodes = row["nodes"].is_array() ? row["nodes"] : Value::array();
-  nodes.push_back(node);
-  row.set("nodes", std::move(nodes));
+  if (!row["nodes"].is_array()) row.set("nodes", Value::array());
+  std::ranges::find(row.make_object(), "nodes", &Member::first)->second.push_back(node);
 }
 
 void insert_names(std::set<std::string>& names, const Value& list) {
@@ -62,9 +62,9 @@ void ClusterProblems::add_warnings(const std::string& node, const Value& warning
     if (!warning.is_object()) continue;
     const std::string about = warning["about"].is_string() ? warning["about"].as_string() : node;
     std::erase_if(warning.make_object(), [](const Member& member) { return member.first == "about"; });
-    Value& row = warnings_.try_emplace(json::dump(warning), warning).first->second;
-    if (!row["nodes"].is_array() || std::ranges::count(row["nodes"].as_array(), Value(about)) == 0)
-      add_node(row, about);
+    const std::string text = json::dump(warning);
+    if (warned_.emplace(text, about).second)
+      add_node(warnings_.try_emplace(text, warning).first->second, about);
   }
 }
 

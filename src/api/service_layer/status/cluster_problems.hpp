@@ -42,7 +42,8 @@ class ClusterProblems {
   std::map<std::string, Value> problems_;     // by their text, without the nodes
   std::map<std::string, Versions> programs_;  // by service
   std::map<std::string, Value> warnings_;
-  std::set<std::string> running_;           // folders
+  std::set<std::pair<std::string, std::string>> warned_;  // the text of a warning, and its node
+  std::set<std::string> running_;                         // folders
   std::set<std::string> running_on_older_;  // names of services, on nodes that do not report folders
 };
 

@@ -79,8 +79,10 @@ std::string condition_phrase(const std::string& condition, bool of_several) {
 std::string coord_option(const Value& nodes, const Value& ids) {
   std::string option;
   if (!nodes.is_array()) return option;
+  const std::vector<std::string> names = texts_of(ids);
+  const std::set<std::string_view> wanted(names.begin(), names.end());
   for (const Value& row : nodes.as_array()) {
-    if (!has(ids, row["node_id"])) continue;
+    if (!row["node_id"].is_string() || !wanted.contains(row["node_id"].as_string())) continue;
     if (row["self"] == Value(true)) return {};
     if (option.empty() && row["status"] == Value("alive") && !row["via"].is_array())
       option = " --coord " + escape_control(node_address_text(row));
@@ -142,10 +144,10 @@ std::vector<Problem> ProblemTexts::of_nodes(
 
 /// " on web-1, web-2 and 5 more"; empty when there are no other nodes.
 std::string ProblemTexts::place(const Value& ids) const {
-  const auto living = std::ranges::count_if(
-      nodes.as_array(), [](const Value& node) { return node["status"] == Value("alive"); });
+  const auto is_alive = [](const Value& node) { return node["status"] == Value("alive"); };
   if (nodes.size() < 2 || ids.size() == 0) return {};
-  if (ids.size() > names_on_screen && std::cmp_equal(ids.size(), living))
+  if (ids.size() > names_on_screen &&
+      std::cmp_equal(ids.size(), std::ranges::count_if(nodes.as_array(), is_alive)))
     return fmt::format(" on all {} nodes", ids.size());
   return " on " + names_text(texts_of(ids), max_names);
 }
@@ -171,11 +173,11 @@ Problem ProblemTexts::text_of_versions(const Value& problem) const {
 
 Problem ProblemTexts::text_of(const Value& problem) const {
   const Value& ids = problem["nodes"];
-  const std::string on = place(ids), coord = coord_option(nodes, ids), kind = cell_text(problem["kind"]);
+  const std::string on = place(ids), kind = cell_text(problem["kind"]);
   if (kind == "service") {
     const std::string name = cell_text(problem["service"]);
     return {"service " + name + on + service_problem(problem, services),
-            "p2p_admin services " + name + coord};
+            "p2p_admin services " + name + coord_option(nodes, ids)};
   }
   const std::string reason = text_of_reason(problem["reason"]);
   if (const std::string name = cell_text(problem["service"]); problem["detail"].is_string())
@@ -204,7 +206,7 @@ Problem ProblemTexts::text_of(const Value& problem) const {
   if (kind == "audit")
     return {"the audit log" + on + " cannot be written: " + reason,
             "p2p_admin logs --logger Audit" + (on.empty() ? "" : " --node " + cell_text(ids[0]))};
-  return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin services" + coord};
+  return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin services" + coord_option(nodes, ids)};
 }
 
 /// "shop: 1 of 2 copies unhealthy (web-3, for 4m): no database"

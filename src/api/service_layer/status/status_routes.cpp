@@ -1,14 +1,12 @@
 // The read-only routes about this node and the cluster: health, readiness, nodes, services, settings,
 // metrics, errors.
-#include <algorithm>
-#include <array>
-#include <iterator>
+#include <functional>
+#include <memory>
 
-#include "fleet/peers.hpp"
 #include "model/error_table.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/list_query.hpp"
-#include "service_layer/lists/node_filter.hpp"
+#include "service_layer/lists/node_pages.hpp"
 
 namespace p2p {
 namespace {
@@ -62,52 +60,15 @@ void cluster_status(ApiContext& api, const Request& request, HttpExchange& excha
   respond_json(api, request, exchange, api.node.cluster_status());
 }
 
-/// A page of the plain list, for which only its own rows are made. The order is that of NodeView::cluster_nodes.
-Result<Value> page_of_all_nodes(NodeView& node, const ListQuery& list, const ClusterView& machines) {
-  const Value self = node.self();
-  std::array<Array, 3> by_role{Array(1, self)};
-  std::array<std::size_t, 3> alive{};
-  ++alive.at(self["role"] == Value("coordinator") ? 0 : 1);
-  for (const ClusterMember& member : machines.members()) {
-    if (member.is_self) continue;
-    const std::size_t rank = member.role() == "coordinator" ? 0 : member.role() == "worker" ? 1 : 2;
-    by_role.at(rank).emplace_back(Object{{"node_id", member.id}});
-    if (member.status == MemberStatus::alive) ++alive.at(rank);
-  }
-  Array names, rows;
-  for (Array& part : by_role) std::ranges::move(part, std::back_inserter(names));
-  Result<Value> page = list.page(std::move(names));
-  if (!page) return page;
-  for (const Value& name : (*page)["nodes"].as_array()) {
-    Value row = name.size() > 1 ? self : node.node_detail(name["node_id"].as_string());
-    if (row.is_null()) continue;  // it was forgotten just now
-    std::erase_if(row.make_object(), [](const Member& each) { return each.first == "service_details"; });
-    rows.push_back(std::move(row));
-  }
-  page->set("nodes", std::move(rows)).set("coordinators", alive[0]).set("workers", alive[1]);
-  return page;
-}
-
-void cluster_nodes(ApiContext& api, const Request& request, HttpExchange& exchange) {
+void cluster_nodes(const std::shared_ptr<NodePages>& pages, ApiContext& api, const Request& request,
+                   HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   const Result<ListQuery> list = ListQuery::read(*query, nodes_shape);
   if (!list) return respond_error(api, request, exchange, list.error());
-  Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
+  const Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
   if (!filter) return respond_error(api, request, exchange, filter.error());
-  if (const ClusterViewPtr machines = api.node.peers().machines();
-      machines->members().size() > ListQuery::max_limit && filter->selector().empty() &&
-      !query->has("sort") && !query->has("q") && !query->has("fields"))
-    return respond_list(api, request, exchange, page_of_all_nodes(api.node, *list, *machines), nodes_shape);
-  filter->resolve(api.node);
-  const Value all = api.node.cluster_nodes();
-  Value chosen = Value::array();
-  for (const Value& node : all["nodes"].as_array())
-    if (filter->matches(node)) chosen.push_back(node);
-  Result<Value> page = list->page(std::move(chosen));
-  if (page)
-    for (const char* count : {"coordinators", "workers"}) page->set(count, all[count]);
-  respond_list(api, request, exchange, page, nodes_shape);
+  respond_list(api, request, exchange, pages->page(api.node, *list, *filter, api.clock.now()), nodes_shape);
 }
 
 void cluster_node(ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -181,7 +142,7 @@ std::vector<Route> status_routes() {
        .policy = policies::read_cluster,
        .doc = {.id = "getClusterStatus", .tag = "Cluster", .summary = "Get summary statistics of the cluster",
                .response = "ClusterStatus"}},
-      {.verb = "GET", .pattern = "/cluster/nodes", .handler = &cluster_nodes,
+      {.verb = "GET", .pattern = "/cluster/nodes", .handler = std::bind_front(&cluster_nodes, std::make_shared<NodePages>()),
        .policy = policies::read_cluster,
        .query = {"limit", "cursor", "sort", "fields", "q", "node", "role", "tag", "service", "status"},
        .doc = {.id = "listNodes", .tag = "Cluster", .summary = "List the nodes of the cluster", .response = "NodeList"}},

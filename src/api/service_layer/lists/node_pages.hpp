@@ -1,0 +1,38 @@
+// NodePages: the pages of GET /cluster/nodes. Selecting and sorting need the rows of all machines, so the first page of a long list
+// remembers the resulting order for a few seconds, and the further pages make only their own rows.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "base/clock.hpp"
+#include "service_layer/lists/list_query.hpp"
+#include "service_layer/lists/node_filter.hpp"
+
+namespace p2p {
+
+class NodePages {
+ public:
+  /// A later page may list a machine that no longer matches, or lack one that does now, for so long.
+  static constexpr std::chrono::seconds order_lifetime{5};
+  /// Each holds the ids of its machines.
+  static constexpr std::size_t max_orders = 4;
+
+  [[nodiscard]] Result<Value> page(const NodeView& node, const ListQuery& list, const NodeFilter& filter,
+                                   Instant now);
+
+ private:
+  struct Order {
+    std::string query;
+    Instant expires;
+    std::vector<std::string> ids;
+  };
+
+  std::deque<Order> orders_;
+};
+
+}  // namespace p2p
