@@ -7,7 +7,7 @@ function(p2p_release_tests version commit)
   set(folder ${PROJECT_SOURCE_DIR}/build/releases/${commit})
   add_test(NAME releases.${version}.build COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_release.sh ${commit} ${folder})
   set_tests_properties(releases.${version}.build PROPERTIES LABELS releases FIXTURES_SETUP release_${version} RUN_SERIAL TRUE TIMEOUT 3600)
-  foreach(case OldCoordinator NewCoordinator Renewal Labels Rules Upgrade)
+  foreach(case OldCoordinator NewCoordinator Renewal Labels Rules LargeCluster Upgrade)
     add_test(NAME releases.${version}.${case} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mixed_test.py ${case})
     set_tests_properties(releases.${version}.${case} PROPERTIES LABELS releases FIXTURES_REQUIRED release_${version} TIMEOUT 600
       ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin;P2P_OLD_ADMIN=${folder}/build/quick/p2p_admin"

@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
 from machines import PROGRAM as NEW, Machine, Machines, NetworkCase
 from mixed_cluster import (NAMES, OLD, Cluster, check_programs, http_get, in_background, lines, put, result, rows, versioned,
                            wait_result)
+from quorum import join_as, table_of
 from wire import until
 
 OWN_NAMES = """#include <p2p/service.hpp>
@@ -462,6 +463,27 @@ class Rules(Cluster, NetworkCase):
         self.assertTrue(self.hub.json("runbook", "ls", "leap")["schedule"]["paused"])
         self.hub.run("runbook", "rm", "leap", code=7)
         self.assertNotIn("leap", self.hub.run("runbook", "ls"))
+
+
+class LargeCluster(Cluster, NetworkCase):
+    coordinator_program, other_program = NEW, OLD
+
+    def test_old_workers_join_and_follow_the_access_table_when_the_inventory_is_a_journal(self):
+        token = self.hub.run("token", "join", "--uses", "80", "-q").strip()
+        for n in range(70):
+            self.assertEqual(join_as(f"off-{n}", token, self.laptop, self.hub).status, 200)
+        self.assertIn("token_series", table_of(self.hub))
+        self.extra.start("worker", "--coord", self.hub.at, "--join-token", token)
+        self.web.stop()
+        self.web.start("worker")
+        self.nodes = (*self.nodes, self.extra)
+        user = self.log_in("ann", "viewer")
+        until(lambda: self.statuses(user) == [200] * 4, self.web.text, 60)
+        self.hub.run("user", "rm", "ann", "--yes")
+        until(lambda: self.statuses(user) == [401] * 4, self.web.text, 60)
+        for machine in (self.web, self.extra):
+            self.hub.run("run", "--node", machine.name, "--", f"touch {machine.home}/ran")
+            self.assertTrue((machine.home / "ran").exists())
 
 
 class Upgrade(Cluster, NetworkCase):
