@@ -13,13 +13,18 @@
 namespace {
 
 void check_frames(std::string_view bytes) {
+  p2p::CloseMarkFinder finder;
   while (const auto frame = p2p::parse_channel_frame(bytes).value_or(std::nullopt)) {
     std::string again;
     p2p::append_channel_frame(again, frame->type, frame->body);
     if (!bytes.starts_with(again)) std::abort();
+    if (finder.before_mark(again) != again.size() || !finder.is_between_frames()) std::abort();
     (void)frame->message();
     bytes.remove_prefix(frame->size());
   }
+  if (const std::size_t count = finder.before_mark(bytes);
+      bytes.starts_with(p2p::channel_close_mark) && count != 0)
+    std::abort();
 }
 
 void check_websocket(std::string_view bytes) {

@@ -1,6 +1,7 @@
 """Channels between machines: over TLS, only through the coordinator, and only while their user has access."""
 
 import concurrent.futures
+import pathlib
 import sys
 import unittest
 
@@ -34,6 +35,21 @@ class Channels(NetworkCase):
         self.laptop.run("cp", "/etc/passwd", f"web1:{self.first.home}/copy", "--coord", self.second.at)
         for machine in (self.first, self.second):
             self.assertIn("root:", (machine.home / "copy").read_text())
+
+    def test_copies_share_the_connections_of_the_client_and_of_the_coordinator(self):
+        self.laptop.run(*self.first.run("user", "add", "cat", "--role", "admin").split()[1:])
+        self.laptop.run("cp", "/etc/group", f"web2:{self.second.home}/kept")
+        until(lambda: "closed" in self.first.run("audit", "--user", "cat", "--node", "web1"), self.first.text)
+        beyond_two = "tcp flags == syn limit rate over 1/hour burst 2 packets counter"   # one selects the machines
+        with self.laptop.output_rule(beyond_two) as has_third:
+            self.laptop.run("cp", ":/etc/passwd", "fetched/", "--node", "web*", "--batch", "1")
+            self.assertFalse(has_third())
+        # Gossip uses the same port, but begins with another byte than a TLS handshake.
+        with self.first.output_rule(f"ip daddr {self.second.address} tcp dport 8001 @ih,0,16 0x1603 counter") as has_handshake:
+            self.laptop.run("cp", "/etc/passwd", f"web2:{self.second.home}/kept")
+            self.assertFalse(has_handshake())
+        for path in (self.second.home / "kept", *(self.laptop.home / f"fetched/web{n}/passwd" for n in (1, 2))):
+            self.assertEqual(path.read_text(), pathlib.Path("/etc/passwd").read_text())
 
     def test_the_channel_of_a_removed_user_is_closed(self):
         self.laptop.run(*self.first.run("user", "add", "ann", "--role", "admin").split()[1:])

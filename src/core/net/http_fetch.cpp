@@ -8,6 +8,7 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include "base/lower_case.hpp"
+#include "net/http_server.hpp"
 #include "net/impl/async_socket.hpp"
 
 namespace p2p {
@@ -42,6 +43,8 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
           fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", request.json.size());
     if (!request.bearer.empty()) request_ += "Authorization: Bearer " + request.bearer + "\r\n";
     request_ += request.headers;
+    if (!request.upgrade.empty() && keeps_connection_)
+      request_ += fmt::format("{}: 1\r\n", keep_connection_header);
     if (!request.upgrade.empty())
       request_ += "Connection: Upgrade\r\nUpgrade: " + request.upgrade + "\r\n";
     else if (!is_connect_ && !keeps_connection_)

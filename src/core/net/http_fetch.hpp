@@ -36,7 +36,8 @@ struct HttpFetchRequest {
   std::string method{};  ///< empty: GET, or POST with a body
   /// If set, connecting may take only so long, and its errors have the detail `sent`, which is false.
   std::chrono::milliseconds connect_timeout{0};
-  bool keeps_connection = false;  ///< asks the server to leave the connection open for another request
+  /// Asks the server to leave the connection open for another request; with `upgrade`, by `keep_connection_header`.
+  bool keeps_connection = false;
 };
 
 /// Handle of a running request. Copies refer to the same request; once it has ended, cancel() does nothing.

@@ -31,6 +31,14 @@ ClientName HttpRequest::client_name() const {
   return {*client, local_peer == nullptr ? std::nullopt : std::optional(*local_peer)};
 }
 
+std::string keep_connection_line(const HttpRequest& request) {
+  const auto has = [&request](std::string_view name) { return request.has_header(name); };
+  const bool is_proxied =
+      std::ranges::any_of(std::array{"forwarded", "via", "x-forwarded-for", "x-real-ip"}, has);
+  if (request.tls == nullptr || is_proxied || !has(keep_connection_header)) return {};
+  return fmt::format("{}: 1\r\n", keep_connection_header);
+}
+
 namespace {
 
 constexpr int unix_backlog = 1024;

@@ -107,11 +107,22 @@ class HttpExchangeListener {
 /// Bytes. A stream that checks `queued` before each piece never buffers more than this and one piece.
 inline constexpr std::size_t stream_buffer_limit = 64 * 1024;
 
+/// With this header, a request for an upgrade asks to continue with HTTP when the other protocol has ended, and the
+/// response agrees.
+inline constexpr std::string_view keep_connection_header = "x-p2p-keep-connection";
+/// The header line that agrees, or nothing. Only a connection with TLS is worth keeping. One from a proxy is not kept,
+/// because the proxy would not see the further requests.
+[[nodiscard]] std::string keep_connection_line(const HttpRequest& request);
+
+/// Takes a connection back for HTTP, with the bytes that were read beyond the end of the other protocol. Threads: any.
+using ConnectionReuse = std::function<void(StreamSocket socket, std::string read)>;
+
 /// A connection that has left its server: its socket and the bytes already read from it.
 struct RawConnection {
   StreamSocket socket;
   Endpoint client;
   std::string read;
+  ConnectionReuse reuse{};  ///< null unless both ends have agreed to keep the connection
 };
 using RawConnectionHandler = std::move_only_function<void(RawConnection)>;
 

@@ -65,6 +65,8 @@ class StreamSocket {
   }
   /// From now on TLS moves many records with each system call, at the cost of two buffers of 256 KiB.
   void expect_bulk();
+  /// Frees those buffers, unless they hold data.
+  void end_bulk() noexcept;
   /// Whether a read may return bytes although the kernel reports none: TLS reads ahead.
   [[nodiscard]] bool has_buffered_input() const noexcept {
     return tls_ != nullptr && has_buffered_tls_input();

@@ -40,7 +40,8 @@ bool wants_websocket(const HttpRequest& http) {
 std::optional<std::string> upgrade_headers(const HttpRequest& http) {
   if (http.method != "GET") return std::nullopt;
   if (same_ignoring_case(http.header("upgrade"), Peers::channel_protocol))
-    return fmt::format("Upgrade: {}\r\nConnection: Upgrade\r\n", Peers::channel_protocol);
+    return fmt::format("Upgrade: {}\r\nConnection: Upgrade\r\n{}", Peers::channel_protocol,
+                       keep_connection_line(http));
   const std::string_view key = http.header("sec-websocket-key");
   if (!wants_websocket(http) || key.empty() || http.header("sec-websocket-version") != "13")
     return std::nullopt;

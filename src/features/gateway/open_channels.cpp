@@ -106,8 +106,9 @@ void OpenChannels::pass_on(Number number, const Opening& opening) {
   node_.peers.connect(channel_route, {.node = request.node, .body = std::move(body)},
                       [this, number](Result<RawConnection> connection) {
                         if (!connection) return close(number, connection.error());
-                        on_reached(number,
-                                   SpliceEnd{std::move(connection->socket), std::move(connection->read)});
+                        on_reached(number, {.socket = std::move(connection->socket),
+                                            .read = std::move(connection->read),
+                                            .reuse = std::move(connection->reuse)});
                       });
 }
 
@@ -129,8 +130,9 @@ void OpenChannels::on_reached(Number number, SpliceEnd far_end) {
     if (entry == entries_.end()) return;
     near.read.insert(0, std::exchange(entry->second.opening.first_frames, {}));
     entry->second.relay = node_.channels.relay(
-        {std::move(near.socket), std::move(near.read), entry->second.opening.is_websocket}, std::move(far),
-        [this, number](const SpliceTotals& totals) { end(number, "closed", &totals); });
+        {std::move(near.socket), std::move(near.read), entry->second.opening.is_websocket,
+         std::move(near.reuse)},
+        std::move(far), [this, number](const SpliceTotals& totals) { end(number, "closed", &totals); });
   };
   std::exchange(found->second.reply, {})(std::move(take));
 }

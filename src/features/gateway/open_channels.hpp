@@ -18,7 +18,8 @@ namespace p2p {
 inline constexpr PeerRoute channel_route{.verb = "POST",
                                          .pattern = "/peer/channels",
                                          .scope = "admin:broadcast",
-                                         .timeout = std::chrono::seconds(25)};
+                                         .timeout = std::chrono::seconds(25),
+                                         .keeps_connection = true};
 
 class OpenChannels {
  public:

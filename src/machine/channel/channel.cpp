@@ -15,10 +15,14 @@ namespace {
 
 constexpr std::size_t channel_read_size = std::size_t{128} << 10;
 
+std::unexpected<Error> closed_by_other_end() {
+  return fail(Errc::node_unreachable, "the connection was closed by the other end");
+}
+
 }  // namespace
 
-Channel::Channel(StreamSocket socket, std::string read)
-    : socket_(std::move(socket)), input_(std::move(read)), input_end_(input_.size()) {
+Channel::Channel(StreamSocket socket, std::string read, bool is_kept)
+    : socket_(std::move(socket)), input_(std::move(read)), input_end_(input_.size()), is_kept_(is_kept) {
   socket_.expect_bulk();
 }
 
@@ -82,15 +86,15 @@ Result<bool> Channel::read_some() {
   const std::ptrdiff_t got = socket_.read(std::span(input_).subspan(input_end_));
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return false;
   if (got < 0) return fail(Errc::node_unreachable, "the connection was lost: " + socket_.error_text());
-  if (got == 0) return fail(Errc::node_unreachable, "the connection was closed by the other end");
+  if (got == 0) return closed_by_other_end();
   input_end_ += static_cast<std::size_t>(got);
   return true;
 }
 
 Result<std::optional<ChannelFrame>> Channel::try_receive() {
   while (true) {
-    auto frame =
-        parse_channel_frame(std::string_view(input_).substr(input_begin_, input_end_ - input_begin_));
+    if (is_kept_ && unread().starts_with(channel_close_mark)) return closed_by_other_end();
+    auto frame = parse_channel_frame(unread());
     if (!frame) return frame;
     if (const std::optional<ChannelFrame>& whole = *frame) {
       input_begin_ += whole->size();
@@ -114,6 +118,14 @@ Result<ChannelFrame> Channel::receive() {
 Result<Value> Channel::receive_message() {
   const Result<ChannelFrame> frame = receive();
   return frame ? frame->message() : fail(frame.error());
+}
+
+StreamSocket Channel::release(std::chrono::milliseconds timeout) && {
+  if (!is_kept_) return {};
+  timeout_ = timeout;
+  output_ += channel_close_mark;
+  if (!flush() || receive() || unread() != std::string_view(&channel_close_mark, 1)) return {};
+  return std::move(socket_);
 }
 
 Result<void> Channel::wait_for(short events) const {

@@ -1,5 +1,5 @@
 // Channel: one end of a byte channel, for a thread or a process that may block. Stdin, files, shells and forwarded ports
-// all travel on channels. A channel is a connection of its own, so TCP provides the flow control, and calls never wait
+// all travel on channels. A channel has a connection to itself, so TCP provides the flow control, and calls never wait
 // behind its data.
 //
 //   channel.send(Value{{"path", path}});
@@ -26,7 +26,8 @@ class Channel {
   using Type = ChannelFrame::Type;
 
   /// `read`: bytes already read from the socket.
-  explicit Channel(StreamSocket socket, std::string read = {});
+  /// `is_kept`: both ends have agreed to keep the connection, so the close mark ends the channel.
+  explicit Channel(StreamSocket socket, std::string read = {}, bool is_kept = false);
 
   /// Blocking functions fail with `timeout` when no byte has moved for so long. 0, the default: never.
   void set_timeout(std::chrono::milliseconds timeout) noexcept { timeout_ = timeout; }
@@ -44,6 +45,9 @@ class Channel {
   [[nodiscard]] Result<ChannelFrame> receive();
   /// The next frame, which must be a message. An error frame gives its error.
   [[nodiscard]] Result<Value> receive_message();
+  /// Ends the channel after its last frame, and returns its connection for another request. The socket is empty if the
+  /// connection is not kept, or if the other end sends anything but its close mark within `timeout`.
+  [[nodiscard]] StreamSocket release(std::chrono::milliseconds timeout) &&;
 
   // ---------------------------------------------------------------- not blocking
 
@@ -65,12 +69,16 @@ class Channel {
   [[nodiscard]] Result<void> wait_for(short events) const;
   /// False when nothing is waiting.
   [[nodiscard]] Result<bool> read_some();
+  [[nodiscard]] std::string_view unread() const noexcept {
+    return std::string_view(input_).substr(input_begin_, input_end_ - input_begin_);
+  }
 
   StreamSocket socket_;
   std::string input_, output_;
   std::size_t input_begin_ = 0, input_end_ = 0, sent_ = 0;
   std::chrono::milliseconds timeout_{0};
   int interrupt_ = -1;
+  bool is_kept_;
 };
 
 }  // namespace p2p

@@ -1,5 +1,7 @@
 #include "channel/channel_frame.hpp"
 
+#include <algorithm>
+
 #include "base/json.hpp"
 #include "model/error_table.hpp"
 
@@ -30,6 +32,22 @@ Result<Value> ChannelFrame::message() const {
                 "message that is not a JSON object); try again");
   if (type == Type::error) return fail(error_in_frame(*document));
   return document;
+}
+
+std::size_t CloseMarkFinder::before_mark(std::string_view bytes) noexcept {
+  std::size_t at = 0;
+  while (at < bytes.size() && !(is_between_frames() && bytes[at] == channel_close_mark)) {
+    if (head_bytes_ == ChannelFrame::head_size) {
+      const std::size_t skipped = std::min(body_left_, bytes.size() - at);
+      body_left_ -= skipped;
+      at += skipped;
+    } else {
+      if (head_bytes_++ > 0) body_left_ = (body_left_ << 8U) | static_cast<unsigned char>(bytes[at]);
+      ++at;
+    }
+    if (head_bytes_ == ChannelFrame::head_size && body_left_ == 0) head_bytes_ = 0;
+  }
+  return at;
 }
 
 void append_channel_head(std::string& out, ChannelFrame::Type type, std::size_t body_size) {

@@ -36,6 +36,21 @@ inline constexpr std::string_view first_frames_header = "x-p2p-first-frames";
 /// So many fit into one header line.
 inline constexpr std::size_t max_first_frames = 6000;
 
+/// On a connection that is kept, this byte stands in place of a frame, and ends the channel in one direction.
+inline constexpr char channel_close_mark = 'C';
+
+/// Follows the frames of one direction without looking into them, to find the close mark.
+class CloseMarkFinder {
+ public:
+  /// Takes the next bytes, and returns how many of them come before the mark. Do not call it again after the mark.
+  [[nodiscard]] std::size_t before_mark(std::string_view bytes) noexcept;
+  [[nodiscard]] bool is_between_frames() const noexcept { return head_bytes_ == 0; }
+
+ private:
+  std::size_t head_bytes_ = 0;  // seen of the current frame
+  std::size_t body_left_ = 0;
+};
+
 void append_channel_head(std::string& out, ChannelFrame::Type type, std::size_t body_size);
 /// Data of more than `max_body` bytes becomes several frames. The peer refuses other frames of that size.
 void append_channel_frame(std::string& out, ChannelFrame::Type type, std::string_view body);

@@ -96,6 +96,79 @@ TEST(Channel, an_error_reaches_a_peer_that_is_still_sending) {
   EXPECT_EQ(error.detail()["hint"], Value("ask"));
 }
 
+/// A splice whose far connection is kept. `far` is the other node's end of it.
+struct KeptSplice {
+  KeptSplice() : KeptSplice(socket_pair().value(), socket_pair().value()) {}
+  KeptSplice(std::pair<UniqueFd, UniqueFd> first, std::pair<UniqueFd, UniqueFd> second)
+      : near(std::in_place, std::move(first.first)),
+        far(std::move(second.first), {}, true),
+        totals(std::async(
+            std::launch::async, &splice_sockets, SpliceEnd{std::move(first.second)},
+            SpliceEnd{.socket = std::move(second.second),
+                      .reuse = [this](StreamSocket socket, const std::string&) { kept = std::move(socket); }},
+            stop.get())) {
+    near->set_timeout(30s);
+    far.set_timeout(30s);
+  }
+  ~KeptSplice() { (void)::eventfd_write(stop.get(), 1); }
+
+  UniqueFd stop{::eventfd(0, EFD_CLOEXEC)};
+  StreamSocket kept;
+  std::optional<Channel> near;
+  Channel far;
+  std::future<SpliceTotals> totals;
+};
+
+TEST(KeptChannel, its_connection_outlives_it_and_carries_nothing_that_followed_a_close_mark) {
+  KeptSplice ends;
+  ends.near->queue(Type::data, "CCC");
+  ends.near->queue_frames("CPOST /peer/drain HTTP/1.1\r\n\r\n");
+  ASSERT_TRUE(ends.near->flush());
+  EXPECT_EQ(ends.far.receive().value().body, "CCC");
+  EXPECT_EQ(ends.far.receive().error().code(), Errc::node_unreachable);
+  const StreamSocket released = std::move(ends.far).release(30s);
+  ASSERT_TRUE(released);
+  EXPECT_EQ(ends.near->receive().error().code(), Errc::node_unreachable);
+  EXPECT_EQ(ends.totals.get().from_first, 3 + ChannelFrame::head_size);
+  ASSERT_TRUE(ends.kept);
+  EXPECT_FALSE(released.is_readable());
+  EXPECT_EQ(ends.kept.write("next"), 4);
+  EXPECT_TRUE(released.is_readable());
+}
+
+TEST(KeptChannel, a_sender_that_breaks_off_within_a_frame_costs_the_connection) {
+  KeptSplice ends;
+  ends.near->queue_frames(std::string_view("D\0\0\0\5abcd", 9));
+  ASSERT_TRUE(ends.near->flush());
+  ends.near.reset();
+  EXPECT_EQ(ends.far.receive().error().code(), Errc::node_unreachable)
+      << "a mark would have completed the frame";
+  EXPECT_FALSE(std::move(ends.far).release(30s));
+  ends.totals.wait();
+  EXPECT_FALSE(ends.kept);
+}
+
+TEST(CloseMarkFinder, finds_the_mark_after_the_last_frame_however_the_bytes_are_cut) {
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    std::mt19937 random(seed);
+    std::string wire;
+    for (auto count = random() % 6; count > 0; --count)
+      append_channel_frame(wire, Type::data,
+                           std::string(random() % 3 * channel_close_mark, channel_close_mark));
+    const std::size_t expected = wire.size();
+    wire += "CD";
+    CloseMarkFinder finder;
+    std::size_t found = 0;
+    while (true) {
+      const std::string_view piece = std::string_view(wire).substr(found, 1 + (random() % 40));
+      const std::size_t count = finder.before_mark(piece);
+      found += count;
+      if (count < piece.size() || piece.empty()) break;
+    }
+    EXPECT_EQ(found, expected) << "seed " << seed;
+  }
+}
+
 TEST(ChannelFrame, an_unknown_type_and_an_excessive_length_are_refused_from_the_head_alone) {
   EXPECT_FALSE(parse_channel_frame(std::string_view("Z\0\0\0\0", 5)));
   EXPECT_FALSE(parse_channel_frame(std::string_view("D\0\x10\0\1", 5)));

@@ -3,9 +3,11 @@
 #include <array>
 #include <cerrno>
 #include <memory>
+#include <optional>
 
 #include <poll.h>
 
+#include "channel/channel_frame.hpp"
 #include "channel/tcp_state.hpp"
 #include "channel/websocket.hpp"
 
@@ -42,6 +44,13 @@ class SpliceDirection {
   [[nodiscard]] bool is_done() const { return is_done_; }
   [[nodiscard]] std::uint64_t total() const { return total_; }
 
+  /// Gives away the socket that this direction reads, if the channel has ended on it with both marks.
+  void release_source(const SpliceDirection& opposite) {
+    if (!from_.reuse || !after_mark_ || !opposite.sends_mark_ || opposite.is_output_broken_) return;
+    from_.socket.end_bulk();
+    from_.reuse(std::move(from_.socket), *std::move(after_mark_));
+  }
+
  private:
   bool read() {
     std::size_t filled = 0;
@@ -61,6 +70,7 @@ class SpliceDirection {
       if (!decoder_.feed(bytes, converted_)) has_input_ended_ = true;
       bytes = converted_;
     }
+    if (from_.reuse || to_.reuse) bytes = cut_at_mark(bytes);
     total_ += bytes.size();
     if (is_output_broken_) {
       discarded_ += bytes.size();
@@ -70,6 +80,16 @@ class SpliceDirection {
     if (to_.is_websocket && !bytes.empty())
       bytes = converted_ = websocket_frame(WebSocketOpcode::binary, bytes);
     unsent_ = bytes;
+  }
+
+  /// Also if the sender's connection is not kept: the receiver would take what follows for this node's own HTTP request.
+  std::string_view cut_at_mark(std::string_view bytes) {
+    const std::size_t count = frames_.before_mark(bytes);
+    if (count < bytes.size()) {
+      after_mark_ = bytes.substr(count + 1);
+      has_input_ended_ = true;
+    }
+    return bytes.substr(0, count);
   }
 
   bool write() {
@@ -84,7 +104,12 @@ class SpliceDirection {
   }
 
   void finish() {
+    if (to_.reuse && frames_.is_between_frames() && !is_output_broken_ && !std::exchange(sends_mark_, true)) {
+      unsent_ = {&channel_close_mark, 1};
+      return;
+    }
     is_done_ = true;
+    if (sends_mark_) return;
     if (to_.is_websocket) (void)to_.socket.write(websocket_frame(WebSocketOpcode::close, {}));
     to_.socket.shut_down_output();
   }
@@ -94,8 +119,10 @@ class SpliceDirection {
   WebSocketDecoder decoder_;
   std::string converted_;
   std::string_view unsent_;
+  CloseMarkFinder frames_;
+  std::optional<std::string> after_mark_;  // set when the mark has been read
   std::uint64_t total_ = 0, discarded_ = 0;
-  bool has_input_ended_ = false, is_output_broken_ = false, is_done_ = false;
+  bool has_input_ended_ = false, is_output_broken_ = false, sends_mark_ = false, is_done_ = false;
 };
 
 /// A socket for which nothing is wanted is left out, because poll would report its hang-up again and again.
@@ -118,7 +145,11 @@ SpliceTotals splice_sockets(SpliceEnd first, SpliceEnd second, int stop) {
   SpliceDirection forth(first, second), back(second, first);
   while (true) {
     const bool has_moved_forth = forth.step(back), has_moved_back = back.step(forth);
-    if (forth.is_done() && back.is_done()) break;
+    if (forth.is_done() && back.is_done()) {
+      forth.release_source(back);
+      back.release_source(forth);
+      break;
+    }
     std::array<pollfd, 3> watched{
         {watch_socket(first, forth, back), watch_socket(second, back, forth), {stop, POLLIN, 0}}};
     const bool has_moved = has_moved_forth || has_moved_back;

@@ -2,6 +2,9 @@
 // while the other takes what it has, so a slow reader slows the writer down. When one closes, the other gets what was
 // read from it, and is closed too.
 //
+// An end with `reuse` is not closed. The close mark (channel_frame.hpp) then ends each direction, so the relay follows the
+// lengths of the frames.
+//
 // Threads: any; it blocks.
 // Limits:  one buffer of 256 KiB for each direction, and two more for each socket with TLS.
 #pragma once
@@ -9,7 +12,7 @@
 #include <cstdint>
 #include <string>
 
-#include "net/stream_socket.hpp"
+#include "net/http_server.hpp"
 
 namespace p2p {
 
@@ -17,6 +20,7 @@ struct SpliceEnd {
   StreamSocket socket;
   std::string read{};         ///< bytes already read from it
   bool is_websocket = false;  ///< the bytes travel in WebSocket messages, and this is the server's side
+  ConnectionReuse reuse{};    ///< gets the socket if the close mark has passed it in both directions
 };
 
 struct SpliceTotals {

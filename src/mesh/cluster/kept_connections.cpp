@@ -26,7 +26,7 @@ StreamSocket KeptConnections::take(const std::string& node, std::string_view ins
       kept.instance == instance && kept.endpoint == server.endpoint && kept.tls == server.tls && !server.dial;
   const bool is_accepted = loop_.clock().wall() < certificate.valid_until &&
                            (!server.check_server || server.check_server(certificate));
-  return is_same && is_accepted ? std::move(kept.socket) : StreamSocket();
+  return is_same && is_accepted && !kept.socket.is_readable() ? std::move(kept.socket) : StreamSocket();
 }
 
 void KeptConnections::clear() {

@@ -17,7 +17,8 @@ namespace p2p {
 
 class KeptConnections {
  public:
-  static constexpr std::size_t max_connections = 16;
+  /// Each costs a descriptor and about 30 KiB.
+  static constexpr std::size_t max_connections = 256;
   /// Shorter than the default of `http.idle_timeout`, after which the other node closes the connection.
   static constexpr std::chrono::seconds idle_limit{55};
 

@@ -105,7 +105,9 @@ void PeerHttpClient::connect(PeerHttpRequest request, ConnectCallback done) {
       return done(
           fail(Errc::unauthenticated, "the node at the address of " + node +
                                           " could not prove its identity: " + proven.error().message()));
-    done(Connection{std::move(response->socket), signed_request.instance, std::move(response->body)});
+    const bool is_kept = !HttpResponseHead{101, response->fields}.field(keep_connection_header).empty();
+    done(Connection{std::move(response->socket), signed_request.instance, std::move(response->body),
+                    is_kept ? signed_request.keep : nullptr});
   };
   start(std::move(request), std::move(callback));
 }
@@ -157,6 +159,8 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
   pending.to = member->endpoint;
   pending.token = *token;
   pending.done = std::move(done);
+  const bool keeps_connection = request.keeps_connection && server.tls != nullptr;
+  if (keeps_connection && is_link) pending.keep = keep_later(*member, server);
   auto finish = [this, key, server, instance = pending.instance](Result<HttpFetchResponse> response) {
     if (!response && is_date_error(response.error()))
       return compare_clocks(key, server, std::move(response.error()));
@@ -173,9 +177,20 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
                   .upgrade = std::move(request.upgrade),
                   .body_limit = request.body_limit,
                   .timeout = request.timeout,
-                  .keeps_connection = request.keeps_connection && server.tls != nullptr},
+                  .keeps_connection = keeps_connection},
                  std::move(finish),
                  request.keeps_connection ? kept_.take(key.first, pending.instance, server) : StreamSocket());
+}
+
+/// Bytes that the other node has sent ahead of a request would be taken for its response.
+ConnectionReuse PeerHttpClient::keep_later(const ClusterMember& member, const ServerAddress& server) {
+  const auto keep = [this, alive = alive_, node = member.id, instance = std::string(member.tag("inst")),
+                     server](StreamSocket socket) {
+    if (*alive) kept_.keep(node, instance, server, std::move(socket));
+  };
+  return [&loop = loop_, keep](StreamSocket socket, const std::string& read) {
+    if (read.empty()) loop.post([keep, socket = std::move(socket)]() mutable { keep(std::move(socket)); });
+  };
 }
 
 void PeerHttpClient::compare_clocks(const Key& key, const ServerAddress& server, Error error) {

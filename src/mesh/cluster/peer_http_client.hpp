@@ -25,6 +25,7 @@
 #include "cluster/cluster_view.hpp"
 #include "cluster/kept_connections.hpp"
 #include "net/http_fetch.hpp"
+#include "net/http_server.hpp"
 #include "net/loop.hpp"
 
 namespace p2p {
@@ -84,8 +85,9 @@ class PeerHttpClient {
 
   struct Connection {
     StreamSocket socket;
-    std::string instance;  ///< identifies one start of the node
-    std::string read;      ///< bytes already received
+    std::string instance;     ///< identifies one start of the node
+    std::string read;         ///< bytes already received
+    ConnectionReuse reuse{};  ///< as in RawConnection
   };
   using ConnectCallback = std::move_only_function<void(Result<Connection>)>;
   /// Like `send`, for a connection upgraded to `request.upgrade`. The identity of the other node is verified.
@@ -103,8 +105,9 @@ class PeerHttpClient {
  private:
   using Key = std::pair<std::string, std::string>;  // node, purpose
   struct SignedRequest {
-    std::string instance;  // of the node when the request was sent
-    std::string token;     // of the request
+    std::string instance;    // of the node when the request was sent
+    std::string token;       // of the request
+    ConnectionReuse keep{};  // null: the request has not asked to keep its connection
   };
   using ResponseCallback = std::move_only_function<void(Result<HttpFetchResponse>, const SignedRequest&)>;
   struct PendingRequest : SignedRequest {
@@ -114,6 +117,7 @@ class PeerHttpClient {
   };
 
   void start(PeerHttpRequest request, ResponseCallback done);
+  [[nodiscard]] ConnectionReuse keep_later(const ClusterMember& member, const ServerAddress& server);
   void fail_later(ResponseCallback done, Error why);
   void end_lost(const std::function<bool(const std::string& node, const PendingRequest&)>& is_lost,
                 const char* why);

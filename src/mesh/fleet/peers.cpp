@@ -73,16 +73,19 @@ void Peers::request_at(const ServerAddress& address, const PeerRoute& route, con
 
 void Peers::connect(const PeerRoute& route, PeerMessage message, ConnectionDone done) {
   HttpFetchRequest http = http_request(route, message);
-  network_.connect({.node = std::move(message.node),
-                    .purpose = std::to_string(++requests_),
-                    .target = std::move(http.target),
-                    .json = std::move(http.json),
-                    .upgrade = std::string(channel_protocol),
-                    .timeout = http.timeout},
-                   [done = std::move(done)](Result<PeerHttpClient::Connection> connection) mutable {
-                     if (!connection) return done(fail(std::move(connection.error())));
-                     done(RawConnection{std::move(connection->socket), {}, std::move(connection->read)});
-                   });
+  network_.connect(
+      {.node = std::move(message.node),
+       .purpose = std::to_string(++requests_),
+       .target = std::move(http.target),
+       .json = std::move(http.json),
+       .upgrade = std::string(channel_protocol),
+       .timeout = http.timeout,
+       .keeps_connection = route.keeps_connection},
+      [done = std::move(done)](Result<PeerHttpClient::Connection> connection) mutable {
+        if (!connection) return done(fail(std::move(connection.error())));
+        done(RawConnection{
+            std::move(connection->socket), {}, std::move(connection->read), std::move(connection->reuse)});
+      });
 }
 
 void Peers::call_all(BroadcastOptions options, std::vector<std::string> nodes, BroadcastOrigin origin,

@@ -46,7 +46,8 @@ struct PeerRoute {
   std::size_t max_response = std::size_t{1024} * 1024;
   json::Limits response_limits{};
   std::chrono::milliseconds timeout{5000};
-  /// For frequent requests that may safely arrive twice: their connection stays open for the next one.
+  /// For frequent requests that may safely arrive twice: their connection stays open for the next one. That of a channel
+  /// does so if the relay gets its `reuse`.
   bool keeps_connection = false;
 };
 

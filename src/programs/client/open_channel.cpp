@@ -7,6 +7,7 @@
 #include "client/response_error.hpp"
 #include "net/http_client_connection.hpp"
 #include "net/http_fetch.hpp"
+#include "net/http_server.hpp"
 
 namespace p2p {
 namespace {
@@ -30,7 +31,8 @@ Result<HttpFetchResponse> request_channel(const ChannelAccess& access, const std
        .bearer = token,
        .upgrade = "p2p-channel/1",
        .headers = headers,
-       .timeout = time_to_open},
+       .timeout = time_to_open,
+       .keeps_connection = to.keeps_connection},
       [&](Result<HttpFetchResponse> received) {
         response = std::move(received);
         loop.stop();
@@ -52,9 +54,10 @@ Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& 
   if (!response) return fail(response.error());
   if (response->status == 101) {
     detect_dead_peer(response->socket);
-    Channel channel(std::move(response->socket), std::move(response->body));
-    if (HttpResponseHead{101, response->fields}.field(first_frames_header).empty())
-      channel.queue_frames(to.first_frames);
+    const HttpResponseHead head{101, response->fields};
+    Channel channel(std::move(response->socket), std::move(response->body),
+                    !head.field(keep_connection_header).empty());
+    if (head.field(first_frames_header).empty()) channel.queue_frames(to.first_frames);
     return channel;
   }
   const Result<Value> refusal = parse_response(

@@ -31,6 +31,7 @@ struct ChannelAddress {
   /// Sent with the request, which saves a round trip; at most `max_first_frames`. They may take effect although opening fails
   /// with node_unreachable or timeout.
   std::string first_frames{};
+  bool keeps_connection = false;  ///< asks for a connection that Channel::release can return
 };
 
 /// Gives the node's error when it refuses, and node_unreachable or timeout when there is no response within 30 s.

@@ -4,14 +4,15 @@
 namespace p2p {
 namespace {
 
-void accept_peer(const Peers::Acceptor& acceptor, const PeerCall& call, ApiContext& api,
-                 const Request& request, HttpExchange& exchange) {
+void accept_peer(const Peers::Handled& handled, const PeerCall& call, ApiContext& api, const Request& request,
+                 HttpExchange& exchange) {
   const Result<std::string> proof = api.settings.prove_identity(request);
   if (!proof) return respond_error(api, request, exchange, proof.error());
   std::string headers =
       "Upgrade: " + std::string(Peers::channel_protocol) + "\r\nConnection: Upgrade\r\n" + *proof;
-  acceptor(call, [&api, &exchange, headers = std::move(headers),
-                  copy = copy_request(request)](Result<RawConnectionHandler> take) {
+  if (handled.route.keeps_connection) headers += keep_connection_line(request.http);
+  handled.acceptor(call, [&api, &exchange, headers = std::move(headers),
+                          copy = copy_request(request)](Result<RawConnectionHandler> take) {
     const Request& accepted = **copy;
     if (!take) return respond_error(api, accepted, exchange, take.error());
     record_response(api, accepted.route, 101, accepted.trace, accepted.route->pattern, accepted.started);
@@ -30,7 +31,7 @@ void serve_peer(const Peers::Handled& handled, ApiContext& api, const Request& r
                       .serial = request.http.tls == nullptr ? std::string_view() : request.http.tls->serial,
                       .event = make_audit_event(request, {}, {}),
                       .is_relayed = request.http.relayed != Relayed::no};
-  if (handled.acceptor) return accept_peer(handled.acceptor, call, api, request, exchange);
+  if (handled.acceptor) return accept_peer(handled, call, api, request, exchange);
   const std::string_view type = handled.route.content_type;
   if (type.empty()) return handled.handler(call, responder(api, request, exchange));
   handled.handler(call, [&api, &exchange, type, copy = copy_request(request)](const Result<Value>& text) {

@@ -11,7 +11,7 @@
 #include "net/impl/http_exchange.hpp"
 
 namespace p2p {
-HttpConnection::HttpConnection(std::shared_ptr<HttpServerContext> context, UniqueFd socket,
+HttpConnection::HttpConnection(std::shared_ptr<HttpServerContext> context, StreamSocket socket,
                                const Endpoint& client, const Endpoint& server)
     : context_(std::move(context)),
       socket_(std::move(socket)),
@@ -200,6 +200,36 @@ void HttpConnection::detach(RawConnectionHandler take) {
   no_more_requests_ = true;
   const auto self = context_->remove(*this, counted_as);
   take(std::move(leaving));
+}
+
+/// The new connection has the origin of this one, and so the same rights and limits.
+ConnectionReuse HttpConnection::reuse_later() const {
+  const auto adopt = [weak = std::weak_ptr(context_), client = client_, server = server_, kind = relayed,
+                      counted = counted_as](StreamSocket socket, std::string_view read) {
+    const auto context = weak.lock();
+    if (context == nullptr || context->draining) return;
+    if (!context->limiter->limit_reached(counted, context->limits).empty()) return;
+    const auto connection = std::make_shared<HttpConnection>(context, std::move(socket), client, server);
+    connection->relayed = kind;
+    connection->counted_as = counted;
+    if (connection->start()) connection->resume(read);
+  };
+  return [&loop = context_->loop, adopt](StreamSocket socket, std::string read) {
+    loop.post([adopt, socket = std::move(socket), read = std::move(read)]() mutable {
+      adopt(std::move(socket), read);
+    });
+  };
+}
+
+void HttpConnection::resume(std::string_view read) {
+  protocol_known_ = true;
+  while (!read.empty()) {
+    const std::span<char> room = reader_.prepare();
+    const std::size_t count = read.copy(room.data(), room.size());
+    reader_.commit(count);
+    read.remove_prefix(count);
+  }
+  pump();
 }
 
 HttpRequest HttpConnection::request() const {

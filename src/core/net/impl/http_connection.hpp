@@ -19,7 +19,7 @@ namespace p2p {
 
 class HttpConnection final : public PollListener, public std::enable_shared_from_this<HttpConnection> {
  public:
-  HttpConnection(std::shared_ptr<HttpServerContext> context, UniqueFd socket, const Endpoint& client,
+  HttpConnection(std::shared_ptr<HttpServerContext> context, StreamSocket socket, const Endpoint& client,
                  const Endpoint& server);
   HttpConnection(const HttpConnection&) = delete;
   HttpConnection& operator=(const HttpConnection&) = delete;
@@ -65,6 +65,8 @@ class HttpConnection final : public PollListener, public std::enable_shared_from
   void refuse_for_memory(Exchange& exchange);
   void handle_non_http();
   void detach(RawConnectionHandler take);
+  [[nodiscard]] ConnectionReuse reuse_later() const;
+  void resume(std::string_view read);
   void update_body_limit();
   void send_continue();
   void refuse(const HttpRefusal& refusal);

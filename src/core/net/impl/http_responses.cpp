@@ -97,7 +97,12 @@ void HttpConnection::upgrade(Exchange& exchange, std::string_view headers, RawCo
                              .close = true});
   }
   output_.append("HTTP/1.1 101 Switching Protocols\r\n").append(headers).append("\r\n");
-  upgrade_ = std::move(take);
+  upgrade_ = [take = std::move(take), reuse = headers.contains(keep_connection_header)
+                                                  ? reuse_later()
+                                                  : nullptr](RawConnection connection) mutable {
+    connection.reuse = std::move(reuse);
+    take(std::move(connection));
+  };
   no_more_requests_ = true;
   finish(exchange);
 }

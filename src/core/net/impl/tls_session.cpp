@@ -183,6 +183,9 @@ const TlsPeer* StreamSocket::read_tls_peer() const { return tls_->peer(); }
 void StreamSocket::expect_bulk() {
   if (tls_ != nullptr) tls_->begin_bulk();
 }
+void StreamSocket::end_bulk() noexcept {
+  if (tls_ != nullptr) tls_->end_bulk();
+}
 int StreamSocket::handshake() { return tls_->handshake(); }
 bool StreamSocket::waits_for_output() const noexcept { return tls_ != nullptr && tls_->waits_for_output(); }
 

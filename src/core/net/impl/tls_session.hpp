@@ -38,6 +38,7 @@ class StreamSocket::Tls {
   [[nodiscard]] std::ptrdiff_t write(std::string_view bytes);
   [[nodiscard]] int handshake();
   void begin_bulk() { wire_.begin_bulk(); }
+  void end_bulk() noexcept { wire_.end_bulk(); }
   /// Tells the other end that nothing more follows.
   void close() noexcept;
   void close_silently() noexcept { is_usable_ = false; }

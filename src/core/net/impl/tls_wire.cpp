@@ -59,6 +59,12 @@ void TlsWire::begin_bulk() {
   input_ = std::make_unique_for_overwrite<char[]>(batch_bytes);
 }
 
+void TlsWire::end_bulk() noexcept {
+  if (has_input() || !collected_.empty()) return;
+  input_.reset();
+  std::string().swap(collected_);
+}
+
 std::ptrdiff_t TlsWire::read(std::span<char> room) {
   if (!is_bulk()) return ::recv(fd_, room.data(), room.size(), MSG_DONTWAIT);
   if (unread_.empty()) {

@@ -30,6 +30,7 @@ class TlsWire {
   [[nodiscard]] std::ptrdiff_t write(std::string_view bytes);
 
   void begin_bulk();
+  void end_bulk() noexcept;
   [[nodiscard]] bool is_bulk() const noexcept { return input_ != nullptr; }
   [[nodiscard]] bool has_input() const noexcept { return !unread_.empty(); }
   /// While this is on, `write` only collects the bytes for `send_collected`.

@@ -27,6 +27,8 @@ constexpr std::uint64_t min_passed_on_copy = std::uint64_t{4} << 20;
 constexpr std::chrono::milliseconds copy_progress_interval{200};
 /// The relay is checked again after so long, because a long copy outlasts a token, and perhaps the coordinator.
 constexpr std::chrono::seconds relay_check_interval{2};
+/// A finished copy waits so long for the end of its channel, after which its connection can serve the next node.
+constexpr std::chrono::seconds close_mark_time{2};
 constexpr std::string_view older_copy_hint =
     "the node or the coordinator runs an earlier release; upgrade it, or copy without this option or ~USER";
 
@@ -109,16 +111,21 @@ class CopyRun {
       }
       if (std::exchange(is_unchecked_, false))
         if (auto checked = check_after_refusal(finished); !checked) return checked;
-      running_.remove_if([&](const Running& each) { return each.is_done && collect(each, spread); });
+      running_.remove_if([&](Running& each) { return each.is_done && collect(each, spread); });
       report_.show_progress();
     }
   }
 
  private:
+  struct IdleConnection {
+    std::string address;
+    StreamSocket socket;
+  };
   struct Running {
     CopySpread::Step step;
     Result<void> copied;
     bool is_refused = false;  // its channel was not opened
+    IdleConnection used;      // afterwards
     std::atomic<bool> is_done = false;
     std::jthread thread;
   };
@@ -145,11 +152,12 @@ class CopyRun {
     return {};
   }
 
-  bool collect(const Running& done, CopySpread& spread) {
+  bool collect(Running& done, CopySpread& spread) {
     const bool was_stopped = !done.copied && done.copied.error().code() == Errc::cancelled;
     const CopyReport::Outcome outcome =
         report_.finish_node(done.step.node, was_stopped && stopped_ ? fail(*stopped_) : done.copied);
     if (!done.copied && !nodes_[done.step.node].is_off) relay_.reset();
+    if (done.used.socket) idle_.push_back(std::move(done.used));
     has_failure_ = has_failure_ || outcome.has_failed;
     spread.finish(done.step, !outcome.has_failed && !nodes_[done.step.node].is_relay, outcome.used_source);
     return true;
@@ -168,8 +176,17 @@ class CopyRun {
     return access;
   }
 
+  StreamSocket take_idle(const std::string& address) {
+    std::erase_if(idle_, [&](const IdleConnection& each) { return each.address != address; });
+    if (idle_.empty()) return {};
+    StreamSocket socket = std::move(idle_.back().socket);
+    idle_.pop_back();
+    return socket;
+  }
+
   void start(const CopySpread::Step& step, int finished, Result<ChannelAccess> access,
              StreamSocket kept = {}) {
+    if (access && !kept) kept = take_idle(access->address);
     Running& added = running_.emplace_back();
     added.step = step;
     added.thread =
@@ -189,8 +206,11 @@ class CopyRun {
     report_.set_source(step.node, request.source);
     TreeOffers offers(plan_.sources);
     const std::string frames = step.source ? "" : offers.first_frames();  // they must not be repeated below
-    Result<Channel> channel =
-        open_channel(access, {node, "files", user_, request.to_value(), frames}, std::move(kept));
+    const std::size_t at_once =
+        std::min(CopySpread::max_running, plan_.batch > 0 ? plan_.batch : nodes_.size());
+    const bool has_successor = step.node + at_once < nodes_.size();
+    Result<Channel> channel = open_channel(
+        access, {node, "files", user_, request.to_value(), frames, has_successor}, std::move(kept));
     if (!channel && step.source) {
       const std::string why = channel.error().message();
       request.source.clear();
@@ -210,7 +230,9 @@ class CopyRun {
     Result<void> copied = watch_.during(access, *channel, [&] {
       return transfer(*channel, node, offers, !request.source.empty(), listener);
     });
-    return copied ? copied : fail(with_unknown_changes(copied.error()));
+    if (!copied) return fail(with_unknown_changes(copied.error()));
+    running.used = {access.address, std::move(*channel).release(close_mark_time)};
+    return {};
   }
 
   [[nodiscard]] Error with_unknown_changes(const Error& error) const {
@@ -259,6 +281,7 @@ class CopyRun {
   std::optional<Error>
       unreachable_;  // no coordinator responds, so the remaining nodes do not each wait for one
   ChannelWatch watch_{cli_.clock};
+  std::vector<IdleConnection> idle_;
   std::list<Running> running_;
 };
 
