@@ -1,6 +1,7 @@
 #include "service_layer/lists/node_pages.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 #include "fleet/peers.hpp"
 #include "service_layer/node_view.hpp"
@@ -8,9 +9,12 @@
 namespace p2p {
 namespace {
 
-Value matching_rows(Value rows, NodeFilter filter) {
-  filter.resolve(rows);
-  std::erase_if(rows.make_array(), [&](const Value& row) { return !filter.matches(row); });
+/// `all`: of NodeView::cluster_nodes. It resolves the filter.
+Array matching_rows(const Value& all, NodeFilter& filter) {
+  filter.resolve(all["nodes"]);
+  Array rows;
+  std::ranges::copy_if(all["nodes"].as_array(), std::back_inserter(rows),
+                       [&](const Value& row) { return filter.matches(row); });
   return rows;
 }
 
@@ -43,11 +47,10 @@ Result<Value> with_role_counts(Result<Value> page, const Value& counts) {
 
 }  // namespace
 
-Result<Value> NodePages::page(const NodeView& node, const ListQuery& list, const NodeFilter& filter,
-                              Instant now) {
+Result<Value> NodePages::page(const NodeView& node, const ListQuery& list, NodeFilter filter, Instant now) {
   if (node.peers().machines()->members().size() <= ListQuery::max_limit) {
     const Value all = node.cluster_nodes();
-    return with_role_counts(list.page(matching_rows(all["nodes"], filter)), all);
+    return with_role_counts(list.page(matching_rows(all, filter)), all);
   }
   std::erase_if(orders_, [&](const Order& each) {
     return now >= each.expires || (list.is_first_page() && each.query == list.digest());
@@ -55,14 +58,17 @@ Result<Value> NodePages::page(const NodeView& node, const ListQuery& list, const
   auto order = std::ranges::find(orders_, list.digest(), &Order::query);
   if (order == orders_.end()) {
     if (orders_.size() == max_orders) orders_.pop_front();
-    const bool needs_rows = !filter.selector().empty() || list.searches_or_sorts();
-    order = orders_.insert(
-        orders_.end(), {list.digest(), now + order_lifetime,
-                        needs_rows ? list.keys_in_order(matching_rows(node.cluster_nodes()["nodes"], filter))
-                                   : all_ids(node.peers())});
+    std::vector<std::string> ids = !filter.selector().empty() || list.searches_or_sorts()
+                                       ? list.keys_in_order(matching_rows(node.cluster_nodes(), filter))
+                                       : all_ids(node.peers());
+    order = orders_.insert(orders_.end(),
+                           {list.digest(), now + order_lifetime, std::move(filter), std::move(ids)});
   }
-  return with_role_counts(list.page_of_keys(order->ids, std::bind_front(&listed_row, std::cref(node))),
-                          node.cluster_status());
+  const auto current_row = [&](const std::string& id) {
+    Value row = listed_row(node, id);
+    return !row.is_null() && order->filter.matches(row) ? std::move(row) : Value();
+  };
+  return with_role_counts(list.page_of_keys(order->ids, current_row), node.cluster_status());
 }
 
 }  // namespace p2p

@@ -17,18 +17,19 @@ namespace p2p {
 
 class NodePages {
  public:
-  /// A later page may list a machine that no longer matches, or lack one that does now, for so long.
+  /// For so long, later pages lack the machines that have begun to match since the first page.
   static constexpr std::chrono::seconds order_lifetime{5};
   /// Each holds the ids of its machines.
   static constexpr std::size_t max_orders = 4;
 
-  [[nodiscard]] Result<Value> page(const NodeView& node, const ListQuery& list, const NodeFilter& filter,
+  [[nodiscard]] Result<Value> page(const NodeView& node, const ListQuery& list, NodeFilter filter,
                                    Instant now);
 
  private:
   struct Order {
     std::string query;
     Instant expires;
+    NodeFilter filter;  // resolved
     std::vector<std::string> ids;
   };
 
