@@ -44,8 +44,9 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
     if (!request.bearer.empty()) request_ += "Authorization: Bearer " + request.bearer + "\r\n";
     request_ += request.headers;
     if (!request.upgrade.empty() && keeps_connection_)
-      request_ += fmt::format("{}: 1\r\n", keep_connection_header);
-    if (!request.upgrade.empty())
+      request_ += fmt::format("Connection: Upgrade, {0}\r\n{0}: 1\r\nUpgrade: {1}\r\n",
+                              keep_connection_header, request.upgrade);
+    else if (!request.upgrade.empty())
       request_ += "Connection: Upgrade\r\nUpgrade: " + request.upgrade + "\r\n";
     else if (!is_connect_ && !keeps_connection_)
       request_ += "Connection: close\r\n";

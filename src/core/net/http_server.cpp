@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "base/forwarding_header.hpp"
 #include "base/returned_memory.hpp"
 #include "net/impl/http_connection.hpp"
 #include "net/impl/listener.hpp"
@@ -31,11 +32,11 @@ ClientName HttpRequest::client_name() const {
   return {*client, local_peer == nullptr ? std::nullopt : std::optional(*local_peer)};
 }
 
+/// Proxies write their own Connection header, so one that adds no other header is noticed too.
 std::string keep_connection_line(const HttpRequest& request) {
-  const auto has = [&request](std::string_view name) { return request.has_header(name); };
-  const bool is_proxied =
-      std::ranges::any_of(std::array{"forwarded", "via", "x-forwarded-for", "x-real-ip"}, has);
-  if (request.tls == nullptr || is_proxied || !has(keep_connection_header)) return {};
+  const bool is_proxied = std::ranges::any_of(request.fields, &is_forwarding_header, &HttpField::name) ||
+                          !lower_case(request.header("connection")).contains(keep_connection_header);
+  if (request.tls == nullptr || is_proxied || !request.has_header(keep_connection_header)) return {};
   return fmt::format("{}: 1\r\n", keep_connection_header);
 }
 

@@ -111,5 +111,20 @@ TEST_F(HttpUpgradeTest, a_refused_upgrade_returns_a_response_without_a_socket) {
   EXPECT_FALSE(response->socket);
 }
 
+TEST(HttpUpgrade, a_connection_is_kept_only_with_tls_and_without_a_proxy) {
+  const TlsPeer tls;
+  const auto is_kept = [](const TlsPeer* peer, const std::vector<HttpField>& fields) {
+    HttpRequest request;
+    request.tls = peer;
+    request.fields = fields;
+    return !keep_connection_line(request).empty();
+  };
+  const HttpField keep{"X-P2P-Keep-Connection", "1"}, named{"Connection", "Upgrade, X-P2P-Keep-Connection"};
+  EXPECT_TRUE(is_kept(&tls, {keep, named}));
+  EXPECT_FALSE(is_kept(nullptr, {keep, named}));
+  EXPECT_FALSE(is_kept(&tls, {keep, {"Connection", "upgrade"}}));
+  EXPECT_FALSE(is_kept(&tls, {keep, named, {"X-Forwarded-Proto", "https"}}));
+}
+
 }  // namespace
 }  // namespace p2p::test

@@ -14,7 +14,8 @@ class FilesFeature final : public Feature {
     node.channels.add({.name = "files",
                        .open = std::bind_front(&FilesFeature::open, this),
                        .prepare = std::bind_front(&FilesFeature::add_ticket, this),
-                       .admit = std::bind_front(&FilesFeature::admit, this)});
+                       .admit = std::bind_front(&FilesFeature::admit, this),
+                       .may_open_twice = true});
   }
 
   void begin_stop() override { links_.close_all(); }

@@ -94,7 +94,8 @@ void OpenChannels::reach(Number number) {
 
 void OpenChannels::pass_on(Number number, const Opening& opening) {
   const ChannelRequest& request = opening.request;
-  if (auto checked = check_other_node(node_, request.node, *node_.channels.find(opening.kind)); !checked)
+  const ChannelKind& kind = *node_.channels.find(opening.kind);
+  if (auto checked = check_other_node(node_, request.node, kind); !checked)
     return close(number, checked.error());
   Value body{{"kind", opening.kind},
              {"id", request.id},
@@ -103,7 +104,9 @@ void OpenChannels::pass_on(Number number, const Opening& opening) {
              {"actor", forwarded_actor(*request.caller)}};
   if (const auto& credential = request.caller->credential) body.set("credential", credential->to_value());
   if (request.is_by_rule()) body.set("user_id", request.caller->user_id);
-  node_.peers.connect(channel_route, {.node = request.node, .body = std::move(body)},
+  PeerRoute route = channel_route;
+  route.keeps_connection = kind.may_open_twice;
+  node_.peers.connect(route, {.node = request.node, .body = std::move(body)},
                       [this, number](Result<RawConnection> connection) {
                         if (!connection) return close(number, connection.error());
                         on_reached(number, {.socket = std::move(connection->socket),

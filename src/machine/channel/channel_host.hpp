@@ -58,6 +58,8 @@ struct ChannelKind {
   /// may open this kind.
   std::function<Result<CallerPtr>(const ChannelRequest& request)> admit{};
   int protocol_level = 4;  ///< from which nodes have this kind
+  /// Opening has no effect by itself, so it may use a kept connection to its node, and is repeated if that turns out broken.
+  bool may_open_twice = false;
 };
 
 class ChannelHost {

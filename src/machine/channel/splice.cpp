@@ -35,23 +35,28 @@ class SpliceDirection {
     if (unsent_.empty() && !opposite.decoder_.pong().empty())
       unsent_ = converted_ = std::exchange(opposite.decoder_.pong(), {});
     if (!unsent_.empty()) has_moved |= write();
-    if (has_input_ended_ && unsent_.empty() && !is_done_) finish();
+    if (has_input_ended_ && unsent_.empty() && state_ == State::open) end_output();
+    if (unsent_.empty() && state_ == State::marking)
+      state_ = is_output_broken_ ? State::closed : State::marked;
     return has_moved;
   }
 
   [[nodiscard]] bool wants_input() const { return unsent_.empty() && !has_input_ended_; }
   [[nodiscard]] bool wants_output() const { return !unsent_.empty(); }
-  [[nodiscard]] bool is_done() const { return is_done_; }
+  [[nodiscard]] bool is_done() const { return state_ == State::marked || state_ == State::closed; }
   [[nodiscard]] std::uint64_t total() const { return total_; }
 
   /// Gives away the socket that this direction reads, if the channel has ended on it with both marks.
   void release_source(const SpliceDirection& opposite) {
-    if (!from_.reuse || !after_mark_ || !opposite.sends_mark_ || opposite.is_output_broken_) return;
+    if (!from_.reuse || !after_mark_ || opposite.state_ != State::marked) return;
     from_.socket.end_bulk();
     from_.reuse(std::move(from_.socket), *std::move(after_mark_));
   }
 
  private:
+  /// Of the output.
+  enum class State : std::uint8_t { open, marking, marked, closed };
+
   bool read() {
     std::size_t filled = 0;
     do {  // TLS returns one record at a time
@@ -103,13 +108,13 @@ class SpliceDirection {
     return unsent_.size() < before;
   }
 
-  void finish() {
-    if (to_.reuse && frames_.is_between_frames() && !is_output_broken_ && !std::exchange(sends_mark_, true)) {
+  void end_output() {
+    if (to_.reuse && frames_.is_between_frames() && !is_output_broken_) {
+      state_ = State::marking;
       unsent_ = {&channel_close_mark, 1};
       return;
     }
-    is_done_ = true;
-    if (sends_mark_) return;
+    state_ = State::closed;
     if (to_.is_websocket) (void)to_.socket.write(websocket_frame(WebSocketOpcode::close, {}));
     to_.socket.shut_down_output();
   }
@@ -122,7 +127,8 @@ class SpliceDirection {
   CloseMarkFinder frames_;
   std::optional<std::string> after_mark_;  // set when the mark has been read
   std::uint64_t total_ = 0, discarded_ = 0;
-  bool has_input_ended_ = false, is_output_broken_ = false, sends_mark_ = false, is_done_ = false;
+  bool has_input_ended_ = false, is_output_broken_ = false;
+  State state_ = State::open;
 };
 
 /// A socket for which nothing is wanted is left out, because poll would report its hang-up again and again.

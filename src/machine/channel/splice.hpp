@@ -1,4 +1,4 @@
-// splice_sockets: copies bytes between two sockets in both directions, without looking at them. It reads from one only
+// splice_sockets: copies bytes between two sockets in both directions, without interpreting them. It reads from one only
 // while the other takes what it has, so a slow reader slows the writer down. When one closes, the other gets what was
 // read from it, and is closed too.
 //

@@ -1,6 +1,11 @@
 #include "cluster/kept_connections.hpp"
 
+#include <algorithm>
 #include <utility>
+
+#include <sys/resource.h>
+
+#include "base/process_limits.hpp"
 
 namespace p2p {
 
@@ -8,7 +13,10 @@ void KeptConnections::keep(const std::string& node, std::string instance, const 
                            StreamSocket socket) {
   // A connection through a hub would hold the hub's memory.
   if (!socket.is_tls() || server.dial) return;
-  if (connections_.contains(node) || connections_.size() >= max_connections) return;
+  constexpr std::uint64_t share_of_descriptors = 8;  // an eighth
+  const std::uint64_t most =
+      std::min<std::uint64_t>(max_connections, process_limit(RLIMIT_NOFILE) / share_of_descriptors);
+  if (connections_.contains(node) || connections_.size() >= most) return;
   const Executor::TimerId timer =
       loop_.post_at(loop_.clock().now() + idle_limit, [this, node] { connections_.erase(node); });
   connections_.emplace(

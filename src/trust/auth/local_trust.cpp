@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "auth/host_check.hpp"
+#include "base/forwarding_header.hpp"
 #include "base/lower_case.hpp"
 
 namespace p2p {
@@ -10,13 +11,6 @@ namespace {
 
 bool equals_header_name(std::string_view name, std::string_view wanted) noexcept {
   return std::ranges::equal(name, wanted, [](char a, char b) { return lower_case(a) == b; });
-}
-
-bool is_forwarding(std::string_view name) noexcept {
-  constexpr std::string_view prefix = "x-forwarded-";
-  return equals_header_name(name, "forwarded") || equals_header_name(name, "x-real-ip") ||
-         equals_header_name(name, "via") ||
-         (name.size() > prefix.size() && equals_header_name(name.substr(0, prefix.size()), prefix));
 }
 
 bool is_json(std::string_view content_type) noexcept {
@@ -76,7 +70,7 @@ void LocalTrustFacts::add_header(std::string_view name, std::string_view value) 
   take("origin", origin, "Origin");
   take("sec-fetch-site", fetch_site, "Sec-Fetch-Site");
   take("content-type", content_type, "Content-Type");
-  if (forwarding_header.empty() && is_forwarding(name)) forwarding_header = name;
+  if (forwarding_header.empty() && is_forwarding_header(name)) forwarding_header = name;
 }
 
 Result<void> check_local_trust(const LocalTrustFacts& facts) {

@@ -97,6 +97,7 @@ void HttpConnection::upgrade(Exchange& exchange, std::string_view headers, RawCo
                              .close = true});
   }
   output_.append("HTTP/1.1 101 Switching Protocols\r\n").append(headers).append("\r\n");
+  // What the response promises decides, so that the two cannot differ.
   upgrade_ = [take = std::move(take), reuse = headers.contains(keep_connection_header)
                                                   ? reuse_later()
                                                   : nullptr](RawConnection connection) mutable {
