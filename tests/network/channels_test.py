@@ -51,6 +51,15 @@ class Channels(NetworkCase):
         for path in (self.second.home / "kept", *(self.laptop.home / f"fetched/web{n}/passwd" for n in (1, 2))):
             self.assertEqual(path.read_text(), pathlib.Path("/etc/passwd").read_text())
 
+    def test_a_copy_replaces_a_kept_connection_that_a_firewall_has_forgotten(self):
+        self.first.run("cp", "/etc/group", f"web2:{self.second.home}/forgotten")
+        sockets = self.first.tool("ss", "-tnH", "state", "established", "dst", self.second.at)[1].splitlines()
+        ports = ", ".join(line.split()[2].rpartition(":")[2] for line in sockets)
+        with self.second.output_rule(f"tcp dport {{ {ports} }} counter drop") as has_dropped:
+            self.first.run("cp", "/etc/passwd", f"web2:{self.second.home}/forgotten", "--timeout", "12s")
+            self.assertTrue(has_dropped())
+        self.assertIn("root:x:0:0", (self.second.home / "forgotten").read_text())
+
     def test_the_channel_of_a_removed_user_is_closed(self):
         self.laptop.run(*self.first.run("user", "add", "ann", "--role", "admin").split()[1:])
         server = "import socket; s = socket.create_server(('127.0.0.1', 7000)); s.settimeout(50); c = s.accept()[0]; " \

@@ -3,6 +3,8 @@
 #include <memory>
 
 #include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
@@ -18,6 +20,17 @@ namespace http = boost::beast::http;
 using Code = boost::system::error_code;
 
 constexpr std::size_t max_head = 16 * 1024;
+/// A firewall may have forgotten an idle connection, which then loses a request without any error.
+constexpr unsigned kept_acknowledgement_ms = 2000;
+
+/// Sets how long sent bytes may stay unacknowledged before the connection breaks, and returns the previous limit.
+unsigned exchange_acknowledgement_limit(const StreamSocket& socket, unsigned ms) {
+  unsigned previous = 0;
+  socklen_t size = sizeof previous;
+  (void)::getsockopt(socket.fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &previous, &size);
+  (void)::setsockopt(socket.fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
+  return previous;
+}
 
 }  // namespace
 
@@ -64,6 +77,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
                                                    self->timeout_.count())));
     });
     is_reused_ = static_cast<bool>(kept);
+    if (is_reused_) usual_limit_ms_ = exchange_acknowledgement_limit(kept, kept_acknowledgement_ms);
     is_reused_ ? send(std::move(kept)) : connect();
   }
 
@@ -110,7 +124,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
       socket_->close();
       return connect();
     }
-    is_reused_ = false;
+    if (std::exchange(is_reused_, false)) exchange_acknowledgement_limit(socket_->socket(), usual_limit_ms_);
     const std::string cause = count < 0 ? socket_->socket().error_text() : "the connection was closed";
     Code failed;
     if (count == 0 && parser_.got_some()) {
@@ -152,6 +166,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
   const bool is_connect_, keeps_connection_;
   const std::chrono::milliseconds timeout_, connect_timeout_;
   bool is_reused_ = false;  // the connection is that of an earlier request, and nothing has arrived on it yet
+  unsigned usual_limit_ms_ = 0;          // of such a connection
   std::shared_ptr<AsyncSocket> socket_;  // null until connected
   HttpFetchCallback done_;
   std::string request_;
