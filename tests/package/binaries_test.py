@@ -57,6 +57,11 @@ class Binaries(unittest.TestCase):
     def test_the_program_starts_without_libarchive_and_what_that_needs(self):
         self.assertNotRegex(run("ldd", self.prefix / "bin/p2p_admin"), "libarchive|libxml2|libicu")
 
+    def test_no_function_is_empty(self):
+        """The linker may keep its unwind entry instead of the next function's, in which an exception then ends the node."""
+        for path in self.installed:
+            self.assertEqual(re.findall(r"FDE .*pc=(\w+)\.\.\1\b", run("readelf", "--debug-dump=frames", path)), [], path)
+
     def test_installed_files_are_hardened(self):
         marks = {"PIE": r"Type: +DYN", "RELRO": "GNU_RELRO", "BIND_NOW": r"\(FLAGS\).*BIND_NOW",
                  "no executable stack": r"GNU_STACK.* RW ", "stack protector": "__stack_chk_fail"}

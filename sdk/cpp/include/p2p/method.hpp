@@ -348,7 +348,8 @@ struct MethodThunks<M, std::tuple<A...>> {
   }
   static void check_fallback(const Value& fallback, std::size_t parameter) {
     static constexpr void (*checks[])(const Value&) = {&check<std::remove_cv_t<A>>..., nullptr};
-    checks[parameter](fallback);
+    // A call of null compiles to a function of no bytes, whose unwind entry hides that of the next function.
+    if (parameter < sizeof...(A)) checks[parameter](fallback);
   }
   static Value result_schema() {
     if constexpr (std::is_void_v<Result>)
