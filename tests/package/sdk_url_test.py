@@ -1,6 +1,7 @@
 """The SDK and the Python client from the URL of the repository: pip and CMake's FetchContent, both from a local clone."""
 
 import os
+import re
 import shutil
 import subprocess
 import unittest
@@ -50,7 +51,7 @@ class FromUrl(unittest.TestCase):
         run(python, "-m", "pip", "install", "--no-index", "--disable-pip-version-check",
             f"git+{self.url}#subdirectory=sdk/python", env={"HOME": str(place)})
         self.assertEqual(run(python, "-c", "import service_framework.testing, service_framework as s; print(s.__version__)"),
-                         "1.0.0\n")
+                         re.search(r"project\(p2p_admin VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1] + "\n")
         put(place / "main.py", TYPED)
         found = run("mypy", "--strict", "--python-executable", python, place / "main.py", code=1, cwd=place)
         self.assertIn('Incompatible return value type (got "str", expected "int")', found)
