@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import stat
+import sys
 import tomllib
 from dataclasses import dataclass, field
 from typing import Any
@@ -28,6 +29,8 @@ class Context:
 
 def _is_exposed(fd: int) -> bool:
     """Docker and Kubernetes mount secrets readable for all, but not writable."""
+    if sys.platform == "win32":  # the mode says nothing about who can read a file
+        return False
     facts = os.fstat(fd)
     if not stat.S_ISREG(facts.st_mode) or not facts.st_mode & 0o077:
         return False

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import os
+import posixpath
 import re
+import sys
 from dataclasses import asdict, dataclass
 from urllib.parse import unquote_to_bytes
 
@@ -20,7 +22,8 @@ MAX_SILENCE_SECONDS = 600  # a node sends nothing while it hashes or syncs a fil
 
 def encode_name(name: str) -> str:
     """Writes % and each byte that is not UTF-8 as %XX."""
-    text = os.fsencode(name).decode(errors="surrogateescape")
+    is_escaped = sys.platform == "win32" and not re.search("[\ud800-\udc7f\udd00-\udfff]", name)  # as from decode_name
+    text = name if is_escaped else os.fsencode(name).decode(errors="surrogateescape")
     return re.sub("[%\udc80-\udcff]", lambda found: f"%{ord(found[0]) & 0xff:02X}", text)
 
 
@@ -30,11 +33,16 @@ def decode_name(text: str) -> str:
     name = unquote_to_bytes(text)
     if b"\0" in name or len(name) > MAX_PATH_BYTES:
         raise malformed("an invalid file name")
-    return os.fsdecode(name)
+    return name.decode(errors="surrogateescape") if sys.platform == "win32" else os.fsdecode(name)
 
 
-def means_contents(path: str) -> bool:
-    return os.path.basename(path) in ("", ".", "..")
+def last_name(path: str, is_local: bool = False) -> str:
+    """On a node, only a slash separates names."""
+    return os.path.basename(path) if is_local else posixpath.basename(path)
+
+
+def means_contents(path: str, is_local: bool = False) -> bool:
+    return last_name(path, is_local) in ("", ".", "..")
 
 
 def unexpected() -> ProtocolError:

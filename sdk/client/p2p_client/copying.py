@@ -6,12 +6,13 @@ import contextlib
 import math
 import os
 import re
+import sys
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from .calls import amount, without_none
 from .channel import Channel, open_channel
-from .copy_messages import encode_name, means_contents
+from .copy_messages import encode_name, last_name, means_contents
 from .documents import Document, member, rows
 from .download import Receiver
 from .errors import Conflict, Forbidden, InvalidParams, NodeNotFound, P2PError, Unreachable
@@ -22,8 +23,11 @@ from .session import Session
 from .target_folder import TargetFolder
 from .upload import Sender, list_sources
 from .waiting import Steps, Tasks, blocking
+from .windows_folder import WindowsFolder
 
 Path = str | os.PathLike[str]
+_IS_WINDOWS = sys.platform == "win32"
+_REMOTE = re.compile(r"(?![A-Za-z]:)([^/\\:]*):(.*)" if _IS_WINDOWS else "([^/:]*):(.*)", re.DOTALL)  # C: is a drive
 _PARALLEL_COPIES = 16
 _MAX_WARNINGS = 100
 _DECIMAL_MODES = (400, 440, 444, 500)  # the common modes that stay below 0o777 when they lack the 0o
@@ -41,7 +45,7 @@ class _Plan(NamedTuple):
 
 def _operand(path: Path) -> _Operand:
     """As with scp, a colon before the first slash marks a remote path. A path object is always local."""
-    found = re.fullmatch("([^/:]*):(.*)", path, re.DOTALL) if isinstance(path, str) else None
+    found = _REMOTE.fullmatch(path) if isinstance(path, str) else None
     operand = _Operand(found[1], found[2] or ".") if found else _Operand(None, os.fspath(path))
     if not operand.path or "\0" in operand.path:
         raise InvalidParams("cp: a path is empty or contains a NUL byte", "write . for the current folder")
@@ -52,7 +56,7 @@ def _check_operands(sources: list[_Operand], target: _Operand) -> None:
     if len({source.node for source in sources}) != 1 or (sources[0].node is None) == (target.node is None):
         raise InvalidParams("cp: either all sources or the target must be on the nodes",
                             "write a path on the nodes as :PATH or NODE:PATH, and a local name with a colon as ./NAME")
-    names = [os.path.basename(source.path) for source in sources if not means_contents(source.path)]
+    names = [last_name(path, node is None) for node, path in sources if not means_contents(path, node is None)]
     if len(set(names)) < len(names):
         raise InvalidParams("cp: two sources have the same name", "copy them to different folders")
     for node, path in sources:
@@ -78,7 +82,10 @@ async def _plan_upload(paths: list[str], target: str, options: Document) -> _Pla
 
 
 def _local_target(target: str, is_folder: bool, options: Document) -> str:
-    unexpanded = re.match(r".*[$*][^/]*", target if is_folder else os.path.dirname(target), re.DOTALL)
+    if _IS_WINDOWS and (lacking := [name for name in ("validate", "in_place") if name in options]):
+        raise InvalidParams(f"cp: {' and '.join(lacking)} cannot be used for a copy to Windows", "copy without it")
+    folder = target if is_folder else os.path.dirname(target)
+    unexpanded = re.match(r".*[$*][^/]*", folder.replace(os.sep, "/"), re.DOTALL)
     if unexpanded and "literal" not in options and not os.path.exists(unexpanded[0]):
         raise InvalidParams(f"{unexpanded[0]}: there is no such folder, and $ and * are not expanded in a target",
                             "write the full path, or add literal=True if this is the folder's name")
@@ -93,8 +100,9 @@ def _local_target(target: str, is_folder: bool, options: Document) -> str:
 
 
 async def _plan_download(paths: list[str], target: str, machines: int, options: Document, has_node_folders: bool) -> _Plan:
-    may_be_many = len(paths) > 1 or means_contents(paths[0]) or re.search(r"[*?\[]", os.path.basename(paths[0]))
-    is_folder = bool(may_be_many) or means_contents(target) or await blocking(lambda: os.path.isdir(target), may_abandon=True)
+    may_be_many = len(paths) > 1 or means_contents(paths[0]) or re.search(r"[*?\[]", last_name(paths[0]))
+    is_folder = bool(may_be_many) or means_contents(target, is_local=True)
+    is_folder = is_folder or await blocking(lambda: os.path.isdir(target), may_abandon=True)
     if not is_folder and machines > 1:
         raise InvalidParams(f"cp: {machines} nodes are selected, but the target is not a folder", "end the target with /")
     target = await blocking(lambda: _local_target(target, is_folder, options), may_abandon=True)
@@ -103,7 +111,9 @@ async def _plan_download(paths: list[str], target: str, machines: int, options: 
     claims = Claims()  # the folders of several nodes may have hard links to one file
 
     def copy(node: str, channel: Channel, entries: list[CopiedEntry], warn: Callable[[str], None]) -> Steps[None]:
-        place = TargetFolder(folder, node if is_folder and has_node_folders else "", is_folder, writing, claims)
+        subfolder = node if is_folder and has_node_folders else ""
+        place: TargetFolder | WindowsFolder = (WindowsFolder(folder, subfolder, is_folder, writing.backup) if _IS_WINDOWS
+                                               else TargetFolder(folder, subfolder, is_folder, writing, claims))
         return Receiver(channel, entries, warn, paths, place, file_name).receive()
 
     return _Plan({"from": list(map(encode_name, paths))}, copy)

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import contextlib
 import os
-import pwd
 import re
+import sys
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
@@ -38,6 +38,7 @@ class Settings:
 class _Environment:
     def __init__(self, variables: Mapping[str, str]) -> None:
         self._variables = variables
+        self._home = self.get("USERPROFILE" if sys.platform == "win32" else "HOME")
 
     def get(self, name: str) -> str:
         """Some files of variables, such as Docker's, leave quotes and carriage returns in the value."""
@@ -45,14 +46,14 @@ class _Environment:
         return text[1:-1] if len(text) > 1 and text[0] == text[-1] and text[0] in "'\"" else text
 
     def folder(self, name: str, below_home: str) -> str:
-        if self.get(name).startswith("/"):
+        if os.path.isabs(self.get(name)):
             return f"{self.get(name)}/p2p_admin"
-        return f"{self.get('HOME')}/{below_home}/p2p_admin" if self.get("HOME") else ""
+        return f"{self._home}/{below_home}/p2p_admin" if self._home else ""
 
     def path(self, path: str) -> str:
         """Absolute, because the program may change its directory before the file is read again."""
-        if path.startswith("~/") and self.get("HOME"):
-            path = self.get("HOME") + path[1:]
+        if path.startswith("~/") and self._home:
+            path = self._home + path[1:]
         return path and os.path.join(os.getcwd() if path[0] not in "/~" else "", os.path.expanduser(path))
 
 
@@ -68,11 +69,20 @@ def _timeout(text: str) -> float:
 
 
 def _login_name(environment: _Environment) -> str:
-    if os.geteuid() != 0:
+    if sys.platform == "win32" or os.geteuid() != 0:
         return ""
+    import pwd  # not on Windows
     with contextlib.suppress(ConfigError, ValueError, KeyError, OverflowError):
         return pwd.getpwuid(int(read_text("/proc/self/loginuid", is_secret=False))).pw_name
     return environment.get("SUDO_USER")
+
+
+def _state_dirs(environment: _Environment) -> tuple[str, ...]:
+    if sys.platform == "win32":  # no node runs there, and any user could create /var/lib with a CA of their own
+        return ()
+    own = (environment.path(environment.get("P2P_STATE_DIR") or environment.get("P2P_NODE_STATE_DIR"))
+           or environment.folder("XDG_STATE_HOME", ".local/state"))
+    return tuple(filter(None, (own, "/var/lib/p2p_admin")))
 
 
 def _saved_context(config_dir: str, name: str) -> Context:
@@ -136,8 +146,6 @@ def find_settings(coord: str | None, context: str | None, token: str | None, tok
         timeout = _timeout(environment.get("P2P_TIMEOUT")) if environment.get("P2P_TIMEOUT") else DEFAULT_TIMEOUT
     if not isinstance(timeout, (int, float)) or not timeout > 0:
         raise ConfigError("timeout: expected a positive number of seconds")
-    state_dir = (environment.path(environment.get("P2P_STATE_DIR") or environment.get("P2P_NODE_STATE_DIR"))
-                 or environment.folder("XDG_STATE_HOME", ".local/state"))
     return Settings(address, saved, ca, credential, "" if credential else token, token_file, timeout,
-                    environment.folder("XDG_CACHE_HOME", ".cache"), tuple(filter(None, (state_dir, "/var/lib/p2p_admin"))),
+                    environment.folder("XDG_CACHE_HOME", ".cache"), _state_dirs(environment),
                     _login_name(environment), may_fail_over, ca_file)

@@ -5,7 +5,9 @@ from __future__ import annotations
 import collections
 import dataclasses
 import os
+import posixpath
 import stat
+import sys
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
@@ -13,13 +15,14 @@ from .channel import Channel
 from .copy_messages import (MAX_ENTRIES, MAX_OPEN_OFFERS, MAX_PATH_BYTES, MAX_SILENCE_SECONDS, CopyMessage, means_contents,
                             unexpected)
 from .errors import InvalidParams, TooLarge
-from .local_files import ACL, CAPABILITIES, HashingReader, attribute_names, has_holes, reason
+from .local_files import ACL, CAPABILITIES, HashingReader, attribute_names, has_holes, is_link, open_source, reason
 from .parsers import Frame
 from .results import CopiedEntry
 from .waiting import blocking
 
 _MAX_DIFF_BYTES = 4 * 1024 * 1024
 _MAX_TEXT = 1000  # characters, which stay below the limit of a path in any encoding
+_MODE_BITS = 0o755 if sys.platform == "win32" else 0o777  # Windows reports files as writable for all
 _SPECIAL_BITS = {stat.S_ISUID: "set-user-ID", stat.S_ISGID: "set-group-ID", stat.S_ISVTX: "sticky"}
 
 
@@ -36,33 +39,35 @@ def _problem(path: str, why: str) -> Source:
 def _source(path: str, name: str, facts: os.stat_result) -> Source:
     if len(os.fsencode(name)) > MAX_PATH_BYTES:
         return _problem(path, "the path is too long")
-    if stat.S_ISLNK(facts.st_mode):
+    if is_link(facts):
+        if sys.platform == "win32":
+            return _problem(path, "not copied, because it is a link or a junction; name it as a source to copy its contents")
         return Source(CopyMessage("link", path=name, text=os.readlink(path)))
     bits = " and ".join(text for bit, text in _SPECIAL_BITS.items() if facts.st_mode & bit)
     names = attribute_names(path)
     lost = (bits and f"{bits} bit", ACL in names and "ACL", CAPABILITIES in names and "capabilities")
-    offer = CopyMessage("folder", path=name, mode=facts.st_mode & 0o777,
+    offer = CopyMessage("folder", path=name, mode=facts.st_mode & _MODE_BITS,
                         text=", ".join(f"without the {what} of its source" for what in lost if what))
     if stat.S_ISDIR(facts.st_mode):
         return Source(offer)
     if not stat.S_ISREG(facts.st_mode):
         return _problem(path, "not copied, because it is a device, a socket or a named pipe")
     # Files in /proc and /sys occupy no blocks, and claim to be empty or to have the size of a page.
-    has_size = facts.st_size and (facts.st_blocks or facts.st_size != os.sysconf("SC_PAGESIZE"))
+    has_size = facts.st_size and (sys.platform == "win32" or facts.st_blocks or facts.st_size != os.sysconf("SC_PAGESIZE"))
     return Source(dataclasses.replace(offer, op="file", size=facts.st_size if has_size else None, sparse=has_holes(facts)), path,
                   (facts.st_dev, facts.st_ino))
 
 
 def _walk(root: str) -> Iterator[Source]:
     """Each folder comes before its contents. Only the root is followed if it is a link."""
-    pending = [(root, "" if means_contents(root) else os.path.basename(root))]
+    pending = [(root, "" if means_contents(root, is_local=True) else os.path.basename(root))]
     while pending:
         path, name = pending.pop()
         try:
             source = _source(path, name, os.stat(path, follow_symlinks=path is root))
             if source.offer.op == "folder":
                 children = sorted(os.listdir(path), reverse=True)
-                pending += ((os.path.join(path, each), os.path.join(name, each)) for each in children)
+                pending += ((os.path.join(path, each), posixpath.join(name, each)) for each in children)
         except OSError as error:
             if path is root:
                 raise InvalidParams(f"{root}: cannot be read: {reason(error)}") from None
@@ -151,7 +156,7 @@ class Sender:
 
     async def _answer(self, source: Source, want: CopyMessage) -> CopyMessage:
         """The last message about the file."""
-        with await blocking(lambda: open(os.open(source.path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY), "rb", 0)) as file:
+        with await blocking(lambda: open_source(source.path)) as file:
             facts = os.fstat(file.fileno())
             if (facts.st_dev, facts.st_ino) != source.inode:  # perhaps by a link to a file that must stay here
                 raise OSError("it was replaced during the copy; copy it again")

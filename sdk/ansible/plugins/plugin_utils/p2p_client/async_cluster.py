@@ -5,6 +5,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import socket
+import sys
+import threading
 import time
 from collections.abc import AsyncGenerator, Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
@@ -12,13 +15,44 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 from . import calls, copying, jobs, runbooks, selection, variables
 from .proxy import Proxy
 from .session import Client, Session
-from .waiting import NEVER, READ, WRITE, Steps, Wait, Work
+from .waiting import NEVER, READ, WRITE, Steps, Wait, Work, select_ready
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
 
+async def _wait_in_thread(wait: Wait) -> set[int]:
+    """The Proactor loop of Windows cannot watch a socket. The thread is not from the executor, which long waits would fill."""
+    if found := select_ready(wait.events, 0):
+        await asyncio.sleep(0)
+        return found
+    loop, woken = asyncio.get_running_loop(), asyncio.Event()
+
+    def watch() -> None:
+        with contextlib.suppress(OSError, ValueError):  # the last select below raises it again
+            select_ready(wait.events | {alarm.fileno(): READ}, None)
+        with contextlib.suppress(RuntimeError):  # the loop was closed
+            loop.call_soon_threadsafe(woken.set)
+
+    with socket.socket(type=socket.SOCK_DGRAM) as alarm:  # a socketpair would use up a TCP port for minutes
+        alarm.bind(("127.0.0.1", 0))
+        alarm.connect(alarm.getsockname())
+        thread = threading.Thread(target=watch, name="p2p_client wait", daemon=True)
+        thread.start()
+        timer = None if wait.deadline == NEVER else loop.call_later(max(0.0, wait.deadline - time.monotonic()), woken.set)
+        try:
+            await woken.wait()
+        finally:
+            if timer:
+                timer.cancel()
+            alarm.send(b"!")
+            thread.join()  # the caller may close the sockets
+    return select_ready(wait.events, 0)
+
+
 async def _wait(wait: Wait) -> set[int]:
+    if sys.platform == "win32" and wait.events:
+        return await _wait_in_thread(wait)
     loop, found, woken = asyncio.get_running_loop(), set[int](), asyncio.Event()
 
     def note(fd: int) -> None:

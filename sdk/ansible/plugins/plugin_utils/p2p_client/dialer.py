@@ -43,7 +43,7 @@ def _choose_transport(address: Address, settings: Settings, is_repeated: bool) -
 
 def is_on_this_machine(wire: Wire) -> bool:
     try:
-        return wire.socket.family == socket.AF_UNIX or Address(*wire.socket.getpeername()[:2]).is_loopback
+        return wire.is_unix or Address(*wire.socket.getpeername()[:2]).is_loopback
     except OSError as error:
         raise wire.lost(error.strerror or "") from None
 

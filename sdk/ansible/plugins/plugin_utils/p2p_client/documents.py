@@ -6,9 +6,11 @@ import json
 from typing import Any, TypeVar
 
 from .errors import InvalidParams, ProtocolError
+from .plain_values import plain
 
 T = TypeVar("T")
 Document = dict[str, Any]
+_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 
 
 def malformed(what: str) -> ProtocolError:
@@ -17,8 +19,11 @@ def malformed(what: str) -> ProtocolError:
 
 def dump(value: object) -> bytes:
     try:
-        return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
-    except (TypeError, ValueError) as error:
+        try:
+            return _encode(value).encode()
+        except TypeError:  # most requests need no conversion, which is slower
+            return _encode(plain(value)).encode()
+    except (TypeError, ValueError, RecursionError) as error:
         raise InvalidParams(f"the request cannot be written as JSON: {error}") from None
 
 

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import dataclasses
 import fnmatch
-import os
 from collections.abc import Callable
 
 from .channel import Channel
-from .copy_messages import MAX_ENTRIES, MAX_OPEN_OFFERS, MAX_SILENCE_SECONDS, CopyMessage, means_contents, unexpected
+from .copy_messages import MAX_ENTRIES, MAX_OPEN_OFFERS, MAX_SILENCE_SECONDS, CopyMessage, last_name, means_contents, unexpected
 from .errors import ConnectionLost, Forbidden, InvalidParams, TooLarge
 from .local_files import HashingReader, reason
 from .results import CopiedEntry
 from .target_folder import MIN_RESUMED_BYTES, Change, IncomingFile, TargetFolder
 from .waiting import blocking
+from .windows_folder import WindowsFile, WindowsFolder
 
 
 def was_requested(offer: CopyMessage, sources: list[str]) -> bool:
@@ -24,7 +24,7 @@ def was_requested(offer: CopyMessage, sources: list[str]) -> bool:
     first, *rest = parts = offer.path.split("/")
     if {"", ".", ".."} & set(parts):
         return False
-    names = [os.path.basename(source) for source in sources]
+    names = [last_name(source) for source in sources]
     is_named = any(first == name or (fnmatch.fnmatchcase(first, name.replace("[^", "[!")) and (first[0] != "." or name[0] == "."))
                    for name in names)
     return wants_contents or (is_named and (offer.op != "link" or bool(rest)))
@@ -36,7 +36,7 @@ def _is_resumable(offer: CopyMessage) -> bool:
 
 class Receiver:
     def __init__(self, channel: Channel, entries: list[CopiedEntry], warn: Callable[[str], None], sources: list[str],
-                 target: TargetFolder, file_name: str) -> None:
+                 target: TargetFolder | WindowsFolder, file_name: str) -> None:
         """With a `file_name`, it accepts one file and gives it this name."""
         self._channel, self._entries, self._warn = channel, entries, warn
         self._sources, self._target, self._file_name = sources, target, file_name
@@ -132,7 +132,7 @@ class Receiver:
         else:
             self._report(offer, Change(), offer.sha256)
 
-    async def _resume(self, file: IncomingFile, path: str, offset: int) -> None:
+    async def _resume(self, file: IncomingFile | WindowsFile, path: str, offset: int) -> None:
         """If the kept file has changed meanwhile, the hash of the whole file shows it."""
         if offset and (kept := await blocking(lambda: self._target.open_kept(path))):
             with kept:
@@ -142,7 +142,7 @@ class Receiver:
         await blocking(file.remove_kept)
 
     async def _receive_file(self, offer: CopyMessage, offset: int) -> None:
-        opened: list[IncomingFile] = []  # filled by the worker, so that an interrupt cannot lose the hidden file
+        opened: list[IncomingFile | WindowsFile] = []  # filled by the worker, so that an interrupt cannot lose the hidden file
         last = None
         try:
             await blocking(lambda: opened.append(self._target.begin_file(offer.path, offer.mode, offer.sparse)))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import os
+import pathlib
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
@@ -18,7 +19,7 @@ Word = str | os.PathLike[str]
 def _text(name: str, word: Word) -> str:
     if not isinstance(word, (str, os.PathLike)):
         raise InvalidParams(f"{name}: expected a text or a path, not {type(word).__name__}", "convert it with str()")
-    return os.fsdecode(word)
+    return word.as_posix() if isinstance(word, pathlib.WindowsPath) else os.fsdecode(word)  # nodes run Linux
 
 
 def texts(name: str, words: Word | Sequence[Word]) -> list[str]:

@@ -5,11 +5,15 @@ from __future__ import annotations
 import errno
 import hashlib
 import os
+import stat
+import sys
+from io import FileIO
 
 from .copy_messages import PIECE_BYTES
 from .waiting import blocking, sleep
 
 ACL, CAPABILITIES = "system.posix_acl_access", "security.capability"
+_NAME_SURROGATE = 0x20000000  # in the tag of a reparse point of Windows that stands for another file
 
 
 def attribute_names(file: int | str) -> list[str]:
@@ -22,7 +26,19 @@ def attribute_names(file: int | str) -> list[str]:
 
 
 def has_holes(facts: os.stat_result) -> bool:
-    return facts.st_blocks * 512 < facts.st_size
+    return sys.platform != "win32" and facts.st_blocks * 512 < facts.st_size
+
+
+def is_link(facts: os.stat_result) -> bool:
+    """Also a junction of Windows."""
+    return stat.S_ISLNK(facts.st_mode) or bool(getattr(facts, "st_reparse_tag", 0) & _NAME_SURROGATE)
+
+
+def open_source(path: str) -> FileIO:
+    """It does not wait if a named pipe has taken the place of the file."""
+    if sys.platform == "win32":
+        return open(path, "rb", 0)
+    return open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY), "rb", 0)
 
 
 def reason(error: OSError) -> str:
@@ -41,7 +57,11 @@ class HashingReader:
         return self._sum.hexdigest()
 
     def _read(self, count: int) -> bytes:
-        piece = os.pread(self._fd, count, self.size)
+        if sys.platform == "win32":
+            os.lseek(self._fd, self.size, os.SEEK_SET)
+            piece = os.read(self._fd, count)
+        else:
+            piece = os.pread(self._fd, count, self.size)
         self._sum.update(piece)
         self.size += len(piece)
         return piece

@@ -18,12 +18,12 @@ from .local_files import CAPABILITIES, attribute_names
 from .replacing import Claims, WriteOptions, append, back_up, copy_contents, inherit, inherit_through_link, validate
 
 _CUT_LINKS = "its other hard links keep the old contents"
-_FOLDER = os.O_RDONLY | os.O_DIRECTORY
+_FOLDER = os.O_RDONLY | getattr(os, "O_DIRECTORY", 0)  # windows_folder.py imports this module
 _STAGING_FOLDER = "/var/tmp"  # for a hidden file that cannot be beside its target
 MIN_RESUMED_BYTES = 1 << 20  # smaller files are sent again, and leave nothing behind
 
 
-def _hidden_name() -> str:
+def hidden_name() -> str:
     return f".p2p-part-{os.urandom(8).hex()}"
 
 
@@ -58,7 +58,7 @@ class IncomingFile:
         self._path, self._claims = path, claims
         self._sum = hashlib.sha256()
         self._place, self._name = os.path.split(path)
-        self._hidden, self._is_sparse, self._options = _hidden_name(), is_sparse, options
+        self._hidden, self._is_sparse, self._options = hidden_name(), is_sparse, options
         old = _existing(folder, self._name)
         self._replaces_link = bool(old and stat.S_ISLNK(old.st_mode))
         self._old = None if self._replaces_link else old
@@ -212,7 +212,7 @@ class TargetFolder:
             if old and self._options.validate:
                 raise OSError("not replaced by a link, which validate cannot check")
             remark = ", " + back_up(folder, name, stat.S_ISLNK(old.st_mode)) if old and self._options.backup else ""
-            hidden = _hidden_name()
+            hidden = hidden_name()
             os.symlink(target, hidden, dir_fd=folder)
             try:
                 os.rename(hidden, name, src_dir_fd=folder, dst_dir_fd=folder)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 import select
+import sys
 import time
 import types
 from collections.abc import Callable, Coroutine, Generator
@@ -16,8 +17,9 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 T = TypeVar("T")
 Steps = Coroutine[Any, Any, T]
-READ, WRITE, NEVER = select.POLLIN, select.POLLOUT, math.inf
+READ, WRITE, NEVER = 1, 4, math.inf  # POLLIN and POLLOUT, which Windows lacks
 _LONGEST_POLL = 86400.0  # poll(2) counts milliseconds in 32 bits
+_LONGEST_SELECT = 0.2  # on Windows, Ctrl-C takes effect only when select returns
 
 
 class Wait(NamedTuple):
@@ -106,7 +108,18 @@ class Tasks:
             pass
 
 
+def select_ready(events: dict[int, int], seconds: float | None) -> set[int]:
+    """For Windows, which has no poll, and reports a failed connect as an exceptional condition."""
+    if not events:
+        time.sleep(seconds or 0)
+        return set()
+    readers, writers = ([fd for fd, mask in events.items() if mask & wanted] for wanted in (READ, WRITE))
+    return {fd for found in select.select(readers, writers, list(events), seconds) for fd in found}
+
+
 def _poll(wait: Wait) -> set[int]:
+    if sys.platform == "win32":
+        return select_ready(wait.events, max(0.0, min(wait.deadline - time.monotonic(), _LONGEST_SELECT)))
     poller = select.poll()
     for fd, events in wait.events.items():
         poller.register(fd, events)

@@ -21,11 +21,19 @@ _READ_BYTES = 256 * 1024
 _WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 _DEAD_PEER = {"TCP_KEEPIDLE": 10, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 4}  # noticed after 30 s
 _TCP_RTO_MAX_MS = 44  # of Linux 6.15; without it, the probes of a reader that pauses are up to two minutes apart
+# The errors of connect on Windows, which strerror does not know.
+_WINSOCK_TEXTS = {10013: "Permission denied", 10051: "Network is unreachable", 10060: "Connection timed out",
+                  10061: "Connection refused", 10065: "No route to host"}
+
+
+def _socket_error(code: int) -> OSError:
+    return OSError(code, _WINSOCK_TEXTS.get(code) or os.strerror(code))
 
 
 class Wire:
     def __init__(self, connection: socket.socket, name: str) -> None:
         self.socket, self.name = connection, name
+        self.is_unix = connection.family == getattr(socket, "AF_UNIX", None)
         self.identity = Identity()
         self.liveness: Liveness | None = None
         self.unsent = bytearray()
@@ -38,21 +46,21 @@ class Wire:
 
     async def connect(self, place: Any, deadline: float) -> None:
         """Raises OSError."""
-        if self.socket.family != socket.AF_UNIX:
+        if not self.is_unix:
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
             for option, value in _DEAD_PEER.items():
-                if hasattr(socket, option):
+                with contextlib.suppress(AttributeError, OSError):  # not every system has them
                     self.socket.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
             if sys.platform == "linux":
                 with contextlib.suppress(OSError):
                     self.socket.setsockopt(socket.IPPROTO_TCP, _TCP_RTO_MAX_MS, 10_000)
         status = self.socket.connect_ex(place)
-        if status == errno.EINPROGRESS:
+        if status == getattr(errno, "WSAEWOULDBLOCK", errno.EINPROGRESS):
             is_ready = await ready(self.socket.fileno(), WRITE, deadline)
             status = self.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) if is_ready else errno.ETIMEDOUT
         if status:
-            raise OSError(status, os.strerror(status))
+            raise _socket_error(status)
 
     async def start_tls(self, context: ssl.SSLContext, deadline: float) -> ssl.SSLSocket:
         """Raises OSError."""
@@ -64,7 +72,7 @@ class Wire:
             except _WOULD_BLOCK as blocked:
                 events = WRITE if isinstance(blocked, ssl.SSLWantWriteError) else READ
             if not await ready(secured.fileno(), events, deadline):
-                raise OSError(errno.ETIMEDOUT, os.strerror(errno.ETIMEDOUT))
+                raise _socket_error(errno.ETIMEDOUT)
 
     def lost(self, why: str = "") -> ConnectionLost:
         return ConnectionLost(f"the connection to {self.name} was lost" + (why and f": {why}"))
@@ -110,7 +118,7 @@ class Wire:
     async def _ready(self, events: int, deadline: float) -> bool:
         """False at the deadline. Raises ConnectionLost."""
         liveness, began = self.liveness, time.monotonic()
-        if not liveness or self.socket.family == socket.AF_UNIX:
+        if not liveness or self.is_unix:
             return await ready(self.socket.fileno(), events, deadline)
         is_ready = await ready(self.socket.fileno(), events, min(deadline, after(CHECK_SECONDS)))
         if not is_ready and time.monotonic() < deadline:
