@@ -1,22 +1,30 @@
 #!/usr/bin/env bash
-# The demo of a built cluster: ./run demo builds and then comes here.
+# The tour that ./run demo starts after the build: a Python service runs on two workers, one copy breaks, calls keep
+# succeeding, and `status` names the copy. Every step is checked, and the exit status is 1 if one fails.
 #
-# With a terminal: a coordinator and two workers with the shipped services, their logs on the screen, until Ctrl-C.
-# Without one:     the tour, once, with a state directory and a services folder of its own that it takes away
-#                  again. Exit 0, or 1 when a step did not give what it must.
-# Arguments go to every node.
+# On a terminal, the coordinator loads the checkout's services folder, and the nodes keep running until Ctrl-C.
+# All other files are in a temporary folder, which is deleted at the end. Arguments are passed to every node.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 
 readonly NODE_PROGRAM=${P2P_ADMIN:-./p2p_admin}
+readonly CALLS=200 WAIT_SECONDS=30
 export no_proxy="127.0.0.1,${no_proxy:-}"
+unset P2P_CONTEXT P2P_API_TOKEN  # these belong to another cluster
 PLACE=$(mktemp -d "${TMPDIR:-/tmp}/p2p_admin.demo.XXXXXX")
 PIDS=()
 PORTS=()
-URL=""
-FAILED=0
+BUSIER=""  # the worker that answered most of the last counted calls
+BROKEN=""
 
 say() { printf "%s\n" "$@"; }
+
+fail() {
+  say "" "The nodes' log ends with:"
+  tail -n 60 "$PLACE/log"
+  say "" "demo: $1"
+  exit 1
+}
 
 # SIGTERM lets running calls finish, cleans the services up and leaves the cluster; a supervisor sends
 # it too. The workers are stopped first.
@@ -37,10 +45,12 @@ stop_node() {
 }
 
 leave() {
+  trap '' INT TERM HUP
   stop_nodes || true
   rm -rf "$PLACE"
 }
 trap leave EXIT
+trap 'exit 130' INT TERM HUP
 
 taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
@@ -48,7 +58,8 @@ taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 # Ctrl-C reaches this script alone, which then stops the nodes in order.
 start_node() {
   local ready=$PLACE/ready.${#PIDS[@]} port="" i pid
-  setsid "$NODE_PROGRAM" "$@" --ready-fd 3 3>"$ready" </dev/null &
+  : >"$ready"
+  setsid "$NODE_PROGRAM" "$@" --ready-fd 3 3>"$ready" </dev/null >>"$PLACE/log" 2>&1 &
   pid=$!
   PIDS+=("$pid")
   for ((i = 0; i < 600; i++)); do
@@ -63,115 +74,117 @@ start_node() {
   return 1
 }
 
-# A worker takes the first free port from 8002 on by itself; it is ready once the coordinator has let it in.
+# start_cluster SERVICES ARGUMENTS...: the coordinator loads the folder SERVICES. Each worker has a folder of its own,
+# as on a separate machine, and takes the first free port from 8002.
 start_cluster() {
-  local port=8001
+  local services=$1 port=8001 name
+  shift
   if taken "$port"; then
     say "demo: port $port is in use; using a free port instead"
     port=0
   fi
-  start_node coordinator --port "$port" "$@" || return 1
-  URL="http://127.0.0.1:${PORTS[0]}"
-  start_node worker --coord "127.0.0.1:${PORTS[0]}" "$@" && start_node worker --coord "127.0.0.1:${PORTS[0]}" "$@"
-}
-
-demo() {
-  trap 'exit 0' INT TERM HUP
-  start_cluster --services-dir services "$@" || { say "The nodes did not start; their log is above."; exit 1; }
-  cat <<END
-
-A coordinator and two workers run, on ${PORTS[*]}. Health: $URL/health   Metrics: $URL/metrics   Ctrl-C stops them.
-To try in another terminal, in this folder:
-
-  ./p2p_admin nodes --coord 127.0.0.1:${PORTS[0]}
-  ./p2p_admin call system.get_system_metrics --coord 127.0.0.1:${PORTS[0]}
-  cp -r services/examples/hello services/ && ./p2p_admin events --coord 127.0.0.1:${PORTS[0]}
-  TOKEN=\$(curl -s -X POST $URL/auth/token -H 'Content-Type: application/json' -d '{"node_id": "me"}' |
-    sed 's/.*"access_token":"\([^"]*\)".*/\1/')
-  curl -s -X POST $URL/rpc/hello/greet -H "Authorization: Bearer \$TOKEN" -H 'Content-Type: application/json' -d '{"params": {"name": "you"}}'
-
-END
-  wait "${PIDS[0]}"
-}
-
-# step TITLE STATUS PATTERN COMMAND: shows the command and its response; the step passes when the HTTP status is
-# STATUS and the body matches PATTERN. What is shown is what runs: $TOKEN and $URL are the shell's.
-step() {
-  local title=$1 status=$2 pattern=$3 command=$4 answer body code
-  say "" "# $title" "\$ ${command//\$URL/$URL}"
-  answer=$(eval "$command --max-time 30 -w '\n%{http_code}'") || true
-  body=${answer%$'\n'*}
-  code=${answer##*$'\n'}
-  if [ ${#body} -gt 320 ]; then say "${body:0:320}..."; else say "$body"; fi
-  if [ "$code" = "$status" ] && grep -Eq "$pattern" <<<"$body"; then return 0; fi
-  say "  <-- expected HTTP $status with /$pattern/, got HTTP $code"
-  FAILED=$((FAILED + 1))
-}
-
-# wait_for PATTERN URL...: repeats the request until the response matches, for one minute at most: a new service is
-# compiled first, and the other nodes learn of it later.
-wait_for() {
-  local pattern=$1 i
-  shift
-  for ((i = 0; i < 600; i++)); do
-    if curl -fs --max-time 2 "${AUTH[@]}" "$@" | grep -Eq "$pattern"; then break; fi
-    sleep 0.1
+  start_node coordinator --port "$port" --services-dir "$services" --state-dir "$PLACE/state" "$@" || return 1
+  export P2P_COORD=127.0.0.1:${PORTS[0]}
+  for name in worker-1 worker-2; do
+    mkdir -m 700 "$PLACE/$name"
+    start_node worker --coord "$P2P_COORD" --node-id "$name" --services-dir "$PLACE/$name" --state-dir "$PLACE/state" "$@" ||
+      return 1
   done
 }
 
-# shellcheck disable=SC2016  # the commands are shown before they are expanded
-tour() {
-  mkdir "$PLACE/services"
-  start_cluster --services-dir "$PLACE/services" --state-dir "$PLACE/state" "$@" 2>"$PLACE/log" ||
-    { cat "$PLACE/log"; say "demo: the nodes did not start"; exit 1; }
-  say "A coordinator and two workers run, on ${PORTS[*]}."
-  step "Is it well?" 200 '"status":"healthy"' 'curl -s $URL/health'
-  step "A token. On this machine, for this user, no secret is asked for" 200 '"access_token":"[^"]+' \
-    'curl -s -X POST $URL/auth/token -H "Content-Type: application/json" -d '\''{"node_id": "demo"}'\'
-  TOKEN=$(curl -s -X POST "$URL/auth/token" -H "Content-Type: application/json" -d '{"node_id": "demo"}' |
-    sed -n 's/.*"access_token":"\([^"]*\)".*/\1/p')
-  AUTH=(-H "Authorization: Bearer $TOKEN")
-  wait_for '"live_nodes":3' "$URL/cluster/status"
-  step "The nodes have found one another" 200 '"total_nodes":3,"live_nodes":3' \
-    'curl -s $URL/cluster/status -H "Authorization: Bearer $TOKEN"'
-  wait_for '"live_nodes":3' "http://127.0.0.1:${PORTS[1]}/cluster/status"
-  step "Any node tells of all: this is a worker" 200 '"total":3' \
-    "curl -s 'http://127.0.0.1:${PORTS[1]}/cluster/nodes?fields=node_id,status,state,role' -H \"Authorization: Bearer \$TOKEN\""
-  step "What is loaded" 200 '"system"' 'curl -s $URL/local/services -H "Authorization: Bearer $TOKEN"'
-  step "A call" 200 '"hostname":.*"error":null' \
-    'curl -s -X POST $URL/rpc/system/get_system_info -H "Authorization: Bearer $TOKEN"'
-  say "" "# A service is dropped in while the node runs: one folder with a main.cpp" \
-    "\$ cp -r services/examples/hello \$SERVICES_DIR/"
-  cp -r services/examples/hello "$PLACE/services/"
-  wait_for '"result":' -X POST "$URL/rpc/hello/health_check"
-  step "... and called" 200 '"result":.*tour' \
-    'curl -s -X POST $URL/rpc/hello/greet -H "Authorization: Bearer $TOKEN" -H "Content-Type: application/json" -d '\''{"params": {"name": "tour"}}'\'
-  step "A mistake: the error names what is meant" 404 'get_system_info' \
-    'curl -s -X POST $URL/rpc/system/get_sytem_info -H "Authorization: Bearer $TOKEN"'
-  step "No token, no call" 401 '"unauthenticated"' 'curl -s -X POST $URL/rpc/system/get_system_info'
-  finish
+p2p_admin() { command "$NODE_PROGRAM" "$@"; }
+
+# step PATTERN COMMAND: shows and runs the command, which must succeed and print a line that matches PATTERN.
+step() {
+  local pattern=$1 command=$2 output status=0
+  say "\$ $command"
+  output=$(eval "$command" 2>&1 </dev/null) || status=$?
+  say "$output"
+  [ "$status" = 0 ] || fail "the last command exited with status $status"
+  grep -Eq "$pattern" <<<"$output" || fail "the output of the last command does not match /$pattern/"
 }
 
-# shellcheck disable=SC2016
-finish() {
-  local code=0
-  say "" "# A worker leaves: SIGTERM"
-  stop_node 2 || code=$?
-  wait_for '"node_id":"worker-[0-9]*","status":"left"' "$URL/cluster/nodes?fields=node_id,status"
-  step "The others know that it has left, and did not die" 200 '"status":"left"' \
-    'curl -s "$URL/cluster/nodes?fields=node_id,status" -H "Authorization: Bearer $TOKEN"'
-  stop_nodes || code=$?
-  say "" "SIGTERM: the nodes ended with exit code $code."
-  if [ "$code" != 0 ]; then FAILED=$((FAILED + 1)); fi
-  if [ "$FAILED" = 0 ]; then
-    say "demo: every step gave what it must."
-  else
-    say "The nodes' log:"
-    cat "$PLACE/log"
-    say "demo: $FAILED steps did not give what they must."
-    exit 1
-  fi
+# wait_for PATTERN COMMAND...: repeats the command silently until its output matches, because news takes a moment to
+# reach every node.
+wait_for() {
+  local pattern=$1 deadline=$((SECONDS + WAIT_SECONDS))
+  shift
+  until grep -Eq "$pattern" <<<"$("$@" 2>&1 </dev/null)"; do
+    ((SECONDS < deadline)) || fail "the output of '$*' did not match /$pattern/ within $WAIT_SECONDS s"
+    sleep 0.2
+  done
+}
+
+# Sends the calls to the coordinator's HTTP API, one after another, and counts the answers. curl retries nothing.
+count_calls() {
+  local token answers first second
+  token=$(p2p_admin token issue -q --role operator) || fail "could not get an access token"
+  say "Calling POST http://$P2P_COORD/rpc/notary/sign $CALLS times with curl:"
+  answers=$(curl -s --max-time 10 -w '\n' -H "Authorization: Bearer $token" -H 'Content-Type: application/json' \
+    -d '{"params": {"text": "hello"}}' "http://$P2P_COORD/rpc/notary/sign#[1-$CALLS]") || true
+  first=$(grep -c '"signed_by":"worker-1"' <<<"$answers") || true
+  second=$(grep -c '"signed_by":"worker-2"' <<<"$answers") || true
+  say "$((first + second)) of $CALLS calls succeeded: $first on worker-1 and $second on worker-2."
+  if ((first >= second)); then BUSIER=worker-1; else BUSIER=worker-2; fi
+  ((first + second == CALLS)) || fail "some calls failed, for example: $(grep -m 1 -v signed_by <<<"$answers")"
+}
+
+tour() {
+  say "# 1. A coordinator and two workers are running on this machine."
+  wait_for '3 alive' p2p_admin nodes
+  step '3 alive' 'p2p_admin nodes'
+
+  say "" "# 2. Set a secret, which nothing reads yet, and then deploy a Python service that uses it to both workers."
+  step '^done' "echo demo-key | p2p_admin var set NOTARY_KEY --node '*' --for notary"
+  step 'runs on 2 nodes' 'p2p_admin deploy services/examples/notary --role worker --batch 2 --healthy-for 1s'
+  wait_for 'on 2 nodes' p2p_admin methods notary.sign
+
+  say "" "# 3. Call it by name. The coordinator prefers the faster worker, whose copy calls the coordinator for the time."
+  step '"signed_by":"worker-[12]","time_from":"coordinator-' 'p2p_admin call notary.sign text=hello'
+  count_calls
+
+  BROKEN=$BUSIER
+  say "" "# 4. Break the copy on $BROKEN, which got most of the calls. Its method and its health check now fail."
+  step '"broken":true' "p2p_admin call notary.set_broken broken=true --node $BROKEN"
+  step 'simulated outage' "! p2p_admin call notary.sign text=hello --node $BROKEN"
+
+  say "" "# 5. Calls by name keep succeeding: the coordinator retries on the other copy, and then avoids the broken one."
+  count_calls
+
+  say "" "# 6. status names the broken copy."
+  local problem="^problem: notary: 1 of 2 copies unhealthy \($BROKEN"
+  wait_for "$problem" p2p_admin status
+  step "$problem" 'p2p_admin status'
+}
+
+keep_running() {
+  local coord=""
+  [ "${PORTS[0]}" = 8001 ] || coord=" --coord $P2P_COORD"
+  trap 'exit 0' INT TERM HUP
+  cat <<END
+
+demo: every step passed. The nodes keep running until you press Ctrl-C.
+The coordinator loads any service that you put into services/. Try these in another terminal, in this folder:
+
+  ./p2p_admin call notary.set_broken broken=false --node $BROKEN$coord
+  ./p2p_admin new service greeter --lang python
+  ./p2p_admin call greeter.greet name=you$coord
+  ./p2p_admin logs -f$coord
+
+Dashboard: http://$P2P_COORD/ui/
+END
+  wait "${PIDS[0]}" || fail "the coordinator exited with status $?"
 }
 
 [ -x "$NODE_PROGRAM" ] || { say "demo: $NODE_PROGRAM is not built yet; run: ./run build"; exit 1; }
-if [ -t 0 ]; then demo "$@"; else tour "$@"; fi
+services=$PLACE/coordinator
+mkdir -m 700 "$services"
+if [ -t 0 ]; then services=services; fi
+start_cluster "$services" "$@" || fail "the nodes did not start"
+tour
+if [ -t 0 ]; then
+  keep_running
+else
+  stop_nodes || fail "a node exited with status $? when it was stopped"
+  say "" "demo: passed; every step gave what it must."
+fi
