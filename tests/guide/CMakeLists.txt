@@ -6,7 +6,8 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # the node is slower, and so is what 
   set(seconds 1200)
 endif()
 add_test(NAME guide.self COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_guide_test.py)
-set_tests_properties(guide.self PROPERTIES LABELS check TIMEOUT 60)
+add_test(NAME guide.readmes COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/readmes_test.py)
+set_tests_properties(guide.self guide.readmes PROPERTIES LABELS check TIMEOUT 60)
 file(GLOB readmes CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/README*.md)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)
 list(FILTER pages EXCLUDE REGEX "^docs/(adr/|protocol/|glossary|README)")   # these have nothing to run

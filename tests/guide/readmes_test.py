@@ -1,0 +1,52 @@
+#!/usr/bin/env python3
+"""The English and the Russian README show the same commands, and the manual stays short enough to be read."""
+
+import pathlib
+import re
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+README_LINES, GUIDE_WORDS, PERFORMANCE_WORDS = 130, 53_000, 2_500
+CODE = re.compile(r"^```\w*\n(?P<fenced>(?s:.*?))^```$|^    (?P<indented>.+)$|`(?P<inline>[^`\n]+)`", re.M)
+COMMENT = re.compile(r"\s+# .*")
+
+
+def read(name):
+    return (ROOT / name).read_text(encoding="utf-8")
+
+
+def code_of(page):
+    """The lines of all code blocks and all inline code, in order. Comments are left out, because they are translated."""
+    return [COMMENT.sub("", line) for found in CODE.finditer(page) for line in found[found.lastgroup].splitlines()]
+
+
+def words_in(*pages):
+    return sum(len(read(page).split()) for page in pages)
+
+
+class Readmes(unittest.TestCase):
+    maxDiff = None
+
+    def test_code_is_found_in_blocks_and_in_text_without_its_comments(self):
+        page = "Run `a`:\n\n    b   # why\n\n```sh\nc  # `why`\n    d\n```\n"
+        self.assertEqual(code_of(page), ["a", "b", "c", "    d"])
+
+    def test_both_readmes_show_the_same_commands(self):
+        english = code_of(read("README.md"))
+        self.assertIn("./run demo", english)
+        self.assertEqual(english, code_of(read("README.ru.md")))
+
+    def test_the_readme_is_short(self):
+        self.assertLessEqual(len(read("README.md").splitlines()), README_LINES)
+
+
+class Manual(unittest.TestCase):
+    def test_the_guides_do_not_grow(self):
+        self.assertLessEqual(words_in(*ROOT.glob("docs/guide/*.md")), GUIDE_WORDS, "move reference material to docs/reference")
+
+    def test_the_page_on_performance_is_short(self):
+        self.assertLessEqual(words_in("docs/performance.md"), PERFORMANCE_WORDS)
+
+
+if __name__ == "__main__":
+    unittest.main()
