@@ -8,6 +8,9 @@ export interface Problem {
   detail?: string;
   hint?: string;
   code?: string;
+  reason?: string;
+  coordinator?: string;
+  audience?: string;
   trace_id?: string;
   errors?: { pointer: string; detail: string }[];
 }
@@ -29,9 +32,9 @@ interface Options {
   signal?: AbortSignal;
 }
 
-let onUnauthenticated: () => void = () => {};
-/** Called when a request was refused because nobody is logged in. */
-export function whenUnauthenticated(act: () => void): void {
+let onUnauthenticated = async () => false;
+/** `act` is called when a request was refused because nobody is logged in, and returns whether it has logged in again. */
+export function whenUnauthenticated(act: () => Promise<boolean>): void {
   onUnauthenticated = act;
 }
 
@@ -64,7 +67,7 @@ export async function unlessSilent<T>(work: (signal: AbortSignal, heard: () => v
 }
 
 /** The response, or an ApiError when it is not a success or there is none. */
-export async function send(verb: string, path: string, body?: unknown, options: Options = {}): Promise<Response> {
+export async function send(verb: string, path: string, body?: unknown, options: Options = {}, mayRepeat = true): Promise<Response> {
   const headers: Record<string, string> = { Accept: 'application/json', ...options.headers };
   if (verb !== 'GET') headers['X-P2P-CSRF'] = '1';
   if (body !== undefined) headers['Content-Type'] = 'application/json';
@@ -78,7 +81,8 @@ export async function send(verb: string, path: string, body?: unknown, options: 
   }
   if (response.ok) return response;
   const problem = await problemOf(response);
-  if (response.status === 401) onUnauthenticated();
+  const needsLogin = response.status === 401 && !/^\/auth\/(session|claim)/.test(path);
+  if (needsLogin && mayRepeat && (await onUnauthenticated())) return send(verb, path, body, options, false);
   throw new ApiError(problem);
 }
 

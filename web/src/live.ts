@@ -75,7 +75,7 @@ function open(): void {
   stream.onerror = () => {
     lostSince.value ??= Date.now();
     // The browser tries again by itself unless the node refused the request: the login may have ended.
-    if (stream?.readyState === EventSource.CLOSED) retry = setTimeout(() => begin().then(open), 3000);
+    if (stream?.readyState === EventSource.CLOSED) retry = setTimeout(() => begin().then(() => session.value && open()), 3000);
   };
   on<ClusterEvent>('node', (event) => {
     events.value = append(events.value, [event], mostEvents);

@@ -1,8 +1,9 @@
-// Who uses this page. On the node's own machine that needs no secret; elsewhere a token is pasted once and becomes a
-// cookie that scripts cannot read.
+// Who uses this page. On the node's own machine that needs no secret. Elsewhere the browser's login key or a pasted token
+// gets a cookie that scripts cannot read.
 import { computed, signal } from '@preact/signals';
 
 import { ApiError, get, post, send, whenUnauthenticated } from './api.ts';
+import { claim, deleteKey, isInvitation, type LoginKey, openSession, savedKey } from './login_key.ts';
 import { store, stored } from './texts.ts';
 
 export type Role = 'viewer' | 'operator' | 'admin';
@@ -17,6 +18,9 @@ export interface Session {
 /** undefined: not known yet; null: nobody is logged in. */
 export const session = signal<Session | null | undefined>(undefined);
 
+/** Why the last attempt to log in has failed. */
+export const loginError = signal<unknown>(null);
+
 /** Whether the cluster runs on one machine alone. */
 export const isLocal = (): boolean => !(session.value?.network_mode ?? location.protocol === 'https:');
 
@@ -28,6 +32,8 @@ export function may(needed: string): boolean {
 
 /** How this browser has logged in, `yes`: with a token. Then it has a cookie, unless that has expired. */
 const remembered = 'logged_in';
+/** Whether the session is renewed with this browser's login key. */
+export const usesKey = () => stored(remembered, ['key', '']) === 'key';
 const isOut = (error: unknown) => error instanceof ApiError && error.problem.status === 401;
 
 async function logInLocally(): Promise<Session> {
@@ -36,16 +42,25 @@ async function logInLocally(): Promise<Session> {
   return known;
 }
 
-/** Goes on with the login that the browser has: each new one is a token more that counts. */
-async function findSession(): Promise<Session> {
-  const how = stored(remembered, ['yes', 'local', '']);
-  if (!how) return logInLocally();
-  try {
-    return await get<Session>('/auth/session');
-  } catch (error) {
-    if (how === 'local' && isOut(error)) return logInLocally();
+async function logInWithKey(key: LoginKey): Promise<Session> {
+  const known = await openSession<Session>(key).catch((error: unknown) => {
+    loginError.value = error;
     throw error;
+  });
+  store(remembered, 'key');
+  return known;
+}
+
+/** Continues with the login that the browser has: each new one is a token more that counts. */
+async function findSession(): Promise<Session> {
+  const how = stored(remembered, ['yes', 'key', 'local', '']);
+  try {
+    if (how) return await get<Session>('/auth/session');
+  } catch (error) {
+    if (how === 'yes' || !isOut(error)) throw error;
   }
+  const key = await savedKey();
+  return key ? logInWithKey(key) : logInLocally();
 }
 
 export async function begin(): Promise<void> {
@@ -61,22 +76,30 @@ export async function begin(): Promise<void> {
   );
 }
 
-export async function logIn(token: string): Promise<void> {
-  session.value = await post<Session>('/auth/session', { token });
+/** `text`: an invitation or an access token. */
+export async function logIn(text: string): Promise<void> {
+  if (isInvitation(text)) {
+    session.value = await logInWithKey(await claim(text));
+    return;
+  }
+  session.value = await post<Session>('/auth/session', { token: text });
   store(remembered, 'yes');
 }
 
 export async function logOut(): Promise<void> {
+  if (await savedKey()) await deleteKey();
   await send('DELETE', '/auth/session');
   store(remembered, '');
-  session.value = null;
+  loginError.value = session.value = null;
 }
 
-let renewing = false;
-whenUnauthenticated(() => {
-  if (!session.value || renewing) return;
-  renewing = true;
-  begin().finally(() => {
-    renewing = false;
+let renewal: Promise<void> | undefined;
+whenUnauthenticated(async () => {
+  if (!session.value) return false;
+  const before = session.value.expires_at;
+  renewal ??= begin().finally(() => {
+    renewal = undefined;
   });
+  await renewal;
+  return Boolean(session.value) && session.value.expires_at !== before; // else the refusal had another cause
 });

@@ -25,6 +25,12 @@ std::unexpected<Error> refuse(std::string reason, std::string_view hint) {
   return fail(Errc::unauthenticated, std::move(reason), Value{{"hint", hint}});
 }
 
+std::unexpected<Error> unknown_login_key() {
+  return fail(
+      Errc::unauthenticated, "this login key does not belong to any user of the cluster",
+      Value{{"reason", "unknown_key"}, {"hint", "log in again: p2p_admin login HOST:PORT --claim TOKEN"}});
+}
+
 /// For a grant that did not outlast its own confirmation, in which a restored coordinator may learn of removals.
 std::unexpected<Error> removed_meanwhile(const std::string& user) {
   return fail(
@@ -106,13 +112,11 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
   if (!claims) return fail(claims.error());
   const AccessTablePtr table = parts_.table.snapshot();
   const User* const user = table->find_user(claims->sub);
-  constexpr std::string_view login = "log in again: p2p_admin login HOST:PORT --claim TOKEN";
-  if (user == nullptr || user->keys.empty())
-    return refuse("this login key does not belong to any user of the cluster", login);
+  if (user == nullptr || user->keys.empty()) return unknown_login_key();
   const Result<KeyRing> keys = KeyRing::from_public_keys(user->keys);
   if (!keys) return fail(keys.error());
   const TokenRules rules{.issuer = "p2p://" + parts_.self.cluster_id,
-                         .audience = parts_.self.uri(),
+                         .audience = claims->aud,
                          .max_lifetime = assertion_lifetime};
   const Result<TokenClaims> verified = verify_token(assertion, *keys, rules, now);
   if (!verified) {
@@ -120,10 +124,12 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
       return refuse(
           fmt::format("the clock of your machine is {} that of {}", difference, parts_.self.node_id),
           "correct the clock that is wrong: timedatectl set-ntp true");
-    if (verified.error().message() == "unknown key")
-      return refuse("this login key does not belong to any user of the cluster", login);
+    if (verified.error().message() == "unknown key") return unknown_login_key();
     return fail(verified.error());
   }
+  // A browser cannot read the node's URI from its certificate. Only the holder of a login key learns it here.
+  if (const std::string own = parts_.self.uri(); claims->aud != own)
+    return fail(Errc::unauthenticated, "other audience", Value{{"audience", own}});
   if (auto first = used_assertions_.use(verified->jti, parts_.clock.now()); !first)
     return fail(std::move(first.error()));
   return caller_of(*user, "key", now);

@@ -11,7 +11,7 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { link } from '../route.ts';
 import { ownRules } from '../rules.ts';
-import { isLocal, logOut, may, session } from '../session.ts';
+import { isLocal, logOut, may, session, usesKey } from '../session.ts';
 import { texts } from '../texts.ts';
 import type { User } from '../tokens.ts';
 import { dateAndTime } from '../units.ts';
@@ -21,13 +21,13 @@ import { Tokens } from './tokens.tsx';
 
 const t = texts({
   en: {
-    title: 'Access', me: 'You are logged in as {name} with the {role} role until {until}.', out: 'Log out', users: 'Users', name: 'Name', role: 'Role', since: 'Created', add: 'Add a user', remove: 'Remove',
+    title: 'Access', me: 'You are logged in as {name} with the {role} role until {until}.', meWithKey: 'You are logged in as {name} with the {role} role. If you log out, you will need a new invitation.', out: 'Log out', users: 'Users', name: 'Name', role: 'Role', since: 'Created', add: 'Add a user', remove: 'Remove',
     removeEffect: 'All nodes will reject this user’s tokens.', admin: 'Managing users, rules and tokens requires the admin role.', join: 'Add a machine', joinAbout: 'Run this command on the new machine to start a worker. It can be used once and expires in one hour:',
     use: 'User type', person: 'person (logs in)', program: 'program (uses an API key)', apiKey: 'Copy the API key now. It will not be shown again:',
-    login: 'Give this login command to the user. It will not be shown again:', audit: 'Audit log', local: 'This cluster runs on one machine. The user who runs the node needs no token. You can issue tokens for other users of this machine.',
+    login: 'Give this invitation to the user, to run as a command or to paste into the dashboard. It will not be shown again:', audit: 'Audit log', local: 'This cluster runs on one machine. The user who runs the node needs no token. You can issue tokens for other users of this machine.',
   },
   ru: {
-    title: 'Доступ', me: 'Вы — {name}, роль {role}, до {until}.', out: 'Выйти', users: 'Пользователи', name: 'Имя', role: 'Роль', since: 'Создан', add: 'Добавить пользователя', remove: 'Удалить',
+    title: 'Доступ', me: 'Вы — {name}, роль {role}, до {until}.', meWithKey: 'Вы — {name}, роль {role}. После выхода нужно новое приглашение.', out: 'Выйти', users: 'Пользователи', name: 'Имя', role: 'Роль', since: 'Создан', add: 'Добавить пользователя', remove: 'Удалить',
     removeEffect: 'Все узлы перестанут принимать токены этого пользователя.', admin: 'Для пользователей, правил и токенов нужна роль admin.', join: 'Добавить машину', joinAbout: 'Выполните эту команду на новой машине, чтобы запустить worker. Она одноразовая и действует один час:',
     use: 'Для кого', person: 'человек, который войдёт', program: 'программа с ключом API', apiKey: 'Ключ API для программы. Он показывается один раз:',
     login: 'Передайте пользователю эту команду для входа. Она показывается один раз:', audit: 'Журнал аудита', local: 'Кластер работает на одной машине, и её пользователю токен не нужен. Другим на ней можно выдать токен.',
@@ -41,7 +41,7 @@ export function Access() {
       <h1>{t('title')}</h1>
       {me && (
         <p class="row">
-          {t('me', { name: me.subject, role: me.role, until: dateAndTime(me.expires_at) })} <button type="button" onClick={logOut}>{t('out')}</button>
+          {t(usesKey() ? 'meWithKey' : 'me', { name: me.subject, role: me.role, until: dateAndTime(me.expires_at) })} <button type="button" onClick={logOut}>{t('out')}</button>
         </p>
       )}
       <OwnRules rules={ownRules.value} />

@@ -65,6 +65,8 @@ Result<int> add_user(const Invocation& args, CliContext& cli) {
   cli.terminal.out(fmt::format("p2p_admin login {} --claim {}\n", coordinator_address(client),
                                cell_text((*issued)["claim"])));
   cli.terminal.note(fmt::format("for {}; can be used once, {}\n", who, validity_text(*issued)));
+  cli.terminal.note(fmt::format("to use a browser instead, open https://{}/ui/ and paste that line\n",
+                                coordinator_address(client)));
   return 0;
 }
 
