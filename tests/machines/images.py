@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 TREE = Path(os.environ.get("P2P_TREE", ROOT / "build/release")).resolve()
 # Machines cannot reach a mirror, so what tests need there is listed here.
 TOOLS = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "curl", "nftables", "sudo", "python3-apt",
-         "python3-cryptography", "etcd-server", "rpm", "dnf", "dnf-plugins-core"]
+         "python3-cryptography", "etcd-server", "rpm", "dnf", "dnf-plugins-core", "openssh-server"]
 
 
 def obstacle() -> str:
@@ -81,6 +81,7 @@ def bootstrap(suite: str, names: str, system: Path) -> None:
     # In namespaces of its own, no mount and no process of an interrupted run is left behind.
     subprocess.run(["unshare", "--mount-proc", "--pid", "--kill-child", "mmdebstrap", "--quiet", "--variant=apt",
                     "--dpkgopt=force-unsafe-io", '--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/etcd.service',
+                    '--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/ssh.service',
                     f"--include={names}", suite, part], check=True)
     part.rename(system)
 

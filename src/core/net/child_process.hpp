@@ -32,6 +32,7 @@ struct ChildSpec {
   std::string output_file;                ///< stdout and stderr go there (truncated first); empty: captured
   std::size_t capture_limit = 64 * 1024;  ///< bytes of captured output; the rest is discarded
   int output = -1, errors = -1;           ///< open descriptors to use as stdout and stderr; -1: none
+  int input = -1;                         ///< likewise for stdin; -1: /dev/null
   std::chrono::milliseconds time_limit{120'000};  ///< then the group is killed; 0: no limit
   int nice = 0;
   // Limits of each process in the group; 0: inherited.

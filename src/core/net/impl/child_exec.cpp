@@ -23,7 +23,7 @@ namespace p2p {
 struct ChildPlan {
   const ChildSpec spec;
   const std::string program;
-  UniqueFd output{}, errors{};
+  UniqueFd input{}, output{}, errors{};
 };
 
 namespace {
@@ -147,6 +147,8 @@ Result<ChildPlanPtr> plan_child(ChildSpec spec, int output) {
   auto program = find_program(spec);
   if (!program) return fail(std::move(program.error()));
   ChildPlanPtr plan(new ChildPlan{std::move(spec), std::move(*program)});
+  plan->input = duplicate_above_stderr(plan->spec.input);
+  if (plan->spec.input >= 0 && !plan->input) return setup_failed(*plan, "file descriptors", errno);
   if (plan->spec.output < 0 && !plan->spec.output_file.empty()) return plan;
   plan->output = duplicate_above_stderr(plan->spec.output >= 0 ? plan->spec.output : output);
   plan->errors = duplicate_above_stderr(plan->spec.errors >= 0 ? plan->spec.errors : plan->output.get());
@@ -161,7 +163,7 @@ Result<StartedChild> run_child_plan(ChildPlan& plan) {
   const auto pid = spawn_program({.program = plan.program,
                                   .arguments = plan.spec.argv,
                                   .environment = plan.spec.environment,
-                                  .streams = {-1, plan.output.get(), plan.errors.get()},
+                                  .streams = {plan.input.get(), plan.output.get(), plan.errors.get()},
                                   .directory = plan.spec.directory,
                                   .prepare = prepare});
   if (!pid) return describe_failure(pid.error(), plan);

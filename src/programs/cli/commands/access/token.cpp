@@ -9,6 +9,7 @@
 #include "base/units.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/setup/join_token.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/removal_plan.hpp"
@@ -71,24 +72,6 @@ std::string doubt_about(const Invocation& args, const Value& revoked) {
       "nodes keep no list of access tokens, so the id {} could not be verified, and a mistyped id revokes "
       "nothing; check the id against the output of 'p2p_admin audit --action token.issue'",
       escape_control(id));
-}
-
-/// A coordinator of an earlier release ignores these options and issues an ordinary token.
-Result<void> check_terms(P2PClient& client, const Value& request, const Value& issued) {
-  for (const auto& [option, member] : {std::pair{"ephemeral", "ephemeral"},
-                                       {"replace", "replace"},
-                                       {"coordinator", "coordinator"},
-                                       {"dial-out", "dial_out"},
-                                       {"no-calls", "no_calls"},
-                                       {"label", "labels"}}) {
-    if (request[member] == issued[member]) continue;
-    (void)client.remove("/admin/join-tokens/" + cell_text(issued["id"]));  // nobody has seen its secret
-    return fail(
-        Errc::unavailable,
-        fmt::format("--{}: the coordinator does not support this option; upgrade the coordinator first",
-                    option));
-  }
-  return {};
 }
 
 /// Converts the time claims from seconds since 1970 to readable times.
@@ -207,18 +190,6 @@ Result<int> show_token(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
-Result<Labels> labels_of_token(const Invocation& args) {
-  Labels labels;
-  for (const std::string& pair : args.all("label")) {
-    const std::string key = pair.substr(0, pair.find('='));
-    const std::string value = pair.substr(std::min(pair.size(), key.size() + 1));
-    if (auto valid = check_label(key, value); !valid) return fail(std::move(valid.error()));
-    if (!labels.emplace(key, value).second)
-      return fail(Errc::invalid_params, "label '" + key + "': it is given twice; a key has one value");
-  }
-  return labels;
-}
-
 void warn_of_lost_labels(CliContext& cli, P2PClient& client, const std::string& name) {
   const Result<Value> node = client.get("/cluster/nodes/" + percent_encoded(name));
   if (!node || (*node)["labels"].size() == 0) return;
@@ -226,16 +197,6 @@ void warn_of_lost_labels(CliContext& cli, P2PClient& client, const std::string& 
       fmt::format("warning: the new machine will not get the labels of {} ({}); to keep them, create a token "
                   "with --label\n",
                   name, cell_text((*node)["labels"])));
-}
-
-/// With three or more coordinators, a machine joins through any of them.
-std::string join_addresses(P2PClient& client) {
-  const Value report = client.get("/cluster/coordinators").value_or(Value());
-  if (report["quorum"].is_null()) return coordinator_address(client);
-  std::string addresses;
-  for (const Value& row : report["coordinators"].as_array())
-    addresses += (addresses.empty() ? "" : ",") + cell_text(row["address"]);
-  return addresses;
 }
 
 std::string hub_addresses(P2PClient& client) {
@@ -266,9 +227,8 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   if (args.has("replace"))
     if (const Result<Value> plan = show_removal_plan(cli, **session, Array{request["replace"]}); !plan)
       return fail(plan.error());
-  const Result<Value> issued = client.post("/admin/join-tokens", request);
+  const Result<Value> issued = create_join_token(client, request);
   if (!issued) return fail(issued.error());
-  if (auto understood = check_terms(client, request, *issued); !understood) return fail(understood.error());
   if (!(*issued)["hub_loss"].is_null())
     cli.terminal.err(
         fmt::format("warning: the new machine will not be a hub until you run: p2p_admin hub add {} "
@@ -281,12 +241,16 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
     return 0;
   }
   cli.terminal.out((*issued)["token"].as_string() + '\n');
-  cli.terminal.note(fmt::format(
-      "join token for {}, valid for {}; to join, run: p2p_admin {} {} --join-token TOKEN{}\n",
-      args.has("coordinator") ? "a coordinator" : quantity(static_cast<std::size_t>(*uses), "machine"),
-      rounded_text(*ttl), args.has("coordinator") ? "coordinator" : "worker",
+  const std::string words = fmt::format(
+      "{} {} --join-token TOKEN{}", args.has("coordinator") ? "coordinator" : "worker",
       args.has("dial-out") ? "--hub " + hub_addresses(client) : "--coord " + join_addresses(client),
-      args.has("replace") ? " --node-id " + args.text("replace") : ""));
+      args.has("replace") ? " --node-id " + args.text("replace") : "");
+  cli.terminal.note(fmt::format(
+      "join token for {0}, valid for {1}; to join, run there:\n"
+      "  with a package:  sudo p2p_admin setup {2}\n"
+      "  without one:     p2p_admin {2}\n",
+      args.has("coordinator") ? "a coordinator" : quantity(static_cast<std::size_t>(*uses), "machine"),
+      rounded_text(*ttl), words));
   return 0;
 }
 

@@ -14,6 +14,7 @@
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/enrol.hpp"
 #include "cli/commands/setup/node_start.hpp"
+#include "cli/commands/setup/ssh_enrolment.hpp"
 #include "cli/settings/installation.hpp"
 
 namespace p2p {
@@ -79,7 +80,9 @@ std::string next_steps(const StartedNode& node) {
   return fmt::format(
       "\nTo log in from your own machine, run this here, then run the printed command on your machine:\n"
       "  sudo p2p_admin user add NAME --role admin\n"
-      "To add machines, create a join token here, and run setup on each of them:\n"
+      "Then add the machines that you can reach with ssh:\n"
+      "  p2p_admin setup worker --ssh HOST... --package FILE --allow-root\n"
+      "For others, create a join token here, and run setup on each of them:\n"
       "  sudo p2p_admin token join --uses 10\n"
       "  sudo p2p_admin setup worker --coord {} --join-token TOKEN --allow-root\n",
       node.address);
@@ -110,6 +113,7 @@ void print_set_up_node(const std::string& role, const StartedNode& node, CliCont
 }
 
 Result<int> set_up_node(const Invocation& args, CliContext& cli) {
+  if (is_ssh_enrolment(args)) return enrol_over_ssh(args, cli);
   const std::string role(args.command->name);
   if (auto possible = check_can_set_up(role); !possible) return fail(possible.error());
   Result<EnrolOrder> order = read_enrol_order(args);
@@ -179,21 +183,30 @@ Command setup_command() {
           "and it is safe to run the command again."};
   Command worker{
       .name = "worker",
-      .purpose = "join this machine to a cluster as a worker",
+      .purpose = "join this machine, or others over SSH, to a cluster as workers",
       .run = &set_up_node,
+      .arguments = {{.name = "HOST", .purpose = "with --ssh: further hosts", .takes_rest = true}},
       .options = setup_options(
           "the coordinator's address",
           "the token from `token join`; not needed once the machine has joined (env P2P_JOIN_TOKEN)",
           "the host name"),
       .option_sets = message_options | output_options,
       .examples =
-          {"sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",
+          {"p2p_admin setup worker --ssh web-1 web-2 root@db-1 --package p2p-admin.deb --allow-root",
+           "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",
            "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token-file - < join.token",
            "sudo p2p_admin setup worker --hub hub1.example.com:8443 --join-token p2pj1... --allow-root"},
       .description =
           "Joins the cluster, enables and starts the systemd unit p2p-admin@worker, and waits until the "
           "worker and the coordinator reach each other. The token is not stored. Other settings in "
-          "/etc/p2p_admin/config.toml are kept, and it is safe to run the command again."};
+          "/etc/p2p_admin/config.toml are kept, and it is safe to run the command again.\n"
+          "With --ssh, it does this on up to 16 hosts at once, for the cluster that you are logged in to as "
+          "an admin. "
+          "It uses your ssh configuration and needs root or sudo there, both without a prompt. Each host "
+          "gets a single-use "
+          "token on standard input. An installed p2p_admin is not upgraded. Exits with status 7 if a host "
+          "failed."};
+  std::ranges::move(ssh_enrolment_options(), std::back_inserter(worker.options));
   std::ranges::move(dial_out_options(), std::back_inserter(worker.options));
   return {.name = "setup",
           .purpose = "run a coordinator or worker under systemd (needs a package or the archive)",
