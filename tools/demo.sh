@@ -186,5 +186,5 @@ if [ -t 0 ]; then
   keep_running
 else
   stop_nodes || fail "a node exited with status $? when it was stopped"
-  say "" "demo: passed; every step gave what it must."
+  say "" "demo: all steps passed"
 fi

@@ -29,8 +29,8 @@ def traced_program(folder: pathlib.Path) -> pathlib.Path:
     shutil.copy(PROGRAM.with_name("p2p_as_root"), folder)
     script = folder / "traced"
     script.write_text(f"""#!/bin/sh
-exec valgrind -q --tool=callgrind --demangle=no --compress-strings=no --trace-children=yes '--trace-children-skip=/bin/*,/usr/*' \\
-  --callgrind-out-file={folder}/trace.%p {folder}/p2p_admin "$@"
+exec valgrind -q --tool=callgrind --demangle=no --compress-strings=no --trace-children=yes \\
+  '--trace-children-skip=/bin/*,/usr/*' --callgrind-out-file={folder}/trace.%p {folder}/p2p_admin "$@"
 """)
     script.chmod(0o755)
     return script

@@ -27,7 +27,7 @@ class Debian13(unittest.TestCase):
                                   env=os.environ | {"TMPDIR": folder}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                   text=True, errors="replace", check=False)
         self.assertEqual(made.returncode, 0, made.stdout[-8000:])
-        self.assertIn("every step gave what it must", made.stdout)
+        self.assertIn("demo: all steps passed", made.stdout)
         self.assertNotRegex(made.stdout, r"pp:\d+:\d+: warning")
 
 
