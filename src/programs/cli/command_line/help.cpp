@@ -14,14 +14,16 @@ namespace {
 constexpr std::size_t width = 100, name_column = 23, option_column = 27, standard_column = 71;
 
 constexpr std::pair<Group, std::string_view> groups[] = {{Group::run, "Run a node"},
-                                                         {Group::look, "Inspect the cluster"},
-                                                         {Group::act, "Act on nodes"},
                                                          {Group::develop, "Develop services"},
+                                                         {Group::look, "Inspect the cluster"},
+                                                         {Group::act, "Act on services and machines"},
                                                          {Group::set_up, "Set up and manage access"}};
 
 constexpr std::string_view top_examples = R"(Examples
   p2p_admin coordinator --verbose
   p2p_admin worker --coord 127.0.0.1:8001 --port 8002
+  p2p_admin new service shop
+  p2p_admin deploy services/shop --role worker
   p2p_admin run --node 'web-*' -- uptime
   p2p_admin call system.get_system_metrics --node web-1
   p2p_admin broadcast system.get_system_info --role worker -o json | jq '.results[].result.hostname'

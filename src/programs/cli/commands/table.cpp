@@ -33,16 +33,16 @@ std::vector<Command> make_command_table() {
     }
   };
   add(Group::run, {coordinator_command(), worker_command(), client_command(), test_command()});
+  add(Group::develop, {new_command(), lint_command()});
   add(Group::look, {status_command(), nodes_command(), facts_command(), history_command(), services_command(),
                     methods_command(), top_command(), logs_command(), audit_command(), events_command(),
                     trace_command(), health_command(), explain_command(), ui_command()});
   add(Group::act,
-      {run_command(),       jobs_command(),    cp_command(),      shell_command(),  forward_command(),
-       patch_command(),     reboot_command(),  upgrade_command(), deploy_command(), var_command(),
-       store_command(),     runbook_command(), notify_command(),  unit_command(),   call_command(),
-       broadcast_command(), bench_command(),   drain_command(),   resume_command(), label_command(),
-       forget_command(),    service_command(), cache_command(),   mcp_command()});
-  add(Group::develop, {new_command(), lint_command()});
+      {deploy_command(),  call_command(),    broadcast_command(), var_command(),     store_command(),
+       service_command(), cache_command(),   bench_command(),     mcp_command(),     run_command(),
+       jobs_command(),    cp_command(),      shell_command(),     forward_command(), patch_command(),
+       reboot_command(),  upgrade_command(), runbook_command(),   notify_command(),  unit_command(),
+       drain_command(),   resume_command(),  label_command(),     forget_command()});
   add(Group::set_up,
       {setup_command(),   coordinators_command(), hub_command(),         login_command(),
        logout_command(),  whoami_command(),       user_command(),        allow_command(),

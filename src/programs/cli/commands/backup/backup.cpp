@@ -135,8 +135,10 @@ std::string steps_after_restore(const backup::Restored& restored, const std::fil
   if (restored.has_ca_key)
     text +=
         "      Do not start the old coordinator again. Check 'p2p_admin status' until the workers are back.\n"
-        "      If the coordinator has a new address, start each worker once with: p2p_admin worker --coord "
-        "NEW:8001\n"
+        "      If the coordinator has a new address, " +
+        std::string(folder == packaged_state_dir ? "run on each worker: sudo p2p_admin setup"
+                                                 : "start each worker once with: p2p_admin") +
+        " worker --coord NEW:8001\n"
         "      If the cluster had other coordinators and they are lost too, start this one and run: "
         "p2p_admin coordinators recover\n";
   return text;

@@ -24,7 +24,11 @@ std::string request_failure(const Error& error) {
   return error.message();
 }
 
-std::string repair_for(const std::string& check) {
+std::string repair_for(const std::string& check, const DoctorReport& report) {
+  if (check == "gossip" && report.packaged_role() == "worker")
+    return "start the coordinator, or correct its address: sudo p2p_admin setup worker --coord HOST:PORT (or "
+           "--hub and --proxy); "
+           "see p2p_admin logs --level warn";
   if (check == "services") return "p2p_admin services";
   if (check == "gossip")
     return "start the coordinator, or correct this worker's address for it (--coord, or --hub and --proxy); "
@@ -44,7 +48,7 @@ std::string repair_unreachable(const ServerAddress& node, std::string_view cause
   if (cause.contains("refused"))
     return fmt::format(
         "on {}: start the node; if it is already running, it accepts only local connections, so restart it "
-        "with --listen 0.0.0.0",
+        "with --listen 0.0.0.0 (with a package: sudo p2p_admin setup coordinator --listen 0.0.0.0)",
         host);
   return fmt::format("check that {} is on, and that its firewall lets port {} through", host, port);
 }
@@ -97,7 +101,7 @@ void report_ready(const std::string& lines, DoctorReport& report) {
     std::string check = line.substr(3, std::min(colon, line.size()) - 3);
     if (check.ends_with(failed)) check.resize(check.size() - failed.size());
     report.fail(name, check + (colon == line.npos ? " failed" : ": " + line.substr(colon + 2)),
-                repair_for(check));
+                repair_for(check, report));
   }
   if (problems == 0 && passing > 0)
     report.ok(name, quantity(passing, "check") + (passing == 1 ? " passes" : " pass"));

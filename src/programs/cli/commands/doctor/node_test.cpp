@@ -139,9 +139,10 @@ TEST_F(DoctorTest, a_port_without_listener_fails_with_the_command_that_starts_a_
 
 TEST(RepairUnreachable, a_node_of_another_machine_is_not_started_here) {
   const ServerAddress remote(*Endpoint::parse("10.0.0.5", 8001));
-  EXPECT_EQ(repair_unreachable(remote, "connection refused"),
-            "on 10.0.0.5: start the node; if it is already running, it accepts only local connections, so "
-            "restart it with --listen 0.0.0.0");
+  EXPECT_EQ(
+      repair_unreachable(remote, "connection refused"),
+      "on 10.0.0.5: start the node; if it is already running, it accepts only local connections, so "
+      "restart it with --listen 0.0.0.0 (with a package: sudo p2p_admin setup coordinator --listen 0.0.0.0)");
   EXPECT_EQ(repair_unreachable(remote, "no route to host"),
             "check that 10.0.0.5 is on, and that its firewall lets port 8001 through");
   EXPECT_EQ(repair_unreachable(ServerAddress(*Endpoint::parse("127.0.0.1", 8001)), ""),

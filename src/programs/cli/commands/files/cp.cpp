@@ -184,7 +184,7 @@ Command cp_command() {
           "and an "
           "interrupted copy resumes when you run it again. -o wide lists the changed files. Exits with "
           "status 7 if "
-          "the copy failed on any node. Requires the admin role."};
+          "the copy failed on any node. Requires the admin role, or a rule that allows it (see `allow`)."};
 }
 
 }  // namespace p2p

@@ -15,8 +15,28 @@ constexpr Recipe recipes[] = {
   p2p_admin client                                          run demo calls, then open a prompt
   p2p_admin test                                            test a temporary cluster
 )"},
+    {"setup", R"(Set up machines with the package
+  sudo p2p_admin setup coordinator --allow-root
+  p2p_admin setup worker --ssh web-1 web-2 --package p2p-admin.deb --allow-root
+  p2p_admin hub add web-1 --address hub.example.com:8443    for machines that can only dial out
+  p2p_admin coordinators                                    show how many of them may fail
+  p2p_admin doctor                                          find problems on this machine
+  p2p_admin backup state.tar.gz
+  p2p_admin upgrade p2p-admin.deb                           roll back where it fails
+)"},
+    {"deploy", R"(Write and deploy services
+  p2p_admin new service shop
+  p2p_admin lint services/shop                              check it without a node
+  p2p_admin deploy services/shop --role worker              in batches; roll back on failure
+  p2p_admin deploy services/alerts --copies 1               move it when its machine dies
+  p2p_admin deploy rollback shop
+  p2p_admin store ls                                        show what services have stored
+)"},
     {"look", R"(Inspect the cluster
   p2p_admin status                                          show an overview, problems first
+  p2p_admin ui                                              open the dashboard
+  p2p_admin facts os.version --where 'memory.total<4G'
+  p2p_admin history web-1 --since 24h                       show past use of CPU and memory
   p2p_admin nodes -w                                        update on every change
   p2p_admin top                                             show load and the busiest methods
   p2p_admin trace --slow 100ms                              list slow calls, for `trace ID`
@@ -30,6 +50,15 @@ constexpr Recipe recipes[] = {
   p2p_admin run --script patch.sh --batch 25%               stop at the first failure
   p2p_admin jobs attach k7m2xq                              reattach to a job
   p2p_admin jobs retry k7m2xq                               rerun a job on the nodes that failed
+)"},
+    {"machines", R"(Work on machines
+  p2p_admin cp nginx.conf :/etc/nginx/ --node 'web-*' --as root --diff
+  p2p_admin shell web-3 --as root                           open a recorded shell
+  p2p_admin forward db-1 5432                               reach its port from this machine
+  p2p_admin patch --security --reboot                       reboot only where needed
+  p2p_admin reboot --role worker --batch 1
+  p2p_admin label web-1 env=prod
+  p2p_admin config set log.level=debug --node web-1
 )"},
     {"call", R"(Call a method
   p2p_admin call system.get_system_info
@@ -90,6 +119,8 @@ constexpr Recipe recipes[] = {
   p2p_admin whoami
   p2p_admin user add eve --role operator                    print a login command for eve
   p2p_admin user add ci --api-key > ci.key                  create an API key for a program
+  p2p_admin allow eve unit:nginx --label team=shop          allow one action on some machines
+  p2p_admin can eve unit:nginx --node web-1
   p2p_admin user rm eve                                     revoke eve's keys and tokens
   p2p_admin token join --uses 40 --ttl 24h                  create a join token for 40 machines
   p2p_admin forget web-1 --remove                           also revoke the machine's certificate
@@ -120,16 +151,14 @@ Result<int> show_cheat(const Invocation& args, CliContext& cli) {
 std::span<const Recipe> cheat_sheet() noexcept { return recipes; }
 
 Command cheat_command() {
-  return {
-      .name = "cheat",
-      .purpose = "show short examples by topic",
-      .run = &show_cheat,
-      .arguments =
-          {{.name = "TOPIC",
-            .purpose =
-                "the topic: start, look (inspect the cluster), run, call, broadcast, logs, nodes, services, "
-                "var, runbook, contexts, access or scripts"}},
-      .examples = {"p2p_admin cheat run"}};
+  return {.name = "cheat",
+          .purpose = "show short examples by topic",
+          .run = &show_cheat,
+          .arguments = {{.name = "TOPIC",
+                         .purpose = "the topic: start, setup, deploy, look (inspect the cluster), run, "
+                                    "machines, call, broadcast, logs, nodes, services, "
+                                    "var, runbook, contexts, access or scripts"}},
+          .examples = {"p2p_admin cheat run"}};
 }
 
 }  // namespace p2p

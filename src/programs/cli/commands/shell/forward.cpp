@@ -222,7 +222,7 @@ Command forward_command() {
           "user of "
           "this machine can connect to that address.\n"
           "A node connects only to its own loopback addresses, unless its setting forward.allow lists "
-          "others. Requires the admin role."};
+          "others. Requires the admin role, or a rule that allows it (see `allow`)."};
 }
 
 }  // namespace p2p
