@@ -39,7 +39,7 @@ slow(135 network.exclusive)
 slow(100 api.schedules network.notify network.schedules)
 slow(50 api.notify network.large_inventory network.runbooks)
 slow(20 api.cluster_figures api.events api.examples api.host_crash api.system network.audit network.channels
-  network.full_disk)
+  network.full_disk network.invitation)
 slow(15 api.vars api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages openapi.tools)
 slow(10 api.host_hostile network.python_failover)
 
@@ -48,4 +48,4 @@ set_tests_properties(network.quorum PROPERTIES PROCESSORS 2)
 
 # Estimates, which only decide the order within the part `machines`.
 takes(400 machines.ansible)
-takes(200 machines.quorum machines.reboot machines.units machines.upgrade)
+takes(200 machines.quorum machines.reboot machines.ssh_setup machines.units machines.upgrade)

@@ -32,9 +32,10 @@ interface Options {
   signal?: AbortSignal;
 }
 
-let onUnauthenticated = async () => false;
-/** `act` is called when a request was refused because nobody is logged in, and returns whether it has logged in again. */
-export function whenUnauthenticated(act: () => Promise<boolean>): void {
+let logins = 0; // that the node has accepted
+let onUnauthenticated = async () => {};
+/** `act` is called when a request was refused because nobody is logged in, and may log in again. */
+export function whenUnauthenticated(act: () => Promise<void>): void {
   onUnauthenticated = act;
 }
 
@@ -69,6 +70,7 @@ export async function unlessSilent<T>(work: (signal: AbortSignal, heard: () => v
 /** The response, or an ApiError when it is not a success or there is none. */
 export async function send(verb: string, path: string, body?: unknown, options: Options = {}, mayRepeat = true): Promise<Response> {
   const headers: Record<string, string> = { Accept: 'application/json', ...options.headers };
+  const loginsBefore = logins;
   if (verb !== 'GET') headers['X-P2P-CSRF'] = '1';
   if (body !== undefined) headers['Content-Type'] = 'application/json';
   let response: Response;
@@ -79,10 +81,14 @@ export async function send(verb: string, path: string, body?: unknown, options: 
     if (options.signal?.aborted) throw error;
     throw noResponse(error);
   }
+  const isLogin = /^\/auth\/(session|claim)/.test(path);
+  if (response.ok && isLogin && verb === 'POST') logins++;
   if (response.ok) return response;
   const problem = await problemOf(response);
-  const needsLogin = response.status === 401 && !/^\/auth\/(session|claim)/.test(path);
-  if (needsLogin && mayRepeat && (await onUnauthenticated())) return send(verb, path, body, options, false);
+  if (response.status === 401 && !isLogin && mayRepeat) {
+    await onUnauthenticated();
+    if (logins !== loginsBefore) return send(verb, path, body, options, false); // else the refusal had another cause
+  }
   throw new ApiError(problem);
 }
 

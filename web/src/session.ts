@@ -95,11 +95,9 @@ export async function logOut(): Promise<void> {
 
 let renewal: Promise<void> | undefined;
 whenUnauthenticated(async () => {
-  if (!session.value) return false;
-  const before = session.value.expires_at;
+  if (!session.value) return;
   renewal ??= begin().finally(() => {
     renewal = undefined;
   });
   await renewal;
-  return Boolean(session.value) && session.value.expires_at !== before; // else the refusal had another cause
 });
