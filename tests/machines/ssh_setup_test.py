@@ -39,6 +39,7 @@ class SshSetup(MachinesTest):
         for line in ("web-1: enrolled as web-1", "web-2: failed: sudo", "web-3: failed: ssh", "No space left", "1 of 4 machines"):
             self.assertIn(line, out)
         self.assertFalse(second.succeeds("command -v p2p_admin") or fourth.succeeds("ls -A /var/tmp | grep p2p"))
+        first.run(f"p2p_admin setup worker --coord {self.ctl.address}:8001,10.77.0.200:8001")   # a repetition keeps that
         pid = first.run("systemctl show -p MainPID p2p-admin@worker").out
 
         second.run("mv /root/ops /etc/sudoers.d")
@@ -52,6 +53,10 @@ class SshSetup(MachinesTest):
         for web in self.webs:
             self.assertTrue(web.succeeds("test -e /root/reached && systemctl is-enabled p2p-admin@worker"))
             self.assertFalse(web.succeeds("journalctl | grep p2pj1"))
+        self.ann("printf 'Host silent\\n  ProxyCommand sh -c \"touch ~/dialled; sleep 60\"\\n' >>.ssh/config")
+        interrupt = "set -m; p2p_admin setup worker --ssh silent --label env=prod & until [ -e dialled ]; do sleep 0.1; done; " \
+                    "kill -INT $!; wait $!"
+        self.assertIn("silent: failed: interrupted", self.ann(interrupt, code=130).out)
         self.assertEqual([row for row in json.loads(self.ann("p2p_admin token ls -o json").out)["tokens"]
                           if row["purpose"] == "join" and row["uses_left"] and row.get("labels")], [])
         self.assertIn("p2p_admin label web-1 team=shop",

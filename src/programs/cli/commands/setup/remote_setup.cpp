@@ -21,7 +21,7 @@ exec sudo -n "$@")sh";
 
 // An installed program is kept, because only `upgrade` can roll back. An archive needs a folder that allows execution.
 constexpr std::string_view remote_setup_script = R"sh(
-set -eu; kind=$1 hash=$2; shift 2;
+set -eu; kind=$1 hash=$2 coordinators=$3; shift 3;
 read -r token;
 PATH=$PATH:/usr/local/bin:/usr/sbin:/sbin;
 [ "$kind" = tar.gz ] && parent=/opt || parent=/var/tmp;
@@ -46,6 +46,7 @@ elif [ "$kind" = none ]; then echo "p2p_admin is not installed there; add --pack
 elif [ "$(sha256sum <"$file")" = "$hash  -" ]; then
   install_package >"$folder/log" 2>&1 || { tail -n 20 "$folder/log" >&2; echo "the package could not be installed" >&2; exit 1; };
 else echo "the package did not arrive intact" >&2; exit 1; fi;
+[ -z "$coordinators" ] || systemctl -q is-enabled p2p-admin@worker 2>/dev/null || set -- "$@" --coord="$coordinators";
 result=$(echo "$token" | "$program" setup worker --join-token-file - -o json "$@") || { echo "$result" >&2; exit 1; };
 set -f; echo; echo p2p-setup-result $result)sh";
 
@@ -62,19 +63,22 @@ std::vector<std::string> last_output_lines(std::string_view output) {
     std::string_view line = output.substr(begin);
     output = output.substr(0, begin > 0 ? begin - 1 : 0);
     if (line.ends_with('\r')) line.remove_suffix(1);
-    if (!line.empty()) lines.insert(lines.begin(), std::string(line));
+    const Value error = json::parse(line).value_or(Value())["error"];  // of `setup -o json`
+    if (error["hint"].is_string()) lines.insert(lines.begin(), "hint: " + error["hint"].as_string());
+    if (!line.empty())
+      lines.insert(lines.begin(),
+                   error["detail"].is_string() ? error["detail"].as_string() : std::string(line));
   }
   return lines;
 }
 
 Error remote_failure(const ChildResult& ssh) {
   if (ssh.not_started) return *ssh.not_started;
-  if (ssh.cancelled) return {Errc::cancelled, "interrupted; it may be partly set up"};
+  if (ssh.cancelled) return {Errc::cancelled, "interrupted; the installation may still finish there"};
   if (ssh.timed_out) return {Errc::timeout, "not finished in time; it may be partly set up"};
   if (ssh.exit_code == ssh_failure_status)
-    return {
-        Errc::node_unreachable,
-        "ssh could not log in without a prompt, or lost the connection; check that `ssh HOST true` works"};
+    return {Errc::node_unreachable,
+            "ssh could not connect, could not log in without a prompt, or lost the connection"};
   if (ssh.exit_code == no_sudo_status)
     return {Errc::forbidden,
             "sudo is missing or asks for a password; log in as root, or allow sudo without one"};
@@ -101,10 +105,11 @@ Result<void> check_ssh_host(const std::string& host) {
 }
 
 std::vector<std::string> ssh_setup_command(const std::string& host, const RemotePackage& package,
+                                           const std::string& coordinators,
                                            const std::vector<std::string>& options) {
   std::string line = "sh -c " + remote_word(as_root_script) + " sh sh -c " +
                      remote_word(remote_setup_script) + " sh " + remote_word(package.kind) + ' ' +
-                     remote_word(package.sha256);
+                     remote_word(package.sha256) + ' ' + remote_word(coordinators);
   for (const std::string& option : options) line += ' ' + remote_word(option);
   return {"ssh", "-T", "-oBatchMode=yes", "-oConnectTimeout=30", "-oServerAliveInterval=15",
           "--",  host, std::move(line)};

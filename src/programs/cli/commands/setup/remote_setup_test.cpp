@@ -17,6 +17,10 @@ TEST(RemoteSetup, success_needs_the_status_0_and_the_result_whatever_a_login_scr
   EXPECT_EQ(read_remote_setup(ssh_ended_with(0, output)).value(), "web-1");
   EXPECT_EQ(read_remote_setup(ssh_ended_with(255, output)).error().code(), Errc::node_unreachable);
   EXPECT_FALSE(read_remote_setup(ssh_ended_with(0, "\np2p-setup-result {\n")));
+  EXPECT_EQ(read_remote_setup(ssh_ended_with(1, R"({"error":{"detail":"no route","hint":"wait"}})"))
+                .error()
+                .detail()["output"],
+            Value::array({"no route", "hint: wait"}));
   const Error forced = read_remote_setup(ssh_ended_with(0, "Please log in as debian.\r\n\n")).error();
   EXPECT_EQ(forced.detail()["output"], Value::array({"Please log in as debian."}));
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <list>
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
@@ -36,6 +37,7 @@ struct EnrolmentPlan {
   std::vector<std::string> hosts, options;
   RemotePackage package;
   Value token_request;
+  std::string coordinators{};  // empty: the options say how to reach the cluster
 };
 
 Result<std::vector<std::string>> hosts_to_enrol(const Invocation& args) {
@@ -54,6 +56,10 @@ Result<std::vector<std::string>> hosts_to_enrol(const Invocation& args) {
     return fail(Errc::invalid_params, "--node-id and --advertise are for one machine; enrol each by itself");
   if (args.has("coord") && args.has("hub"))
     return fail(Errc::invalid_params, "--coord and --hub exclude each other; use one of the two");
+  if (args.text("proxy").contains('@'))
+    return fail(Errc::invalid_params,
+                "--proxy: with --ssh, its password would reach the machines' logs; run setup on each machine "
+                "instead");
   return hosts;
 }
 
@@ -113,9 +119,11 @@ class SshEnrolment {
     return std::move(rows_);
   }
 
+  [[nodiscard]] const std::set<std::string>& token_ids() const noexcept { return token_ids_; }
+
  private:
   struct Running {
-    std::string host, token_id;
+    std::string host;
     std::unique_ptr<ChildProcess> ssh{};
     std::optional<ChildResult> result{};
   };
@@ -124,16 +132,17 @@ class SshEnrolment {
     if (client_.cancelled()) return fail(Errc::cancelled, "not started, because the command was interrupted");
     const Result<Value> token = create_join_token(client_, plan_.token_request);
     if (!token) return fail(token.error());
-    if (!std::exchange(has_warned_, true)) warn_of_secrets(cli_, *token, "each of these machines");
+    token_ids_.insert(string_or_empty((*token)["id"]));
+    if (token_ids_.size() == 1) warn_of_secrets(cli_, *token, "each of these machines");
     const Result<UniqueFd> input = ssh_input(string_or_empty((*token)["token"]), plan_.package);
     if (!input) return fail(input.error());
     ChildSpec spec;
-    spec.argv = ssh_setup_command(host, plan_.package, plan_.options);
+    spec.argv = ssh_setup_command(host, plan_.package, plan_.coordinators, plan_.options);
     for (char** variable = environ; *variable != nullptr; ++variable)
       spec.environment.emplace_back(*variable);
     spec.input = input->get();
     spec.time_limit = enrolment_time;
-    Running& added = running_.emplace_back(host, string_or_empty((*token)["id"]));
+    Running& added = running_.emplace_back(host);
     auto ssh = ChildProcess::start(client_.loop(), spec,
                                    [&added](ChildResult result) { added.result = std::move(result); });
     if (ssh)
@@ -150,18 +159,8 @@ class SshEnrolment {
 
   bool finish(const Running& done, const ChildResult& result) {
     const Result<std::string> id = read_remote_setup(result);
-    if (!id || known_.contains(*id)) revoke(done);
     report(done.host, id ? confirmed(*id) : id);
     return true;
-  }
-
-  void revoke(const Running& done) {
-    const Result<Value> revoked = client_.remove("/admin/join-tokens/" + done.token_id);
-    if (!revoked && revoked.error().code() != Errc::not_found)
-      cli_.terminal.err(
-          fmt::format("warning: the join token for {} stays valid for up to {} minutes; to revoke it: "
-                      "p2p_admin token revoke {}\n",
-                      done.host, enrolment_time.count(), done.token_id));
   }
 
   /// A machine that had joined before has not used its token, and so lacks the token's labels.
@@ -187,6 +186,8 @@ class SshEnrolment {
       row.set("node_id", *id).set("is_new", !known_.contains(*id));
       text = fmt::format("{}: {}enrolled as {}\n", host, known_.contains(*id) ? "already " : "",
                          escape_control(*id));
+      if (const auto [first, is_first] = first_hosts_.emplace(*id, host); !is_first)
+        text += fmt::format("  warning: {} and {} are the same machine\n", first->second, host);
     } else {
       const Value& output = id.error().detail()["output"];
       row.set("error", id.error().message()).set("output", output.is_array() ? output : Value::array());
@@ -213,9 +214,33 @@ class SshEnrolment {
   std::set<std::string> known_;  // the nodes before the command
   std::list<Running> running_;
   Array rows_;
+  std::set<std::string> token_ids_;
+  std::map<std::string, std::string> first_hosts_;  // by node
   Instant shown_at_ = cli_.clock.now();
-  bool has_warned_ = false;
 };
+
+/// On a session of its own, because an interrupted one sends no more requests.
+void revoke_unused_tokens(const Invocation& connection, CliContext& cli, const std::set<std::string>& ids) {
+  if (ids.empty()) return;
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(connection, cli, false);
+  const Value tokens = session
+                           ? fetch_list((*session)->client(), QueryBuilder("/admin/join-tokens"), token_list)
+                                 .value_or(Value())["tokens"]
+                           : Value();
+  for (const std::string& id : ids) {
+    const auto is_unused = [&id](const Value& row) {
+      return row["id"] == Value(id) && row["uses_left"] != Value(0);
+    };
+    if (tokens.is_array() && std::ranges::none_of(tokens.as_array(), is_unused)) continue;
+    const Result<Value> revoked =
+        session ? (*session)->client().remove("/admin/join-tokens/" + id) : fail(session.error());
+    if (!revoked && revoked.error().code() != Errc::not_found)
+      cli.terminal.err(
+          fmt::format("warning: a join token may stay valid for up to {} minutes; to revoke it: "
+                      "p2p_admin token revoke {}\n",
+                      enrolment_time.count(), id));
+  }
+}
 
 int report_enrolment(CliContext& cli, Array rows) {
   const std::size_t total = rows.size();
@@ -270,9 +295,11 @@ Result<int> enrol_over_ssh(const Invocation& args, CliContext& cli) {
   const Result<Value> nodes = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!nodes) return fail(nodes.error());
   if (const Result<Value> allowed = client.get("/admin/join-tokens"); !allowed) return fail(allowed.error());
-  if (!args.has("coord") && !args.has("hub")) plan->options.push_back("--coord=" + join_addresses(client));
+  if (!args.has("coord") && !args.has("hub")) plan->coordinators = join_addresses(client);
   cli.terminal.note(fmt::format("setting up {} over SSH\n", quantity(plan->hosts.size(), "machine")));
-  const int status = report_enrolment(cli, SshEnrolment(cli, client, *plan, (*nodes)["nodes"]).run());
+  SshEnrolment enrolment(cli, client, *plan, (*nodes)["nodes"]);
+  const int status = report_enrolment(cli, enrolment.run());
+  revoke_unused_tokens(connection, cli, enrolment.token_ids());
   return status != 0 && client.cancelled() ? exit_interrupted : status;
 }
 

@@ -69,7 +69,7 @@ Command shell_command() {
           "If stdin is not a terminal, the shell reads its commands from it, and all its output goes to "
           "stdout.\n"
           "Exits with the status of the shell, or with 255 if it was closed or lost. Requires the admin "
-          "role."};
+          "role, or a rule that allows it (see `allow`)."};
 }
 
 }  // namespace p2p
