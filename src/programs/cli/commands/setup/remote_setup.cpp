@@ -4,6 +4,7 @@
 
 #include "base/digest.hpp"
 #include "base/json.hpp"
+#include "cli/commands/setup/package_file.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {
@@ -88,14 +89,10 @@ Error remote_failure(const ChildResult& ssh) {
 }  // namespace
 
 Result<RemotePackage> RemotePackage::of(std::string bytes, const std::string& path) {
-  const std::string_view kind = bytes.starts_with("!<arch>\ndebian-binary") ? "deb"
-                                : bytes.starts_with("\xed\xab\xee\xdb")     ? "rpm"
-                                : bytes.starts_with("\x1f\x8b")             ? "tar.gz"
-                                                                            : "";
-  if (kind.empty())
-    return fail(Errc::invalid_params, path + ": is not a Debian package, an rpm or a .tar.gz archive");
+  const Result<std::string_view> kind = package_file_kind(bytes, path);
+  if (!kind) return fail(kind.error());
   std::string hash = hex(as_text(p2p::sha256(bytes)));
-  return RemotePackage{kind, std::move(bytes), std::move(hash)};
+  return RemotePackage{*kind, std::move(bytes), std::move(hash)};
 }
 
 Result<void> check_ssh_host(const std::string& host) {

@@ -11,6 +11,7 @@
 #include "cli/commands/jobs/job_summary.hpp"
 #include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/jobs/run.hpp"
+#include "cli/commands/setup/package_file.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
@@ -21,16 +22,15 @@ namespace {
 
 /// `key`: the argument or option with the files.
 Result<std::vector<Package>> read_packages(const Invocation& args, std::string_view key) {
-  constexpr std::string_view deb = "!<arch>\ndebian-binary", rpm = "\xed\xab\xee\xdb", gzip = "\x1f\x8b";
   const bool is_new = key == "FILE";
   std::vector<Package> packages;
   for (const std::string& path : is_new ? args.all(key) : args.values_of(key)) {
     Result<std::string> bytes = read_file_or_stdin(path, max_package_bytes);
     if (!bytes) return fail(bytes.error());
-    if (!is_new && !bytes->starts_with(rpm))
+    const Result<std::string_view> kind = package_file_kind(*bytes, path);
+    if (!is_new && kind.value_or("") != "rpm")
       return fail(Errc::invalid_params, path + ": is not an rpm, and other packages need no --previous");
-    if (!bytes->starts_with(deb) && !bytes->starts_with(rpm) && !bytes->starts_with(gzip))
-      return fail(Errc::invalid_params, path + ": is not a Debian package, an rpm or a .tar.gz archive");
+    if (!kind) return fail(kind.error());
     std::string hash = hex(as_text(sha256(*bytes)));
     const auto is_it = [&](const std::string& given) { return lower_case(given) == hash; };
     if (!args.values_of("sha256").empty() && std::ranges::none_of(args.values_of("sha256"), is_it))
