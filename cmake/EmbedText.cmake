@@ -16,8 +16,11 @@ function(p2p_embed_text target symbol)
     string(APPEND rows "    {\"${name}\", R\"p2p_text(${text})p2p_text\"},\n")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
   endforeach()
-  string(CONCAT content "namespace p2p {\nextern const char* const ${symbol}[][2];\n"
-                        "const char* const ${symbol}[][2] = {\n${rows}    {nullptr, nullptr},\n};\n}  // namespace p2p\n")
+  # The standard guarantees literals of only 64 KiB, but clang has no such limit.
+  string(CONCAT content "#pragma clang diagnostic push\n#pragma clang diagnostic ignored \"-Woverlength-strings\"\n"
+                        "namespace p2p {\nextern const char* const ${symbol}[][2];\n"
+                        "const char* const ${symbol}[][2] = {\n${rows}    {nullptr, nullptr},\n};\n}  // namespace p2p\n"
+                        "#pragma clang diagnostic pop\n")
   set(output ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.cpp)
   file(CONFIGURE OUTPUT ${output} CONTENT "@content@" @ONLY)
   target_sources(${target} PRIVATE ${output})

@@ -1,5 +1,7 @@
 """GET /openapi.json: all routes, and the methods of all nodes as they come and go. tests/openapi has it read by others."""
 
+import pathlib
+import re
 import unittest
 
 import node as harness
@@ -68,6 +70,13 @@ class OpenApi(unittest.TestCase):
         etag = self.first.get("/openapi.json").headers["etag"]
         again = self.first.get("/openapi.json", headers={"If-None-Match": etag})
         self.assertEqual((again.status, again.body), (304, b""))
+
+    def test_a_job_has_the_members_that_the_reference_lists(self):
+        page = (pathlib.Path(__file__).parents[2] / "docs/reference/http-api-cluster.md").read_text(encoding="utf-8")
+        tables = page[page.index("Every job has these members"):page.index("### Job output")]
+        listed = {name for cell in re.findall(r"(?m)^\| (`[^|]+)\|", tables) for name in re.findall(r"`(\w+)`", cell)}
+        job = self.first.get("/openapi.json").json["components"]["schemas"]["Job"]["properties"]
+        self.assertEqual(job.keys() | job["nodes"]["items"]["properties"].keys(), listed)
 
     def test_requests_that_are_wrong(self):
         self.assertEqual(self.first.request("GET", "/openapi.json").status, 401)
