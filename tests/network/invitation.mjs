@@ -83,6 +83,10 @@ try {
   ]);
 
   await page.getByRole('link', { name: 'eve (operator)' }).click();
+  // Logging out deletes the key even if the session came from a pasted token, so the page warns in that case too.
+  await page.evaluate(() => localStorage.setItem('p2p.logged_in', 'yes'));
+  await page.reload();
+  await page.getByText('you will need a new invitation').waitFor();
   await page.getByRole('button', { name: 'Log out' }).click();
   await paste(given.invitation);
   assert.match(await refusal(), /used[^]*new invitation/);

@@ -32,8 +32,8 @@ export function may(needed: string): boolean {
 
 /** How this browser has logged in, `yes`: with a token. Then it has a cookie, unless that has expired. */
 const remembered = 'logged_in';
-/** Whether the session is renewed with this browser's login key. */
-export const usesKey = () => stored(remembered, ['key', '']) === 'key';
+/** Whether this browser has a login key, which logging out deletes. */
+export const hasKey = signal(false);
 const isOut = (error: unknown) => error instanceof ApiError && error.problem.status === 401;
 
 async function logInLocally(): Promise<Session> {
@@ -48,18 +48,20 @@ async function logInWithKey(key: LoginKey): Promise<Session> {
     throw error;
   });
   store(remembered, 'key');
+  hasKey.value = true;
   return known;
 }
 
 /** Continues with the login that the browser has: each new one is a token more that counts. */
 async function findSession(): Promise<Session> {
   const how = stored(remembered, ['yes', 'key', 'local', '']);
+  const key = await savedKey();
+  hasKey.value = key !== undefined;
   try {
     if (how) return await get<Session>('/auth/session');
   } catch (error) {
     if (how === 'yes' || !isOut(error)) throw error;
   }
-  const key = await savedKey();
   return key ? logInWithKey(key) : logInLocally();
 }
 
@@ -88,6 +90,7 @@ export async function logIn(text: string): Promise<void> {
 
 export async function logOut(): Promise<void> {
   if (await savedKey()) await deleteKey();
+  hasKey.value = false;
   await send('DELETE', '/auth/session');
   store(remembered, '');
   loginError.value = session.value = null;

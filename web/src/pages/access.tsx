@@ -11,7 +11,7 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { link } from '../route.ts';
 import { ownRules } from '../rules.ts';
-import { isLocal, logOut, may, session, usesKey } from '../session.ts';
+import { hasKey, isLocal, logOut, may, session } from '../session.ts';
 import { texts } from '../texts.ts';
 import type { User } from '../tokens.ts';
 import { dateAndTime } from '../units.ts';
@@ -41,7 +41,7 @@ export function Access() {
       <h1>{t('title')}</h1>
       {me && (
         <p class="row">
-          {t(usesKey() ? 'meWithKey' : 'me', { name: me.subject, role: me.role, until: dateAndTime(me.expires_at) })} <button type="button" onClick={logOut}>{t('out')}</button>
+          {t(hasKey.value ? 'meWithKey' : 'me', { name: me.subject, role: me.role, until: dateAndTime(me.expires_at) })} <button type="button" onClick={logOut}>{t('out')}</button>
         </p>
       )}
       <OwnRules rules={ownRules.value} />
