@@ -169,10 +169,10 @@ class InDebian(unittest.TestCase):
     def refuses_to_go_back(self):
         state = self.root / "var/lib/p2p_admin/cluster.json"
         known = state.read_text()
-        state.write_text(known.replace('"format":1', '"format":4'))
+        state.write_text(known.replace('"format":1', '"format":99'))
         before = self.version()
         text = self.install(self.with_version(package("p2p-admin"), "0.9"), options=["--allow-downgrades"], code=100)
-        self.assertIn("was written by a newer version (format 4; this one reads up to 3)", text)
+        self.assertRegex(text, r"was written by a newer version \(format 99; this one reads up to \d+\)")
         self.assertEqual(self.version(), before)
         state.write_text(known)
 
