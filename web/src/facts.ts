@@ -1,4 +1,4 @@
-// Facts of machines as the API returns them, and how the page writes their values. docs/guide/facts.md lists the keys.
+// Facts of machines as the API returns them, and how the page writes their values. docs/reference/facts.md lists the keys.
 import { query } from './api.ts';
 import { number, texts } from './texts.ts';
 import { bytes, dateAndTime, percent } from './units.ts';

@@ -1,4 +1,4 @@
-// Condition: one --where, KEY OP VALUE. The type of the fact decides how VALUE is read; docs/guide/facts.md has the rules.
+// Condition: one --where, KEY OP VALUE. The type of the fact decides how VALUE is read; see docs/reference/facts.md.
 //
 //   Condition old = *Condition::parse("packages.openssl<3.0.15");
 //   old.test(machine).outcome == Verdict::Outcome::holds
