@@ -163,7 +163,7 @@ void ClusterLog::start(Source& source) {
   else if (is_late && params.find("since") == nullptr)
     params.set("since", std::to_string(std::min(age + look_interval, max_since).count()) + "s");
   CallRequest request;
-  request.path = {"system", std::string(query_.method)};
+  request.path = {"system", query_.method};
   request.target = source.node;
   request.params = std::move(params);
   request.caller = query_.caller;
