@@ -2,6 +2,7 @@
 
 import contextlib
 import datetime
+import os
 import pathlib
 import time
 from typing import Any
@@ -20,7 +21,7 @@ class Clock:
     def __init__(self, folder: pathlib.Path) -> None:
         self.file, self.offset = folder / "clock", 0
         self.env = {"LD_PRELOAD": str(PROGRAM.parent / "p2p_other_day.so"), "DAYS_AHEAD_FILE": str(self.file),
-                    "ASAN_OPTIONS": "verify_asan_link_order=0"}
+                    "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0:handle_abort=1"}
         self.next_hour(30)
 
     def now(self) -> float:

@@ -2,11 +2,16 @@
 # junk on loopback. Not under sanitizers: what is tested is time. The long ones are run by `ctest -C long` alone; that of
 # namespaces takes an hour.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
-if(NOT BUILD_TESTING OR CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+if(NOT BUILD_TESTING OR CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
   return()
 endif()
 add_library(p2p_other_day MODULE other_day.cpp)
 set_target_properties(p2p_other_day PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+target_compile_options(p2p_other_day PRIVATE -fno-sanitize=all)   # the programs that a node starts load it too
+target_link_options(p2p_other_day PRIVATE -fno-sanitize=all)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  return()
+endif()
 foreach(name namespaces flood calls cache)
   add_test(NAME cluster.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(cluster.${name} PROPERTIES LABELS "cluster;rare" TIMEOUT 600
