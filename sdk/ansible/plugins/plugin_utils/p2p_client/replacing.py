@@ -1,4 +1,4 @@
-"""What a download does to the file that it replaces, as in docs/guide/copy-files.md. All functions block, and raise OSError."""
+"""What a download does to the file that it replaces, as in docs/reference/copying.md. All functions block, and raise OSError."""
 
 from __future__ import annotations
 
