@@ -1,7 +1,7 @@
 // Calls one method on many nodes at once and returns a response for each of them:
 //
 //   auto all = co_await proxy["system"].all("role:worker")["get_system_info"]();
-//   for (const NodeAnswer& a : all) if (!a.success) logger.warn("{}: {}", a.node_id, a.outcome);
+//   for (const NodeAnswer& a : all) if (!a.success) logger.warning("{}: {}", a.node_id, a.outcome);
 //
 // `all()` selects every live node that runs the service, including this one. With a selector it selects by
 // node id, glob (`web-*`), role (`role:worker`) or tag (`tag:disk=ssd`). Options, such as when to stop early,

@@ -2,7 +2,7 @@
 //
 //   auto resized = proxy["images"]["resize"].map(paths);        // a range, or a Stream, also one without an end
 //   while (auto one = co_await resized.next())
-//     if (!one->success) logger.warn("{} on {}: {}", one->index, one->node_id, one->error->message());
+//     if (!one->success) logger.warning("{} on {}: {}", one->index, one->node_id, one->error->message());
 //
 // An object has the arguments by name; any other item is the only argument. An item is taken when a node has room for it.
 // Results come in the order of the items, or with `.as_they_come()` as soon as each is there.
