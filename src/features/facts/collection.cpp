@@ -5,11 +5,11 @@
 #include <exception>
 #include <iterator>
 #include <mutex>
-#include <thread>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "base/detached_thread.hpp"
 #include "base/json.hpp"
 #include "base/returned_memory.hpp"
 
@@ -117,8 +117,8 @@ void Collection::start(std::size_t index) {
   const bool is_forced = round_.is_forced || slot.set == nullptr || !slot.failure.empty();
   const std::lock_guard lock(mailbox_->mutex);
   try {
-    std::thread([this, &loop = loop_, box = mailbox_, collector = slot.collector, previous = slot.set,
-                 is_forced, is_requested = round_.is_forced, index] {
+    run_detached([this, &loop = loop_, box = mailbox_, collector = slot.collector, previous = slot.set,
+                  is_forced, is_requested = round_.is_forced, index] {
       Result<FactSetPtr> result =
           run_collector(*collector, {is_forced, box->is_stopping, is_requested}, previous);
       if (is_forced || result.value_or(previous) != previous) trim_own_heap();
@@ -129,7 +129,7 @@ void Collection::start(std::size_t index) {
         });
       --box->threads;
       box->ended.notify_all();
-    }).detach();
+    });
   } catch (const std::exception& error) {
     slot.failure = std::string("no thread can be started: ") + error.what();
     return;

@@ -7,10 +7,10 @@
 #include <future>
 #include <memory>
 #include <optional>
-#include <thread>
 
 #include <system/mounts.hpp>
 
+#include "base/detached_thread.hpp"
 #include "facts/collector.hpp"
 
 namespace p2p {
@@ -84,7 +84,7 @@ class DisksCollector {
     std::packaged_task<std::optional<FileSystemUsage>()> task(
         [name] { return system_service::read_file_system_usage(name); });
     mount.query = task.get_future();
-    std::thread(std::move(task)).detach();
+    run_detached(std::move(task));
     if (mount.query.wait_for(wait) != std::future_status::ready) {
       wait = std::max(wait / 2, least_wait);
       return false;

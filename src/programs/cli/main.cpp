@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/detached_thread.hpp"
 #include "base/process_limits.hpp"
 #include "base/returned_memory.hpp"
 #include "cli/process_1.hpp"
@@ -41,9 +42,7 @@ void erase_secret_arguments(std::span<char*> arguments) {
   }
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
+int run_main(int argc, char** argv) {
   using namespace p2p;
   try {
     const std::span<char*> arguments(argv + std::min(argc, 1), argv + argc);
@@ -65,3 +64,7 @@ int main(int argc, char** argv) {
     return 1;
   }
 }
+
+}  // namespace
+
+int main(int argc, char** argv) { return p2p::exit_status_of_main(run_main(argc, argv)); }

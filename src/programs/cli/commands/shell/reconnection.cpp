@@ -1,11 +1,11 @@
 #include "cli/commands/shell/reconnection.hpp"
 
 #include <mutex>
-#include <thread>
 
 #include <sys/eventfd.h>
 
 #include "base/backoff.hpp"
+#include "base/detached_thread.hpp"
 #include "base/interrupted.hpp"
 
 namespace p2p {
@@ -50,7 +50,7 @@ struct Reconnection::Shared {
 Reconnection::Reconnection(NodeSession& session, ChannelAddress to)
     : client_(session.client()), loop_(client_.loop()), shared_(std::make_shared<Shared>()) {
   shared_->session = &session;
-  std::thread([shared = shared_, to = std::move(to)] { shared->run(to); }).detach();
+  run_detached([shared = shared_, to = std::move(to)] { shared->run(to); });
 }
 
 Reconnection::~Reconnection() {
