@@ -6,17 +6,21 @@ endif()
 set(seconds 600)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # each command starts much more slowly
   set(seconds 1800)
+  set(arguments_of_seeded --jobs 1)   # three clusters at once overload two cores
 endif()
 file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
 foreach(test ${tests})
   cmake_path(GET test STEM name)
   string(REPLACE _test "" name ${name})
-  add_test(NAME network.${name} COMMAND ${Python3_EXECUTABLE} -B ${test})
+  add_test(NAME network.${name} COMMAND ${Python3_EXECUTABLE} -B ${test} ${arguments_of_${name}})
   set_tests_properties(network.${name} PROPERTIES LABELS network TIMEOUT ${seconds}
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endforeach()
 set_tests_properties(network.seeded PROPERTIES SKIP_RETURN_CODE 77 PROCESSORS 2)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # beside other tests, its nodes miss the 2 seconds to confirm a change
+  set_tests_properties(network.ca_rotation PROPERTIES RUN_SERIAL ON)
+endif()
 foreach(name quorum quorum_failover quorum_history dial_out_faults service_store schedules)
   p2p_long_test(network.${name}.long 3600 ${CMAKE_COMMAND} -E env P2P_LONG_TESTS=1
     ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)

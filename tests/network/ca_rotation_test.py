@@ -55,7 +55,7 @@ class CaRotation(QuorumCase):
                      pool.submit(repeat, self.laptop, "cp", "/etc/passwd", f"web:{web.home}/copied")]
             try:
                 begun = self.laptop.ran("keys", "rotate", "ca", "--yes")
-                self.assertEqual(begun.returncode, 0, begun)
+                self.assertEqual(begun.returncode, 0, f"{begun}{self.logs()}")
                 self.assertNotIn("still depend", begun.stderr)
                 self.assertIn("the CA is being replaced", self.hub2.run("status"))
                 self.assertEqual([self.curl(each, web) for each in (old_ca, self.laptop.run("ca"))], [0, 0])
