@@ -9,9 +9,9 @@
 
 #include <fmt/format.h>
 
-#include "base/detached_thread.hpp"
 #include "base/json.hpp"
 #include "base/returned_memory.hpp"
+#include "net/detached_thread.hpp"
 
 namespace p2p {
 namespace {

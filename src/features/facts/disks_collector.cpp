@@ -10,8 +10,8 @@
 
 #include <system/mounts.hpp>
 
-#include "base/detached_thread.hpp"
 #include "facts/collector.hpp"
+#include "net/detached_thread.hpp"
 
 namespace p2p {
 namespace {

@@ -11,11 +11,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/detached_thread.hpp"
 #include "base/process_limits.hpp"
 #include "base/returned_memory.hpp"
 #include "cli/process_1.hpp"
 #include "cli/program.hpp"
+#include "net/detached_thread.hpp"
 #include "net/openssl_exit.hpp"
 
 namespace {

@@ -5,8 +5,8 @@
 #include <sys/eventfd.h>
 
 #include "base/backoff.hpp"
-#include "base/detached_thread.hpp"
 #include "base/interrupted.hpp"
+#include "net/detached_thread.hpp"
 
 namespace p2p {
 namespace {

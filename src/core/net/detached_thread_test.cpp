@@ -1,4 +1,4 @@
-#include "base/detached_thread.hpp"
+#include "net/detached_thread.hpp"
 
 #include <cstdio>
 #include <cstdlib>
