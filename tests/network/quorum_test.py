@@ -66,7 +66,9 @@ class Membership(QuorumCase):
             writer = self.writer(self.hubs[0])
             leaving = writer if len(self.hubs) > 2 else self.others(writer)[0]
             self.hubs.remove(leaving)
-            self.hubs[0].run("coordinators", "rm", leaving.name, "--yes")
+            removed = self.hubs[0].ran("coordinators", "rm", leaving.name, "--yes")
+            # 7: done, but a node has not confirmed in time, which happens on a busy machine while the writer changes.
+            self.assertIn(removed.returncode, (0, 7) if leaving is writer else (0,), removed)
             self.assert_retires(leaving)
             if len(self.hubs) > 2:
                 self.wait_for_all()
