@@ -24,12 +24,8 @@ class LargeInventory(QuorumCase):
         return self.hub.run("token", "join", "--uses", uses, "-q").strip()
 
     def join(self, prefix, count, token, at=None):
-        """Like a machine that joins, repeats a request that got 503, for example while the coordinators elect a writer."""
-        def final_status(name):
-            status = join_as(name, token, self.laptop, at or self.hub).status
-            return status != 503 and status
         for n in range(count):
-            self.assertEqual(until(lambda n=n: final_status(f"{prefix}-{n}"), self.logs), 200)
+            self.assertEqual(self.join_status(f"{prefix}-{n}", token, at or self.hub), 200)
 
     def test_the_new_form_waits_for_all_coordinators_and_survives_a_failover(self):
         self.start_three()

@@ -103,6 +103,13 @@ class QuorumCase(NetworkCase):
         machine.start("coordinator", "--coord", through.at, "--join-token",
                       through.run("token", "join", "--coordinator", "-q").strip())
 
+    def join_status(self, name, token, coordinator):
+        """Like a machine that joins, repeats a request that got 503, for example while the coordinators elect a writer."""
+        def final_status():
+            status = join_as(name, token, self.laptop, coordinator).status
+            return status != 503 and status
+        return until(final_status, self.logs)
+
     def log_in(self):
         self.laptop.run("login", self.hub.at, "--claim", claim_of(self.hub.run("user", "add", "ann", "--role", "admin")))
         self.laptop.run("coordinators")

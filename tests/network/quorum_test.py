@@ -209,7 +209,7 @@ class Resources(QuorumCase):
         self.start_three()
         token = self.hub.run("token", "join", "--uses", count, "--ttl", "24h", "-q").strip()
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
-            statuses = pool.map(lambda n: join_as(f"web-{n}", token, self.laptop, self.hubs[n % 3]).status, range(count))
+            statuses = pool.map(lambda n: self.join_status(f"web-{n}", token, self.hubs[n % 3]), range(count))
             self.assertEqual(collections.Counter(statuses), {200: count})
         self.assertEqual(report(self.hub)["quorum"]["voters"], 3)
         database = next(self.hub.state.glob("etcd/*/data/member/snap/db")).stat().st_size
