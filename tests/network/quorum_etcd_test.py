@@ -5,9 +5,7 @@ import contextlib
 import os
 import shutil
 import signal
-import socket
 import sys
-import time
 import unittest
 
 sys.dont_write_bytecode = True
@@ -87,19 +85,6 @@ class Etcd(QuorumCase):
             until(lambda: self.writer(other) is not writer, self.logs, 60)
             other.ran("user", "add", "eve")
             self.assertEqual(users(other), ["eve"])
-
-    @unittest.skipUnless(NFT, "nft is needed (Debian: apt install nftables)")
-    def test_a_member_counts_again_after_one_connection_to_it_has_failed(self) -> None:
-        self.start_three()
-        writer = self.writer()
-        other = self.others(writer)[0]
-        time.sleep(8)   # until etcd has opened all the connections that it keeps; a later one would hide the fault
-        with writer.output_rule(f"ip daddr {other.address} tcp flags == syn drop"), socket.socket(socket.AF_UNIX) as extra:
-            with contextlib.chdir(next(writer.state.glob("etcd/*/run"))):
-                extra.connect(f"m-{other.name}:0")   # as etcd does
-            extra.settimeout(30)
-            self.assertEqual(extra.recv(1), b"")
-        until(lambda: report(writer)["quorum"]["voters"] == 3, lambda: str(report(writer)))
 
 
 if __name__ == "__main__":

@@ -13,9 +13,6 @@ namespace {
 constexpr std::chrono::seconds member_connect_timeout{2};
 /// etcd dials a member that is off dozens of times per second, and each attempt may cost a TLS handshake.
 constexpr std::chrono::milliseconds pause_after_failure{200};
-/// etcd closes a connection that has been silent for this long. One that outlasts a failed attempt by more therefore works,
-/// and etcd may never dial again.
-constexpr std::chrono::seconds etcd_stream_timeout{5};
 constexpr std::size_t max_connecting = 8;
 
 }  // namespace
@@ -88,9 +85,7 @@ void EtcdTransport::relay(Relays& relays, UniqueFd local, SpliceEnd remote) {
 
 bool EtcdTransport::reaches(const std::string& node) const {
   const auto link = links_.find(node);
-  if (link == links_.end() || link->second->outgoing.empty()) return false;
-  const Instant connect_at = link->second->connect_at;
-  return connect_at == Instant() || loop_.clock().now() > connect_at + etcd_stream_timeout;
+  return link != links_.end() && !link->second->outgoing.empty() && link->second->connect_at == Instant();
 }
 
 }  // namespace p2p
