@@ -5,16 +5,19 @@ import contextlib
 import os
 import shutil
 import signal
+import socket
 import sys
+import time
 import unittest
 
 sys.dont_write_bytecode = True
 from machines import NFT, PATH, Machine
-from quorum import QuorumCase, etcd_of, report, users
+from quorum import QuorumCase, etcd_of, frozen, report, users
 from wire import UnixConnection, exchange, until
 
 ETCD = shutil.which("etcd", path=PATH)
 WORKING = f'case $* in *--max-snapshots*) exit 2;; esac\nexec {ETCD} "$@" --quota-backend-bytes=3000000'  # 3.8 lacks that flag
+UNTIL_ETCD_STOPS_DIALLING = 8  # seconds; a new connection would show whether a member works, and so hide a fault
 
 
 def install_etcd(machine: Machine, script: str) -> None:
@@ -85,6 +88,44 @@ class Etcd(QuorumCase):
             until(lambda: self.writer(other) is not writer, self.logs, 60)
             other.ran("user", "add", "eve")
             self.assertEqual(users(other), ["eve"])
+
+    @unittest.skipUnless(NFT, "nft is needed (Debian: apt install nftables)")
+    def test_a_member_counts_again_after_one_connection_to_it_has_failed(self) -> None:
+        self.start_three()
+        writer = self.writer()
+        other = self.others(writer)[0]
+        time.sleep(UNTIL_ETCD_STOPS_DIALLING)
+        with writer.output_rule(f"ip daddr {other.address} tcp flags == syn drop"), socket.socket(socket.AF_UNIX) as extra:
+            with contextlib.chdir(next(writer.state.glob("etcd/*/run"))):
+                extra.connect(f"m-{other.name}:0")   # as etcd does
+            extra.settimeout(30)
+            self.assertEqual(extra.recv(1), b"")
+        until(lambda: report(writer)["quorum"]["voters"] == 3, lambda: str(report(writer)))
+
+    def test_a_silent_member_does_not_count_although_its_connections_stay_open(self) -> None:
+        self.start_three()
+        writer = self.writer()
+        other = self.others(writer)[0]
+        time.sleep(UNTIL_ETCD_STOPS_DIALLING)
+
+        def seen():
+            state = report(writer)
+            row = next(row for row in state["coordinators"] if row["node_id"] == other.name)
+            return row["status"], row["votes"], state["quorum"]["voters"], state["quorum"]["may_fail"]
+
+        def assert_it_stays(expected, seconds):
+            until(lambda: seen() == expected, lambda: str(report(writer)))
+            for _ in range(seconds * 2):
+                time.sleep(0.5)
+                self.assertEqual(seen(), expected)
+
+        with frozen(other):
+            time.sleep(5)
+            assert_it_stays(("off", False, 2, 0), 6)
+        until(lambda: seen() == ("running", True, 3, 1), lambda: str(report(writer)))
+        self.net.unplug(other.name)
+        time.sleep(5)
+        assert_it_stays(("off", False, 2, 0), 3)
 
 
 if __name__ == "__main__":

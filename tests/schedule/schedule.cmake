@@ -20,7 +20,7 @@ takes(10 api.host_python api.map api.metrics api.privilege api.trace_export cli.
 slow(200 api.deploy browser.dashboard network.quorum)
 slow(60 network.ending_access)
 slow(150 network.dial_out_faults network.quorum_failover)
-slow(80 network.quorum_etcd)
+slow(120 network.quorum_etcd)
 slow(40 network.stranded)
 slow(80 network.service_store)
 slow(130 network.seeded)

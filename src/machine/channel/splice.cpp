@@ -65,6 +65,7 @@ class SpliceDirection {
       has_input_ended_ = got <= 0;
       if (got > 0) filled += static_cast<std::size_t>(got);
     } while (!has_input_ended_ && filled < splice_buffer_size && from_.socket.has_buffered_input());
+    if (filled > 0 && from_.on_input) from_.on_input();
     take({buffer_.get(), filled});
     return filled > 0;
   }

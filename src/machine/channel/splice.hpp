@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "net/http_server.hpp"
@@ -21,6 +22,7 @@ struct SpliceEnd {
   std::string read{};         ///< bytes already read from it
   bool is_websocket = false;  ///< the bytes travel in WebSocket messages, and this is the server's side
   ConnectionReuse reuse{};    ///< gets the socket if the close mark has passed it in both directions
+  std::function<void()> on_input{};  ///< called on the relay's thread when bytes have been read from it
 };
 
 struct SpliceTotals {

@@ -13,6 +13,8 @@ namespace {
 constexpr std::chrono::seconds member_connect_timeout{2};
 /// etcd dials a member that is off dozens of times per second, and each attempt may cost a TLS handshake.
 constexpr std::chrono::milliseconds pause_after_failure{200};
+/// An idle member sends three heartbeats in this time over the connections that were opened to it.
+constexpr std::chrono::seconds max_member_silence{5};
 constexpr std::size_t max_connecting = 8;
 
 }  // namespace
@@ -52,9 +54,14 @@ void EtcdTransport::connect(const std::string& node, const std::shared_ptr<Link>
                --kept->connecting;
                const bool is_connected = response && response->status == 101;
                kept->connect_at = is_connected ? Instant() : loop_.clock().now() + pause_after_failure;
-               if (is_connected)
-                 relay(kept->outgoing, std::move(local),
-                       {std::move(response->socket), std::move(response->body)});
+               if (!is_connected) return;
+               const auto note_input = [&heard_at = kept->heard_at, &clock = loop_.clock()] {
+                 heard_at = clock.now();
+               };
+               relay(kept->outgoing, std::move(local),
+                     {.socket = std::move(response->socket),
+                      .read = std::move(response->body),
+                      .on_input = note_input});
              });
 }
 
@@ -85,7 +92,9 @@ void EtcdTransport::relay(Relays& relays, UniqueFd local, SpliceEnd remote) {
 
 bool EtcdTransport::reaches(const std::string& node) const {
   const auto link = links_.find(node);
-  return link != links_.end() && !link->second->outgoing.empty() && link->second->connect_at == Instant();
+  if (link == links_.end() || link->second->outgoing.empty()) return false;
+  return link->second->heard_at.load() >
+         std::max(link->second->connect_at, loop_.clock().now() - max_member_silence);
 }
 
 }  // namespace p2p

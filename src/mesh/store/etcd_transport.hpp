@@ -4,6 +4,7 @@
 // Threads: the main loop. Lifetime: the arguments outlive it. Destroying it closes all connections.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -40,7 +41,8 @@ class EtcdTransport {
   [[nodiscard]] Result<void> set_members(const std::vector<std::string>& nodes);
   /// For `route`.
   void accept(const PeerCall& call, std::move_only_function<void(Result<RawConnectionHandler>)> reply);
-  /// Whether this node's etcd has a connection to that member, which it keeps open while both run.
+  /// Whether that member's etcd has answered this one recently. An open connection is no proof: etcd keeps it to a machine
+  /// that is frozen or unplugged.
   [[nodiscard]] bool reaches(const std::string& node) const;
 
  private:
@@ -48,6 +50,7 @@ class EtcdTransport {
   struct Link {
     UniqueFd listener;
     std::optional<FdWatch> watch;
+    std::atomic<Instant> heard_at{};  ///< written by the threads of `outgoing`, so it is declared first
     Relays outgoing, incoming;
     std::size_t connecting = 0;
     Instant connect_at{};  ///< zero unless the last attempt has failed
