@@ -30,6 +30,9 @@ class Placements {
     return [](const std::string&) { return true; };
   }
 
+  /// Why the copy on this node is cut off from its store; empty when it reaches it again.
+  virtual void set_store_problem(const std::string& /*folder*/, const std::string& /*why*/) {}
+
   /// A copy that this node has held during its current drain.
   struct Move {
     std::string service;
