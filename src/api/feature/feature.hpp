@@ -105,6 +105,8 @@ struct NodeContext {
   std::function<Result<ResolvedVar>(const std::string& machine, const std::string& name)> resolve_var{};
   /// The secrets that select a machine, with their selectors. Without an id: one that joins under a name of its choice.
   std::function<std::vector<std::string>(const RuleMachine&)> secrets_of{};
+  /// How many of the variables that are set for a service have no value on a machine.
+  std::function<std::size_t(const std::string& machine, const std::string& service)> count_missing_vars{};
   /// A coordinator has told this machine that it was removed from the cluster.
   std::function<void()> on_removal = [] {};
 

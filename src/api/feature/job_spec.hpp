@@ -82,10 +82,12 @@ struct JobSpec {
   std::string name{};                                         ///< for lists
   std::string retry_of{};                                     ///< the id of the first attempt
   bool is_dry_run = false;
-  bool is_attached = false;     ///< further machines start only while someone follows the job
-  bool allows_outage = false;   ///< overrides the checks of the restart rule
-  bool is_forced = false;       ///< overrides each machine's own checks before a restart
-  bool waits_for_jobs = false;  ///< a machine restarts only when that ends no other job
+  bool is_attached = false;       ///< further machines start only while someone follows the job
+  bool allows_outage = false;     ///< overrides the checks of the restart rule
+  bool is_forced = false;         ///< overrides each machine's own checks before a restart
+  bool waits_for_jobs = false;    ///< a machine restarts only when that ends no other job
+  bool keeps_available = false;   ///< and only when every service keeps a ready copy
+  bool ignores_services = false;  ///< nothing waits for services, before a restart or after it
   Value spelled_out{};  ///< members of the request with an empty value, which clients expect to read back
   /// If it has a name, the runbook replaces the work and the pace.
   RunbookUse runbook{};

@@ -11,6 +11,9 @@
 #include <string_view>
 #include <vector>
 
+#include "fleet/availability.hpp"
+#include "fleet/reservation.hpp"
+
 namespace p2p {
 
 class Placements {
@@ -32,6 +35,16 @@ class Placements {
 
   /// Why the copy on this node is cut off from its store; empty when it reaches it again.
   virtual void set_store_problem(const std::string& /*folder*/, const std::string& /*why*/) {}
+
+  /// Whether any service is deployed.
+  [[nodiscard]] virtual bool has_services() const { return false; }
+  /// Asks the nodes about their copies, which takes a few seconds if one does not respond. Without services, `done` runs
+  /// inside the call.
+  virtual void survey(std::move_only_function<void(const Availability&)> done) { done({}); }
+  /// Asks the writer, and decides here with a warning if there is none. Claims lapse unless they are repeated every few
+  /// seconds. `done` runs later, with a clearance for each claim.
+  virtual void reserve(const ReservationRequest& /*request*/,
+                       std::function<void(const Clearances&)> /*done*/) {}
 
   /// A copy that this node has held during its current drain.
   struct Move {

@@ -1,0 +1,122 @@
+#include "fleet/availability.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_named_holders = 10;
+
+bool is_disrupted(const std::string& node, const ServiceCopies& service, const Disruption& change) {
+  if (change.stopped.contains(node) || change.drained.contains(node)) return true;
+  const auto row = change.relabelled.find(node);
+  return row != change.relabelled.end() && service.among && !service.among->matches(row->second);
+}
+
+bool has_spare(const ServiceCopies& service, const Disruption& change) {
+  const auto is_left_alone = [&](const std::string& node) { return !is_disrupted(node, service, change); };
+  return service.can_move && std::ranges::any_of(service.spares, is_left_alone);
+}
+
+std::optional<ServiceLoss> loss_of_service(const ServiceCopies& service, const Disruption& change) {
+  using enum ServiceLoss::Effect;
+  const bool is_unleased = change.stops_writer && service.is_exclusive;
+  ServiceLoss loss{.service = service.service};
+  for (const KnownCopy& copy : service.copies) {
+    if (copy.may_serve() && (is_unleased || is_disrupted(copy.node, service, change)))
+      loss.nodes.push_back(copy.node);
+    else if (copy.serves())
+      ++loss.remaining;
+  }
+  const auto may_move = [&](const std::string& node) { return !change.stopped.contains(node); };
+  if (loss.nodes.empty()) {
+    if (!service.credential || !change.revokes || !change.revokes(service)) return std::nullopt;
+    loss.effect = irreplaceable;
+  } else if (is_unleased) {
+    loss.effect = loses_lease;
+  } else if (std::ranges::any_of(loss.nodes, may_move) && has_spare(service, change)) {
+    loss.effect = service.is_exclusive ? hands_over : moves;
+  }
+  return loss;
+}
+
+}  // namespace
+
+std::string ServiceLoss::text() const {
+  const std::string names = names_text(nodes, max_named_holders);
+  const std::string rest = remaining > 1 ? fmt::format("{} ready copies remain", remaining)
+                                         : fmt::format("{} ready copy remains", remaining == 1 ? "1" : "no");
+  switch (effect) {
+    case Effect::stops: return fmt::format("{}: {} without {}", service, rest, names);
+    case Effect::moves:
+      return fmt::format("{}: moves away from {} first; if it works on no other machine, {}", service, names,
+                         rest);
+    case Effect::hands_over:
+      return fmt::format("{}: is exclusive, and is unavailable while it moves away from {}", service, names);
+    case Effect::loses_lease:
+      return service + ": is exclusive, and stops if no coordinator renews its lease for 30 s";
+    case Effect::irreplaceable: break;
+  }
+  return service + ": keeps running, but no copy can be added or replaced until someone deploys it again";
+}
+
+Value ServiceLoss::to_value() const {
+  constexpr std::array<std::string_view, 5> names{"stops", "moves", "hands_over", "loses_lease",
+                                                  "irreplaceable"};
+  return {{"service", service},
+          {"effect", names.at(static_cast<std::size_t>(effect))},
+          {"nodes", Array(nodes.begin(), nodes.end())},
+          {"remaining", remaining},
+          {"outage", is_outage()},
+          {"text", text()}};
+}
+
+std::vector<ServiceLoss> losses_of(const Availability& now, const Disruption& change) {
+  std::vector<ServiceLoss> losses;
+  for (const ServiceCopies& service : now.services) {
+    if (!change.service.empty() && change.service != service.service) continue;
+    if (std::optional<ServiceLoss> loss = loss_of_service(service, change))
+      losses.push_back(*std::move(loss));
+  }
+  return losses;
+}
+
+std::vector<std::string> doubts_about(const Availability& now, const std::vector<ServiceLoss>& losses) {
+  std::set<std::string> older, silent;
+  for (const ServiceCopies& service : now.services) {
+    if (std::ranges::count(losses, service.service, &ServiceLoss::service) == 0) continue;
+    for (const KnownCopy& copy : service.copies) {
+      if (copy.state == KnownCopy::State::unheard || copy.state == KnownCopy::State::silent)
+        silent.insert(copy.node);
+      else if (copy.is_unchecked && copy.serves())
+        older.insert(copy.node);
+    }
+  }
+  std::vector<std::string> doubts;
+  if (!older.empty())
+    doubts.push_back(
+        names_text({older.begin(), older.end()}, max_named_holders) +
+        ": the health and stores of services cannot be checked on the earlier release there, so a "
+        "running copy counts as ready");
+  if (!silent.empty())
+    doubts.push_back(names_text({silent.begin(), silent.end()}, max_named_holders) +
+                     ": no response, so the copies of services there cannot be checked");
+  return doubts;
+}
+
+std::vector<std::string> availability_warnings(const Availability& now, const Disruption& change) {
+  const std::vector<ServiceLoss> losses = losses_of(now, change);
+  std::vector<std::string> warnings;
+  for (const ServiceLoss& loss : losses)
+    if (loss.remaining == 0 || loss.effect == ServiceLoss::Effect::irreplaceable)
+      warnings.push_back(loss.text());
+  std::ranges::move(doubts_about(now, losses), std::back_inserter(warnings));
+  return warnings;
+}
+
+}  // namespace p2p

@@ -1,0 +1,101 @@
+// The question that every disruptive command asks: which deployed services would lose ready copies, and how many would remain?
+//
+//   node.placements->survey([](const Availability& now) {
+//     for (const std::string& line : availability_warnings(now, {.stopped = {"web-1"}})) ...
+//   });
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "bridge/node_selector.hpp"
+#include "model/token_origin.hpp"
+
+namespace p2p {
+
+/// The protocol level from which a node reports whether its copies are ready, and asks the writer before it is drained.
+inline constexpr int readiness_level = 11;
+
+struct KnownCopy {
+  enum class State {
+    ready,
+    starting,  ///< it should become ready without help
+    unheard,   ///< its node's report is awaited
+    silent,    ///< its node is alive, but does not report
+    unready
+  };
+  std::string node;
+  State state = State::ready;
+  std::string reason{};  ///< why it is not ready
+  bool is_drained = false;
+  bool is_unchecked = false;  ///< its node's release does not report its health
+
+  [[nodiscard]] bool serves() const noexcept { return state == State::ready && !is_drained; }
+  [[nodiscard]] bool may_serve() const noexcept { return state != State::unready && !is_drained; }
+};
+
+struct ServiceCopies {
+  std::string service;
+  std::vector<KnownCopy> copies{};
+  bool can_move = false, is_exclusive = false;
+  /// The nodes to which a copy could move, and those that could take one if they were not off or drained.
+  std::vector<std::string> spares{}, absent_spares{};
+  std::optional<NodeSelector> among{};      ///< if the writer places the copies
+  std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where they go
+};
+
+/// The deployed services at one moment.
+struct Availability {
+  std::vector<ServiceCopies> services{};
+  std::string only_writer{};  ///< the writer, unless another coordinator would take over from it
+};
+
+/// A proposed change.
+struct Disruption {
+  std::set<std::string> drained{};  ///< nodes that stop serving after their copies have had a chance to move
+  std::set<std::string> stopped{};  ///< nodes that stop serving at once
+  std::string service{};            ///< only this folder is affected; empty: all
+  bool stops_writer = false;        ///< no coordinator will renew leases
+  std::map<std::string, Value> relabelled{};  ///< by node: its row of /cluster/nodes after the change
+  /// Whether the change takes away the right with which a user has deployed a service.
+  std::function<bool(const ServiceCopies&)> revokes{};
+};
+
+struct ServiceLoss {
+  enum class Effect {
+    stops,         ///< the copies on `nodes` stop serving
+    moves,         ///< they are replaced first, if a replacement works
+    hands_over,    ///< the exclusive copy stops, and then starts elsewhere
+    loses_lease,   ///< the exclusive copy stops if there is no writer for 30 seconds
+    irreplaceable  ///< the copies continue, but none can be placed any more
+  };
+  std::string service;
+  Effect effect = Effect::stops;
+  std::vector<std::string> nodes{};
+  std::size_t remaining = 0;  ///< ready copies that the change leaves alone
+
+  [[nodiscard]] bool is_outage() const noexcept {
+    return remaining == 0 && (effect == Effect::stops || effect == Effect::loses_lease);
+  }
+  /// "shop: no ready copy remains without web-1"
+  [[nodiscard]] std::string text() const;
+  /// {"service", "effect", "nodes", "remaining", "outage", "text"}
+  [[nodiscard]] Value to_value() const;
+};
+
+/// A copy that is starting, or whose state is unknown, can be lost but never remains.
+[[nodiscard]] std::vector<ServiceLoss> losses_of(const Availability& now, const Disruption& change);
+/// What is not known about the copies of the services in `losses`.
+[[nodiscard]] std::vector<std::string> doubts_about(const Availability& now,
+                                                    const std::vector<ServiceLoss>& losses);
+/// The losses that leave no ready copy alone or prevent replacements, and the doubts about all losses.
+[[nodiscard]] std::vector<std::string> availability_warnings(const Availability& now,
+                                                             const Disruption& change);
+
+}  // namespace p2p

@@ -1,0 +1,94 @@
+#include "fleet/reservation.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <p2p/convert.hpp>
+
+namespace p2p {
+namespace {
+
+using ReservationWords = std::array<std::string_view, 4>;
+constexpr ReservationWords claim_kinds{"drain", "reboot", "unasking_reboot", "restart"};
+constexpr ReservationWords clearance_verdicts{"granted", "pending", "wait", "blocked"};
+
+template <class Enum>
+Enum reservation_word(const ReservationWords& words, const Value& word) {
+  const auto* const found = std::ranges::find(words, std::string_view(word.as_string()));
+  if (found == words.end())
+    throw Error(Errc::invalid_params, "unknown word " + word.as_string().substr(0, 64));
+  return static_cast<Enum>(found - words.begin());
+}
+
+}  // namespace
+
+Value ReservationRequest::to_value() const {
+  Value rows = Value::array();
+  for (const MachineClaim& claim : claims)
+    rows.push_back(Value{{"node", claim.node},
+                         {"kind", claim_kinds.at(static_cast<std::size_t>(claim.kind))},
+                         {"dependants", Array(claim.dependants.begin(), claim.dependants.end())},
+                         {"insists", claim.insists}});
+  return {{"job", job},
+          {"claims", std::move(rows)},
+          {"keep_available", keeps_available},
+          {"one_batch", is_one_batch}};
+}
+
+Result<ReservationRequest> ReservationRequest::read(const Value& value) {
+  try {
+    ReservationRequest request{.job = value["job"].as_string(),
+                               .keeps_available = value["keep_available"].as_bool(),
+                               .is_one_batch = value["one_batch"].as_bool()};
+    for (const Value& row : value["claims"].as_array())
+      request.claims.push_back({row["node"].as_string(),
+                                reservation_word<MachineClaim::Kind>(claim_kinds, row["kind"]),
+                                row["dependants"].get<std::vector<std::string>>(), row["insists"].as_bool()});
+    return request;
+  } catch (const Error& error) {  // of Value, for a member of another type
+    return fail(Errc::invalid_request, "reservation: " + error.message());
+  }
+}
+
+Value clearances_value(const Clearances& clearances) {
+  Object machines;
+  for (const auto& [node, clearance] : clearances) {
+    Object services;
+    for (const auto& [service, reason] : clearance.services) services.push_back({service, reason});
+    machines.push_back(
+        {node, Value{{"verdict", clearance_verdicts.at(static_cast<std::size_t>(clearance.verdict))},
+                     {"obstacle", clearance.obstacle},
+                     {"warnings", Array(clearance.warnings.begin(), clearance.warnings.end())},
+                     {"services", std::move(services)}}});
+  }
+  return {{"machines", std::move(machines)}};
+}
+
+Result<Clearances> read_clearances(const Value& value) {
+  try {
+    Clearances clearances;
+    for (const auto& [node, row] : value["machines"].as_object()) {
+      Clearance& clearance =
+          clearances[node] = {reservation_word<Clearance::Verdict>(clearance_verdicts, row["verdict"]),
+                              row["obstacle"].as_string(), row["warnings"].get<std::vector<std::string>>()};
+      for (const auto& [service, reason] : row["services"].as_object())
+        clearance.services[service] = reason.as_string();
+    }
+    return clearances;
+  } catch (const Error& error) {
+    return fail(Errc::invalid_params, "reservation: " + error.message());
+  }
+}
+
+bool ClearanceWait::insists(Instant now) const {
+  return policy_ == OutagePolicy::ignore || (policy_ == OutagePolicy::avoid && now >= deadline_);
+}
+
+std::optional<std::string> ClearanceWait::refusal(const Clearance& clearance, Instant now) {
+  if (clearance.verdict != Clearance::Verdict::blocked) hopeful_at_ = now;
+  if (policy_ != OutagePolicy::refuse || (now < deadline_ && now - hopeful_at_ < longest_blocked))
+    return std::nullopt;
+  return clearance.obstacle + "; fix that, or omit --keep-available";
+}
+
+}  // namespace p2p
