@@ -194,6 +194,24 @@ TEST(HarnessDeathTest, a_failure_in_the_destructor_ends_the_test) {
   EXPECT_DEATH(run(), "broken cleanup");
 }
 
+class Checked : public BaseService {
+ public:
+  static constexpr auto SERVICE_NAME = "checked";  // NOLINT(readability-identifier-naming)
+  Task<Value> health_check() override { co_return config["result"]; }
+};
+
+TEST(HarnessHealth, a_misleading_or_alternating_check_gets_a_warning) {
+  ServiceHarness checked({.config = Value::object()}, service_class<Checked>);
+  checked.start();
+  for (const Value& result : Array{"down", false, true, false, true, false}) {
+    checked.configure({{"result", result}});
+    EXPECT_EQ(checked.call("health_check"), result);
+  }
+  ASSERT_EQ(checked.logs().size(), 2U);
+  EXPECT_THAT(checked.logs()[0].message, HasSubstr(R"("down", which counts as healthy)"));
+  EXPECT_THAT(checked.logs()[1].message, HasSubstr("alternates"));
+}
+
 TEST_F(Harness, a_refused_config_leaves_the_old_one) {
   EXPECT_THROW(shop.configure({{"fail", "config"}}), std::range_error);
   EXPECT_EQ(shop.service().config.size(), 0U);

@@ -8,6 +8,8 @@
 #include <fmt/chrono.h>
 #include <p2p/detail/nearest.hpp>
 
+#include "model/service_health.hpp"
+
 namespace p2p::detail {
 namespace {
 
@@ -114,12 +116,22 @@ Task<> SimulatedNode::supervise(SimulatedCall& call, Task<> body) {
   body.reset();
   loop.cancel(call.deadline_timer);
   call.has_ended = true;
+  if (call.kind == SimulatedCall::Kind::call && call.name == health_check_method) judge_check(call);
   call.was_read = !call.error || (call.context.cancelled() && is_cancellation(call.error));
   if (call.kind == SimulatedCall::Kind::task && !std::exchange(call.was_read, true)) {
     const std::string text = "task " + call.name + " failed: " + text_of_exception(call.error);
     log(LogSeverity::error, text, nullptr, 0);
     add_failure(text);
   }
+}
+
+void SimulatedNode::judge_check(const SimulatedCall& call) {
+  checks_.add(call.error != nullptr || is_failed_check(call.result));
+  std::string text(checks_.is_flapping() ? CheckHistory::flapping_text : "");
+  if (is_misleading_check(call.result)) text = misleading_check_text(call.result.to_json());
+  if (text.empty()) return;
+  log(LogSeverity::warn, text, nullptr, 0);
+  fmt::print(stderr, "warning: {}: {}\n", service->service_name, text);
 }
 
 const MethodInfo& SimulatedNode::prepare_call(std::string_view name, Value& arguments) const {

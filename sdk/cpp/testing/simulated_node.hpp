@@ -7,6 +7,7 @@
 #include <p2p/detail/call_trace.hpp>
 #include <p2p/testing.hpp>
 
+#include "model/check_warnings.hpp"
 #include "simulated_loop.hpp"
 
 namespace p2p::detail {
@@ -108,6 +109,7 @@ class SimulatedNode final : public Runtime, public ProgressListener {
   void launch(SimulatedCall& call, Task<> body);
   Task<> supervise(SimulatedCall& call, Task<> body);
   Task<> invoke(SimulatedCall& call, Value arguments);
+  void judge_check(const SimulatedCall& call);
 
   Task<> answer(PendingCall& call);
   Task<Value> result_of(PendingCall& call);
@@ -115,6 +117,7 @@ class SimulatedNode final : public Runtime, public ProgressListener {
   Answers answers_for(const PendingCall& call, const std::string& target);
 
   std::list<SimulatedCall> coroutines_;
+  CheckHistory checks_;
   std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
   std::mutex mutex_;  // for the rest
   Reports reports_;

@@ -12,6 +12,7 @@ import functools
 import logging
 import secrets
 import socket
+import warnings
 from typing import Any, AsyncGenerator, Callable, NamedTuple
 
 from .base_service import BaseService
@@ -24,8 +25,10 @@ from .log_handler import LogHandler
 from .method import methods_of
 from .node import Node, Params
 from .proxy import SimpleLocalProxy
+from .rpc_error import RpcError
 from .source import describe, make
 from .testing_calls import Replacements, within
+from .testing_health import CheckHistory
 from .testing_loop import ServiceFailure, SimulatedLoop, owner
 
 CALL_TIMEOUT, START_TIMEOUT, STOP_TIMEOUT = 30.0, 30.0, 10.0  # the defaults of a node
@@ -85,6 +88,7 @@ class SimulatedNode:
         self.progress: list[tuple[float, str]] = []
         self.invalidations: list[Params] = []
         self._failures: list[tuple[str, BaseException | None]] = []
+        self._checks = CheckHistory()
         self._undo = contextlib.ExitStack()
 
     def add_failure(self, message: str, error: BaseException | None) -> None:
@@ -155,7 +159,18 @@ class SimulatedNode:
         if self.is_stream(method):
             return [item async for item in self.items(method, arguments)]
         seconds, params = self._request(method, arguments)
-        return await within(seconds, self._link.request("invoke", params))
+        try:
+            result = await within(seconds, self._link.request("invoke", params))
+        except RpcError:
+            self._judge_check(method, False)
+            raise
+        self._judge_check(method, result)
+        return result
+
+    def _judge_check(self, method: str, result: Any) -> None:
+        if method == "health_check" and (text := self._checks.add(result)):
+            self.logs.append(LogLine("warn", text, {}))
+            warnings.warn(f"{name_of(self.service)}: {text}", stacklevel=1)
 
     async def items(self, method: str, arguments: Params) -> AsyncGenerator[Any, None]:
         seconds, params = self._request(method, arguments)

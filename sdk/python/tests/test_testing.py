@@ -13,6 +13,7 @@ import tempfile
 import threading
 import time
 import unittest
+import warnings
 from unittest import mock
 
 import fake_node
@@ -346,3 +347,27 @@ class InAsyncTest(unittest.IsolatedAsyncioTestCase):
             shop.advance(60)
             self.assertEqual(shop.call("health_check")["status"], "healthy")
             self.assertEqual(shop.stop(), [1])
+
+
+class HealthWarnings(unittest.TestCase):
+    def warnings_for(self, *results):
+        remaining = iter(results)
+
+        class Checked(BaseService):
+            async def health_check(self):
+                return next(remaining)
+
+        with warnings.catch_warnings(record=True) as caught, ServiceHarness(Checked) as service:
+            warnings.simplefilter("always", UserWarning)
+            self.assertEqual([service.call("health_check") for _ in results], list(results))
+        self.assertEqual(sum(each.category is UserWarning for each in caught), len(service.logs))
+        return [line.message for line in service.logs]
+
+    def test_a_result_that_reads_like_a_failure_gets_a_warning(self):
+        for result in "DOWN", "error: no database", "not ready", {"ok": False}, {"status": 503}, {"db": "down"}, [False, "x"]:
+            self.assertIn("counts as healthy", self.warnings_for(result)[0])
+        self.assertEqual(self.warnings_for(None, False, "unhealthy", "0 failed", {"error": None}, {"status": "down"}), [])
+
+    def test_a_check_that_fails_every_second_time_gets_a_warning(self):
+        self.assertIn("alternates", self.warnings_for(*[True, False] * 3)[0])
+        self.assertEqual(self.warnings_for(True, False, False, False, True), [])
