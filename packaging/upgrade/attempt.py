@@ -18,7 +18,7 @@ from pathlib import Path
 import system
 from installed import FORMAT
 from nodes import Health, Node, check_next_upgrade, running
-from packages import Package
+from packages import INSTALL_SECONDS, Package
 from system import HOME, Failure, say, try_run, write_durably
 
 ATTEMPT, PREVIOUS = HOME / "attempt", HOME / "previous"
@@ -175,7 +175,7 @@ def _install(plan: Plan) -> None:
         raise
     for unit in plan.before:
         if not Node(unit).runs_installed_program():  # policy-rc.d has kept the package from restarting it
-            system.run("systemctl", "restart", unit, seconds=3600)
+            system.run("systemctl", "restart", unit, seconds=INSTALL_SECONDS)
     _report(f"installed; it must now run for {plan.healthy_for} s")
     _watch(plan, plan.healthy_for)
     check_next_upgrade()
@@ -196,7 +196,7 @@ def _restore(plan: Plan, cause: str) -> bool:
     _report(f"{cause}; returning to {plan.old_version}")
     try:
         shutil.rmtree(ATTEMPT / "new", ignore_errors=True)  # the disk may be full
-        try_run("systemctl", "stop", *plan.before, seconds=3600)
+        try_run("systemctl", "stop", *plan.before, seconds=INSTALL_SECONDS)
         FORMAT.restore(FORMAT.in_folder(ATTEMPT / "old"))
     except (Failure, OSError) as failure:
         _report(f"{plan.old_version} could not be restored: {failure}; try again with: systemctl start {UNIT.name}")

@@ -10,7 +10,7 @@ from pathlib import Path
 from system import Failure
 
 MAIN = "p2p-admin"
-INSTALL_SECONDS = 1800
+INSTALL_SECONDS = 3 * 3600  # it restarts the nodes, and a service's timeouts.stop can be an hour
 
 
 @dataclass(frozen=True)

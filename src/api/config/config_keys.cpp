@@ -218,6 +218,9 @@ constexpr std::array keys = std::to_array<ConfigKey>({
         duration<AT(health_interval)>("services.health_interval", 0s, 24h),
         "time between health checks of a service whose service.toml sets no health.interval; with 0s, "
         "such services are checked only during rollouts")),
+    reloadable(with_effect(boolean<AT(retry_failed)>("services.retry_failed"),
+                           "try a failed service again every 30 s, even after its restart.max_failures; "
+                           "`setup` turns it on for a new machine")),
     with_effect(text<AT(compiler)>("services.compiler", &is_named_path, "a program"),
                 "the compiler for C++ services; must be compatible with the compiler that built p2p_admin, "
                 "or services fail to load"),

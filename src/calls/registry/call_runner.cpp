@@ -310,6 +310,9 @@ void CallRunner::end(CallRecord& record) {
 
 /// What a method's error says about having run may be about a call that the method has made.
 Error CallRunner::error_of(CallRecord& record, Error error) {
+  if (error.code() == Errc::cancelled && record.method->generation->is_cut_off())
+    error = Error(Errc::cancelled, record.method->path + " was cancelled: its service is stopping",
+                  error.detail());
   // Nodes act on the details of their own errors.
   if (std::exchange(record.is_node_error, false))
     return {error.code(), masked_text(error.message()), error.detail()};

@@ -141,6 +141,8 @@ class CallRunner {
 
   /// Streams that run on `generation` on this loop.
   [[nodiscard]] std::int64_t count_streams_of(const Generation& generation) const;
+  /// Whether a call on this loop runs on `generation` that has neither timed out nor been cancelled.
+  [[nodiscard]] bool has_live_calls_of(const Generation& generation) const;
   /// Cancels the calls that run on `generation`; those that do not end keep their pins.
   void cancel_calls_of(const Generation& generation);
   /// The node is stopping: receivers get `draining` now, and the methods are asked to stop.

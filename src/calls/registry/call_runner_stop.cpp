@@ -129,6 +129,13 @@ std::int64_t CallRunner::count_streams_of(const Generation& generation) const {
   });
 }
 
+bool CallRunner::has_live_calls_of(const Generation& generation) const {
+  return std::ranges::any_of(records_, [&](const auto& record) {
+    return record->method != nullptr && record->method->generation == &generation &&
+           record->context.stop == 0;
+  });
+}
+
 void CallRunner::cancel_calls_of(const Generation& generation) {
   std::vector<std::pair<CallRecord*, std::uint64_t>> waiting;  // queued at a limiter
   for (const auto& record : records_) {

@@ -125,6 +125,10 @@ class Generation {
   void set_home_only(bool home_only) noexcept { home_only_.store(home_only, std::memory_order_relaxed); }
   [[nodiscard]] bool is_home_only() const noexcept { return home_only_.load(std::memory_order_relaxed); }
 
+  /// The node cancels the remaining calls, whose errors then say why.
+  void cut_off() noexcept { cut_off_.store(true, std::memory_order_relaxed); }
+  [[nodiscard]] bool is_cut_off() const noexcept { return cut_off_.load(std::memory_order_relaxed); }
+
   /// `interchangeable` of service.toml.
   void set_interchangeable(bool is_so) noexcept { interchangeable_.store(is_so, std::memory_order_relaxed); }
   [[nodiscard]] bool is_interchangeable() const noexcept {
@@ -133,6 +137,7 @@ class Generation {
   /// A call or a health check has failed. For the next minute, local calls of an interchangeable service go through
   /// the balancer, which may prefer another copy.
   void note_failure(Instant now) noexcept;
+  void forget_failures() noexcept { balanced_until_.store({}, std::memory_order_relaxed); }
   [[nodiscard]] bool has_failed_recently(Instant now) const noexcept {
     return now < balanced_until_.load(std::memory_order_relaxed);
   }
@@ -150,7 +155,7 @@ class Generation {
   std::vector<const MethodEntry*> ordered_;
   std::vector<std::string> loosened_;
   Pins pins_;
-  std::atomic<bool> home_only_{false}, interchangeable_{false};
+  std::atomic<bool> home_only_{false}, interchangeable_{false}, cut_off_{false};
 };
 
 using GenerationPtr = std::shared_ptr<Generation>;

@@ -64,8 +64,9 @@ Value copy_health(const Value& report) {
   if (given.is_null()) return Value{{"state", "unchecked"}};
   Value health{
       {"state", health_index(given) < CopyTotals::health_states.size() ? given["state"] : "unknown"}};
-  for (const char* key : {"reason", "since"})
+  for (const char* key : {"reason", "since", "warning"})
     if (given[key].is_string()) health.set(key, bounded_text(given[key], max_copy_text));
+  if (given["warming_up"] == Value(true)) health.set("warming_up", true);
   for (const char* key : {"failing_timers", "failing_methods"})
     if (given[key].is_array()) health.set(key, bounded_names(given[key]));
   return health;

@@ -15,7 +15,14 @@ namespace {
 
 /// With the protocol level from which nodes know them.
 constexpr std::pair<std::string_view, int> new_setting_keys[] = {
-    {"interchangeable", 9}, {"health", 9}, {"vars", 10}, {"events", 10}, {"exclusive", 10}};
+    {"interchangeable", 9}, {"health", 9},     {"vars", 10},
+    {"events", 10},         {"exclusive", 10}, {warm_up_setting, 11}};
+
+bool has_setting(const TomlNode& table, std::string_view key) {
+  const std::size_t dot = key.find('.');
+  const TomlNode* const first = table.find(key.substr(0, dot));
+  return first != nullptr && (dot == std::string_view::npos || first->find(key.substr(dot + 1)) != nullptr);
+}
 
 }  // namespace
 
@@ -25,7 +32,7 @@ std::vector<std::string> new_settings_in(std::string_view archive) {
       read_package_file(archive, std::string(service_toml_name), service_toml_limit);
   const Result<TomlNode> settings = text ? read_toml(*text) : fail(text.error());
   for (const auto& [key, level] : new_setting_keys)
-    if (settings && settings->find(key) != nullptr) used.emplace_back(key);
+    if (settings && has_setting(*settings, key)) used.emplace_back(key);
   if (const TomlNode* const flag = settings ? settings->find("exclusive") : nullptr;
       flag != nullptr && flag->value == Value(true))
     used.emplace_back(exclusive_setting);
@@ -37,6 +44,8 @@ Result<void> check_settings_known(const std::vector<std::string>& keys, const Ar
   int needed = 0;
   for (const auto& [key, level] : new_setting_keys) {
     if (std::ranges::count(keys, key) == 0) continue;
+    if (std::ranges::all_of(rows, [&](const Value& row) { return protocol_level_of(row) >= level; }))
+      continue;
     used.push_back(key);
     needed = std::max(needed, level);
   }

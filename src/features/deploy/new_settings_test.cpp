@@ -10,7 +10,7 @@ namespace {
 
 using namespace test_deploy;
 
-TEST(NewSettings, only_top_level_keys_count_however_they_are_written) {
+TEST(NewSettings, keys_count_only_in_their_place_however_they_are_written) {
   const TempFolder temp;
   const auto found_in = [&](std::string_view text) {
     put(temp / "service.toml", text);
@@ -20,7 +20,15 @@ TEST(NewSettings, only_top_level_keys_count_however_they_are_written) {
               testing::ElementsAre("interchangeable", "health"));
   EXPECT_THAT(found_in("health.timeout = '1s'"), testing::ElementsAre("health"));
   EXPECT_TRUE(found_in("# [health]\n[config]\ninterchangeable = true").empty());
+  EXPECT_THAT(found_in("[health]\nwarm_up = '5m'"), testing::ElementsAre("health", "health.warm_up"));
   EXPECT_TRUE(found_in("[health").empty());
+}
+
+TEST(NewSettings, the_error_names_only_the_nodes_and_keys_concerned) {
+  const Array rows{Value{{"node_id", "a"}, {"metadata", Value{{"protocol_level", 10}}}},
+                   Value{{"node_id", "b"}, {"metadata", Value{{"protocol_level", 11}}}}};
+  EXPECT_EQ(check_settings_known({"health", "health.warm_up"}, rows).error().message(),
+            "service.toml: p2p_admin on a is too old for 'health.warm_up'; nothing was changed");
 }
 
 TEST(NewSettings, are_read_through_symbolic_links) {

@@ -22,13 +22,24 @@ double LoadBalancer::rate_of(const NodeLoad& node, std::string_view path) const 
 
 LoadBalancer::Copies LoadBalancer::sort_by_health(const Loads& candidates, std::string_view path) const {
   Copies copies;
-  Loads passing;
-  for (NodeLoad* each : candidates)
-    (catalogue_->unhealthy_reason(each->node, path) != nullptr ? copies.unhealthy : passing).push_back(each);
-  if (are_checks_ignored(copies.unhealthy.size(), candidates.size())) {
-    copies.unhealthy.clear();
-    passing = candidates;
+  Loads passing, established, fresh;
+  for (NodeLoad* each : candidates) {
+    const std::string* const reason = catalogue_->unhealthy_reason(each->node, path);
+    const bool is_unannounced = each->node == sources_.self.node_id &&
+                                catalogue_->node(each->node) != nullptr &&
+                                version_of(each->node, path).empty();
+    (is_unannounced || (reason != nullptr && *reason == new_copy_reason) ? fresh : established)
+        .push_back(each);
   }
+  // However many new copies there are, the others have carried the load without them.
+  if (established.empty()) established.swap(fresh);
+  for (NodeLoad* each : established)
+    (catalogue_->unhealthy_reason(each->node, path) != nullptr ? copies.unhealthy : passing).push_back(each);
+  if (are_checks_ignored(copies.unhealthy.size(), established.size())) {
+    copies.unhealthy.clear();
+    passing = established;
+  }
+  copies.unhealthy.insert(copies.unhealthy.end(), fresh.begin(), fresh.end());
   std::erase_if(passing,
                 [&](const NodeLoad* each) { return each->unreachable.is_open(clock_.coarse_now()); });
   for (const NodeLoad* each : passing) copies.best_rate = std::max(copies.best_rate, rate_of(*each, path));
@@ -114,8 +125,10 @@ std::vector<Explanation::Excluded> LoadBalancer::skipped_copies(const Target& ta
   const Copies copies = sort_by_health(candidates, text);
   std::vector<Explanation::Excluded> skipped;
   if (copies.working.empty()) return skipped;
-  for (const NodeLoad* each : copies.unhealthy)
-    skipped.push_back({each->node, "unhealthy", *catalogue_->unhealthy_reason(each->node, text)});
+  for (const NodeLoad* each : copies.unhealthy) {
+    const std::string* const reason = catalogue_->unhealthy_reason(each->node, text);
+    skipped.push_back({each->node, "unhealthy", reason != nullptr ? *reason : std::string(new_copy_reason)});
+  }
   for (const NodeLoad* each : copies.failing)
     skipped.push_back({each->node, "failing",
                        fmt::format("its success rate is {:.0f}%, and that of the best copy is {:.0f}%",

@@ -179,7 +179,8 @@ NodeEvents::Service NodeEvents::snapshot_of(const ServiceSlot& slot) {
   service.status = slot.status;
   service.generation = slot.running == nullptr ? 0 : slot.running->number();
   service.pending = slot.pending;
-  const bool failed = slot.status == ServiceStatus::failed || slot.status == ServiceStatus::error;
+  const bool failed =
+      slot.has_given_up || slot.status == ServiceStatus::failed || slot.status == ServiceStatus::error;
   if (failed && slot.reason) service.failure = slot.reason->text();
   if (!failed && slot.update_reason) service.failure = slot.update_reason->text();
   return service;

@@ -46,8 +46,16 @@ void OwnCatalogue::schedule_update() {
   Instant at = is_burst ? std::min(now + wait_ / 5, waits_since_ + wait_) : waits_since_ + debounce;
   if (!index_hash_.empty() && is_starting()) at = waits_since_ + wait_;
   loop_.cancel(timer_);
-  timer_ = loop_.post_at(std::max(at, now), [this, alive = alive_] {
-    if (*alive) update();
+  update_after_checks(std::max(at, now));
+}
+
+void OwnCatalogue::update_after_checks(Instant at) {
+  static constexpr std::chrono::milliseconds poll_interval{10};
+  timer_ = loop_.post_at(at, [this, alive = alive_] {
+    if (!*alive) return;
+    if (waited_for_checks_ >= debounce || !details_.awaits_check || !details_.awaits_check()) return update();
+    waited_for_checks_ += poll_interval;
+    update_after_checks(loop_.clock().now() + poll_interval);
   });
 }
 
@@ -59,6 +67,7 @@ bool OwnCatalogue::is_starting() const {
 
 void OwnCatalogue::update() {
   timer_ = 0;
+  waited_for_checks_ = {};
   const Instant now = loop_.clock().now();
   written_ = written();
   std::vector<std::string> names;

@@ -49,9 +49,11 @@ class OwnCatalogue {
     std::function<std::string(std::string_view service)> version;
     std::function<std::int64_t(const MethodEntry&)> timeout_ms;
     std::function<bool(std::string_view service)> has_page = {};
-    /// Why its health check fails; empty: it does not. The text must not change while that lasts.
+    /// Why calls should avoid it; empty: they need not. The text must not change while that lasts.
     std::function<std::string(std::string_view service)> unhealthy_reason = {};
     std::function<Value(std::string_view service)> events = {};  ///< {event: method}
+    /// Whether a first health check is about to end. Waiting for it, `debounce` at most, saves a second announcement.
+    std::function<bool()> awaits_check = {};
   };
   using CountNodes = std::function<std::size_t()>;
   using Text = std::shared_ptr<const std::string>;
@@ -88,6 +90,7 @@ class OwnCatalogue {
     std::string problem;  // why there is no document
   };
 
+  void update_after_checks(Instant at);
   void update();
   void keep_whole(const std::vector<CatalogueDocumentPtr>& parts, Instant now);
   void forget(Instant now);
@@ -115,6 +118,7 @@ class OwnCatalogue {
   std::vector<std::string> starting_;  // as announced, sorted
   Executor::TimerId timer_ = 0;
   Instant waits_since_{}, last_change_{};
+  std::chrono::milliseconds waited_for_checks_{0};
   std::chrono::milliseconds wait_{first_wait};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -26,6 +26,8 @@ void add_health_rows(const std::string& name, const Value& health, Value& proble
         service_problem_row("health", name, health["reason"].as_string()).set("since", health["since"]));
   if (health["state"] == Value("warning"))
     warnings.push_back(service_problem_row("health", name, health["reason"].as_string()));
+  if (health["warning"].is_string())
+    warnings.push_back(service_problem_row("health", name, health["warning"].as_string()));
   if (health["keeps_restarting"] == Value(true))
     problems.push_back(service_problem_row(
         "restarts", name,

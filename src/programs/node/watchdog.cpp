@@ -165,10 +165,12 @@ void Watchdog::exit_if_stalled(Instant at) {
   if (!stop_requested()) return;
   const Instant requested_at{std::chrono::nanoseconds(stop_requested_ns_.load(std::memory_order_relaxed))};
   if (at - requested_at < drain_timeout() + shutdown_margin) return;
+  const std::chrono::milliseconds cleanup_timeout(cleanup_timeout_ms_.load(std::memory_order_relaxed));
   for (const Watched& loop : loops_)  // the main loop may be in a slow cleanup() of a service
     if (loop.pulse.time_since_beat() >=
-        (&loop == loops_.data() ? std::max<std::chrono::nanoseconds>(stall_limit, drain_timeout())
-                                : stall_limit))
+        (&loop == loops_.data()
+             ? std::max<std::chrono::nanoseconds>({stall_limit, drain_timeout(), cleanup_timeout})
+             : stall_limit))
       return exit_without(loop);
 }
 

@@ -12,7 +12,7 @@
 //                    audit log, ends the process (`forced_exit`)
 //
 // Threads:  its own, on which all hooks run. Any thread: `begin_stopping`, `set_drain_timeout`,
-//           `degraded_reasons` and `stop_requested`. The rest is for the owner.
+//           `set_cleanup_timeout`, `degraded_reasons` and `stop_requested`. The rest is for the owner.
 // Lifetime: everything that it monitors outlives it.
 #pragma once
 
@@ -79,6 +79,10 @@ class Watchdog {
   [[nodiscard]] std::chrono::milliseconds drain_timeout() const noexcept {
     return std::chrono::milliseconds(drain_timeout_ms_.load(std::memory_order_relaxed));
   }
+  /// How long the services that are being stopped may block the main loop.
+  void set_cleanup_timeout(std::chrono::milliseconds timeout) noexcept {
+    cleanup_timeout_ms_.store(timeout.count(), std::memory_order_relaxed);
+  }
   /// As announced to the other nodes.
   [[nodiscard]] DegradedReasons degraded_reasons() const noexcept {
     return DegradedReasons(announced_.load(std::memory_order_relaxed));
@@ -117,7 +121,7 @@ class Watchdog {
   Instant last_check_, last_measured_;
   bool was_delayed_ = false, exiting_ = false, main_loop_ended_ = false;
   std::atomic<std::uint8_t> announced_{0};
-  std::atomic<std::int64_t> stop_requested_ns_{0}, drain_timeout_ms_{10'000};
+  std::atomic<std::int64_t> stop_requested_ns_{0}, drain_timeout_ms_{10'000}, cleanup_timeout_ms_{0};
   LoopThread thread_;
   StopSignals stop_signals_;
   Executor::TimerId end_timer_ = 0;

@@ -5,13 +5,14 @@
 #include <utility>
 
 #include "base/units.hpp"
+#include "model/check_warnings.hpp"
 #include "model/service_health.hpp"
 
 namespace p2p {
 namespace {
 
-// Short, so that a restart does not make a broken copy look healthy for a whole interval.
-constexpr std::chrono::milliseconds first_check_delay{500};
+// Short, because calls avoid a new copy until it has passed.
+constexpr std::chrono::milliseconds first_check_delay{1}, new_copy_interval{1000};
 constexpr std::chrono::minutes crash_is_recent{1};
 
 /// Null also when the service uses the name for a method that needs arguments or returns a stream.
@@ -54,7 +55,12 @@ struct HealthChecker::Copy final : CallReceiver {
   HealthChecker& owner;
   const std::string service, folder;
   const std::uint64_t generation;
+  const Instant running_since = owner.loop_.clock().now();
+  const WallTime running_since_wall = owner.loop_.clock().wall();
   HealthState state;
+  CheckHistory history;
+  bool has_passed = false;
+  std::string last_failure, warning;
   std::chrono::milliseconds interval{0};
   Executor::TimerId timer = 0;
   std::vector<Done> waiting;
@@ -92,6 +98,19 @@ const HealthChecker::Copy* HealthChecker::find(std::string_view service) const {
   return found == copies_.end() || slot_of(*found->second) == nullptr ? nullptr : found->second.get();
 }
 
+const ServiceSlot* HealthChecker::running_slot(std::string_view service) const {
+  if (const Copy* const copy = find(service)) return slot_of(*copy);
+  const ServiceSlot* const slot = services_.find(service);  // it may have started since the last `update`
+  return slot != nullptr && slot->status == ServiceStatus::running && slot->running != nullptr ? slot
+                                                                                               : nullptr;
+}
+
+/// 0: it is not checked periodically.
+std::chrono::milliseconds HealthChecker::interval_of(const LiveService& live) const {
+  if (live.generation()->find(health_check_method) == nullptr) return {};
+  return live.settings().health.interval.value_or(default_interval_);
+}
+
 void HealthChecker::update() {
   if (is_stopped_) return;
   for (const auto& [service, copy] : copies_)
@@ -109,14 +128,13 @@ void HealthChecker::update(Copy& copy, const ServiceSlot& slot) {
   if (slot.is_paused) return cancel(copy);  // or the reload would wait for the check
   Generation& generation = *slot.running->generation();
   sample_methods(copy, generation);
-  const std::chrono::milliseconds interval =
-      generation.find(health_check_method) == nullptr
-          ? std::chrono::milliseconds(0)
-          : slot.running->settings().health.interval.value_or(default_interval_);
+  const std::chrono::milliseconds interval = interval_of(*slot.running);
+  if (copy.interval != interval && !copy.has_passed) hooks_.changed();
   if (std::exchange(copy.interval, interval) != interval || (copy.timer == 0 && !copy.is_checking))
     schedule(copy, std::min(interval, first_check_delay));
   if (interval.count() == 0 && std::exchange(copy.state, {}).health() == Health::unhealthy) hooks_.changed();
-  if (copy.state.health() == Health::unhealthy) generation.note_failure(loop_.clock().now());
+  if (copy.state.health() == Health::unhealthy || (interval.count() > 0 && !copy.has_passed))
+    generation.note_failure(loop_.clock().now());
 }
 
 /// A result that `failed_if` calls a failure is counted like an exception, so such methods cannot be judged.
@@ -174,10 +192,23 @@ void HealthChecker::start(Copy& copy) {
 
 void HealthChecker::finish(Copy& copy, const CheckResult& result) {
   if (slot_of(copy) == nullptr) return cancel(copy);
-  if (copy.interval.count() > 0 && copy.state.add(result, loop_.clock().wall())) report_change(copy);
-  const bool is_unconfirmed = copy.state.health() == Health::unchecked && result.health == Health::unhealthy;
-  schedule(copy, is_unconfirmed ? std::min(copy.interval, first_check_delay) : copy.interval);
+  note_result(copy, result);
+  if (copy.interval.count() > 0 && !is_warming_up(copy.service) &&
+      copy.state.add(result, loop_.clock().wall()))
+    report_change(copy);
+  const bool is_unconfirmed = copy.state.health() == Health::unchecked && !result.reason.empty();
+  schedule(copy, is_unconfirmed ? std::min(copy.interval, new_copy_interval) : copy.interval);
   for (Done& done : std::exchange(copy.waiting, {})) done(verdict_for_rollout(result));
+}
+
+void HealthChecker::note_result(Copy& copy, const CheckResult& result) {
+  if (result.health != Health::unchecked) copy.history.add(result.health == Health::unhealthy);
+  copy.warning = result.warning;
+  const bool has_failed = result.health != Health::warning && !result.reason.empty();
+  if (has_failed) copy.last_failure = result.reason;
+  if (has_failed || std::exchange(copy.has_passed, true)) return;
+  if (copy.state.health() != Health::unhealthy) slot_of(copy)->running->generation()->forget_failures();
+  hooks_.changed();
 }
 
 void HealthChecker::report_change(const Copy& copy) {
@@ -213,8 +244,39 @@ Health HealthChecker::health_of(std::string_view service) const {
   return copy == nullptr ? Health::unchecked : copy->state.health();
 }
 
+bool HealthChecker::has_passed(std::string_view service) const {
+  if (const Copy* const copy = find(service); copy != nullptr && copy->has_passed) return true;
+  const ServiceSlot* const slot = running_slot(service);
+  return slot != nullptr && (interval_of(*slot->running).count() == 0 ||
+                             check_method_of(*slot->running->generation()) == nullptr);
+}
+
+bool HealthChecker::is_warming_up(std::string_view service) const {
+  const ServiceSlot* const slot = running_slot(service);
+  if (slot == nullptr || (has_passed(service) && last_failure(service).empty())) return false;
+  const std::chrono::milliseconds warm_up = slot->running->settings().health.warm_up;
+  const Copy* const copy = find(service);
+  if (copy == nullptr) return warm_up.count() > 0;
+  return !copy->has_passed && loop_.clock().now() - copy->running_since < warm_up;
+}
+
+std::string HealthChecker::last_failure(std::string_view service) const {
+  const Copy* const copy = find(service);
+  return copy == nullptr ? std::string() : copy->last_failure;
+}
+
+bool HealthChecker::awaits_first_result() const {
+  return std::ranges::any_of(services_.running(), [this](const ServiceSlot* slot) {
+    return !slot->is_paused && !has_passed(slot->service) && last_failure(slot->service).empty();
+  });
+}
+
 std::string HealthChecker::announced_reason(std::string_view service) const {
-  return health_of(service) == Health::unhealthy ? find(service)->state.first_reason() : std::string();
+  if (health_of(service) == Health::unhealthy) return find(service)->state.first_reason();
+  const ServiceSlot* const slot = running_slot(service);
+  if (slot == nullptr || has_passed(service)) return {};
+  if (slot->is_paused && last_failure(service).empty()) return {};  // it is neither offered nor checked yet
+  return std::string(new_copy_reason);
 }
 
 Value HealthChecker::describe(std::string_view service) const {
@@ -223,6 +285,14 @@ Value HealthChecker::describe(std::string_view service) const {
   Value health{{"state", health_name(copy->state.health())}};
   if (!copy->state.reason().empty()) health.set("reason", copy->state.reason());
   if (copy->state.health() != Health::unchecked) health.set("since", rfc3339(copy->state.since()));
+  if (copy->state.health() == Health::unchecked && is_warming_up(service)) {
+    health.set("warming_up", true).set("since", rfc3339(copy->running_since_wall));
+    if (!copy->last_failure.empty()) health.set("reason", copy->last_failure);
+  }
+  if (copy->state.health() == Health::healthy && copy->history.is_flapping())
+    health.set("warning", std::string(CheckHistory::flapping_text) + ": " + copy->last_failure);
+  else if (!copy->warning.empty())
+    health.set("warning", copy->warning);
   if (const std::vector<Instant>& crashes = slot_of(*copy)->failures;
       crashes.size() > 1 && loop_.clock().now() - crashes.back() < crash_is_recent)
     health.set("keeps_restarting", true);

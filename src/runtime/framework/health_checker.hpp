@@ -47,9 +47,20 @@ class HealthChecker {
   void check(const std::string& service, Done done);
 
   [[nodiscard]] Health health_of(std::string_view service) const;
-  /// Empty unless the service is unhealthy.
+  /// Whether the running generation has passed its check once, perhaps with a warning. Also true if it has no usable
+  /// check or periodic checks are off; false if the service is not running.
+  [[nodiscard]] bool has_passed(std::string_view service) const;
+  /// Whether it has yet to pass, and health.warm_up has not elapsed since its start. Without periodic checks, that is
+  /// known only once `check` has failed.
+  [[nodiscard]] bool is_warming_up(std::string_view service) const;
+  /// The reason of the running generation's last failed check, or empty.
+  [[nodiscard]] std::string last_failure(std::string_view service) const;
+  /// Whether the first check of some service has no result yet.
+  [[nodiscard]] bool awaits_first_result() const;
+  /// Why calls should avoid the service: it is unhealthy, or has not passed yet. Otherwise empty.
   [[nodiscard]] std::string announced_reason(std::string_view service) const;
-  /// {"state", "reason", "since", "keeps_restarting", "failing_timers", "failing_methods"}; null when the service is not running.
+  /// {"state", "reason", "since", "warming_up", "warning", "keeps_restarting", "failing_timers", "failing_methods"};
+  /// null when the service is not running.
   [[nodiscard]] Value describe(std::string_view service) const;
 
  private:
@@ -57,6 +68,9 @@ class HealthChecker {
 
   [[nodiscard]] const Copy* find(std::string_view service) const;
   [[nodiscard]] const ServiceSlot* slot_of(const Copy& copy) const;
+  [[nodiscard]] const ServiceSlot* running_slot(std::string_view service) const;
+  [[nodiscard]] std::chrono::milliseconds interval_of(const LiveService& live) const;
+  void note_result(Copy& copy, const CheckResult& result);
   void update(Copy& copy, const ServiceSlot& slot);
   void sample_methods(Copy& copy, const Generation& generation);
   void schedule(Copy& copy, std::chrono::milliseconds delay);

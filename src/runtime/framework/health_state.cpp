@@ -7,6 +7,7 @@
 #include "base/known_secrets.hpp"
 #include "base/lower_case.hpp"
 #include "base/utf8.hpp"
+#include "model/check_warnings.hpp"
 
 namespace p2p {
 namespace {
@@ -55,6 +56,9 @@ CheckResult CheckResult::of(const Result<Value>& result) {
             reason_line(error.message().empty() ? errc_name(error.code()) : error.message())};
   }
   const Value& value = *result;
+  if (is_misleading_check(value))
+    return {.health = Health::healthy,
+            .warning = misleading_check_text(reason_line(json::dump(masked_value(value))))};
   if (value == Value(false) || value["healthy"] == Value(false))
     return {Health::unhealthy, reason_in(value, "its health check returned false")};
   const Value& given = value.is_string() ? value : value["status"];

@@ -25,6 +25,7 @@ struct CheckResult {
   Health health = Health::unchecked;  ///< `unchecked`: it says nothing
   std::string reason{};               ///< one line
   std::string status{};               ///< as the service has returned it
+  std::string warning{};              ///< about a result that counts as healthy but reads like a failure
 
   [[nodiscard]] static CheckResult of(const Result<Value>& result);
 };

@@ -1,5 +1,7 @@
 #include "framework/live_service.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/json.hpp"
@@ -10,6 +12,7 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::milliseconds drain_poll_interval{5};  // how often a draining generation is checked
+constexpr std::chrono::milliseconds long_drain_poll_interval{100};
 
 constexpr std::chrono::seconds thread_end_time{1};  // for a service's own threads
 
@@ -147,7 +150,7 @@ void LiveService::retire(bool cleanup, std::function<void(End)> done) {
   runtime_.set_status(ServiceStatus::stopping);
   const Instant now = executor_.clock().now();
   // After a turn of every loop, no lookup that found this generation can still be about to pin it.
-  quiesce_([this, now] { wait_for_calls(now + times_.drain, now + times_.drain + times_.after_cancel); });
+  quiesce_([this, now] { wait_for_calls(now); });
 }
 
 void LiveService::halt(std::function<void(End)> done) {
@@ -177,7 +180,31 @@ bool LiveService::is_finishing_timers() const {
   return runtime_.is_finishing_timers() || instance_->is_finishing_timers();
 }
 
-void LiveService::wait_for_calls(Instant cancel_at, Instant leave_at) {
+/// Every call has a deadline, so the wait ends.
+void LiveService::wait_for_calls(Instant since) {
+  if (running_calls() == 0) return end_tasks();
+  const Instant now = executor_.clock().now();
+  const auto is_needed = [&](const GenerationPtr& each) {
+    return !is_drain_limited_ && has_live_calls(*each, now - since);
+  };
+  const bool is_long = now - since >= times_.drain;
+  if (is_long && !is_needed(generation_) && std::ranges::none_of(earlier_generations_, is_needed))
+    return cancel_calls(now + times_.after_cancel);
+  executor_.post_at(now + (is_long ? long_drain_poll_interval : drain_poll_interval),
+                    [this, since] { wait_for_calls(since); });
+}
+
+/// The calls of other loops cannot be inspected from here, so they get the longest timeout that they can have.
+bool LiveService::has_live_calls(Generation& generation, std::chrono::nanoseconds waited) const {
+  const CallRunner& runner = dependencies_.runner;
+  if (runner.has_live_calls_of(generation)) return true;
+  return generation.pins().sum_outside_home() > 0 &&
+         std::ranges::any_of(generation.methods(), [&](const MethodEntry* method) {
+           return waited.count() < runner.timeout_of(*method);
+         });
+}
+
+void LiveService::cancel_calls(Instant leave_at) {
   if (running_calls() == 0) return end_tasks();
   const Instant now = executor_.clock().now();
   if (now >= leave_at) {
@@ -185,15 +212,13 @@ void LiveService::wait_for_calls(Instant cancel_at, Instant leave_at) {
     return leak(std::to_string(running_calls()) + (running_calls() == 1 ? " call" : " calls") +
                 " did not end after cancellation");
   }
-  if (now >= cancel_at) {
-    cancel_calls_of(generation_);
-    for (const GenerationPtr& earlier : earlier_generations_) cancel_calls_of(earlier);
-  }
-  executor_.post_at(now + drain_poll_interval,
-                    [this, cancel_at, leave_at] { wait_for_calls(cancel_at, leave_at); });
+  cancel_calls_of(generation_);
+  for (const GenerationPtr& earlier : earlier_generations_) cancel_calls_of(earlier);
+  executor_.post_at(now + drain_poll_interval, [this, leave_at] { cancel_calls(leave_at); });
 }
 
 void LiveService::cancel_calls_of(const GenerationPtr& generation) {
+  generation->cut_off();
   dependencies_.runner.cancel_calls_of(*generation);
   for (CallRunner* side : dependencies_.side_runners)
     side->executor().post([side, generation] { side->cancel_calls_of(*generation); });
@@ -210,6 +235,7 @@ void LiveService::end_tasks() {
 
 void LiveService::run_cleanup() {
   if (!needs_cleanup_) return unload(executor_.clock().now() + times_.after_cancel);
+  instance_->set_stop_timeout(times_.stop);
   start_time_limit(times_.stop, [this] {
     task_->stop(Stop::timeout);
     start_time_limit(times_.after_cancel, [this] { leak("cleanup() kept running after it was cancelled"); });

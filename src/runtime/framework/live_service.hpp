@@ -29,7 +29,7 @@ namespace p2p {
 struct ServiceTimeouts {
   std::chrono::milliseconds start{30'000};  ///< initialize(); beyond it the start has failed
   std::chrono::milliseconds stop{10'000};   ///< cleanup(), and background tasks after they were cancelled
-  std::chrono::milliseconds drain{30'000};  ///< calls on an old generation; after it they are cancelled
+  std::chrono::milliseconds drain{30'000};  ///< calls on an old generation, unless their timeout is longer
   std::chrono::milliseconds after_cancel{
       10'000};  ///< for cancelled calls to end; after it the code stays mapped
 };
@@ -85,6 +85,8 @@ class LiveService {
   /// The same with cleanup(), but without unloading the code. Afterwards either `retire` it or `release` its
   /// instance.
   void halt(std::function<void(End)> done);
+  /// The node is stopping: running calls no longer get their whole timeout.
+  void limit_drain() noexcept { is_drain_limited_ = true; }
   /// The instance of a halted service; this object must not be used afterwards.
   [[nodiscard]] std::unique_ptr<ServiceInstance> release() { return std::move(instance_); }
 
@@ -108,7 +110,9 @@ class LiveService {
   [[nodiscard]] bool runs_on_side_loops() const;
   void abort_start(Stop why, std::string message);
   void finish_initialize(std::optional<FailureReason> failure);
-  void wait_for_calls(Instant cancel_at, Instant leave_at);
+  void wait_for_calls(Instant since);
+  [[nodiscard]] bool has_live_calls(Generation& generation, std::chrono::nanoseconds waited) const;
+  void cancel_calls(Instant leave_at);
   void cancel_calls_of(const GenerationPtr& generation);
   void end_tasks();
   void run_cleanup();
@@ -140,6 +144,7 @@ class LiveService {
   std::function<void(End)> on_retired_;
   Executor::TimerId limit_timer_ = 0;
   std::string abort_reason_;  // why initialize() was cancelled
+  bool is_drain_limited_ = false;
   bool starting_ = false, needs_cleanup_ = true, keep_loaded_ = false, leaked_ = false;
 };
 

@@ -203,6 +203,7 @@ TEST_F(StopFirst, an_old_version_that_does_not_end_stays_mapped_and_the_new_one_
   FakeCall stuck;
   begin(stuck, "a/stuck");
   node.offer("a", "a2", stop_first());
+  node.rpc.cancel(stuck);
   node.executor.advance(50s);
   EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
   EXPECT_EQ(node.services.leaked(), 1u);

@@ -4,6 +4,7 @@
 // Threads: the main loop.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <string>
@@ -54,6 +55,8 @@ class ServiceInstance {
   /// signal 11". Never called for a service inside the node.
   using ExitHandler = std::move_only_function<void(std::string why)>;
   virtual void on_unexpected_exit(ExitHandler handler) { (void)handler; }
+  /// Called before cleanup() with `timeouts.stop`.
+  virtual void set_stop_timeout(std::chrono::milliseconds timeout) { (void)timeout; }
   /// Kills its process, if it still has one.
   virtual void kill_process() {}
 

@@ -129,6 +129,7 @@ void ServiceRegistry::report_failure(const std::string& folder, FailureReason re
   at.order = Order::run;
   at.lease = {};
   cancel_retry(at);
+  if (!at.is_retry) at.has_given_up = false;
   reject(at, std::move(reason));
 }
 
@@ -161,8 +162,14 @@ void ServiceRegistry::report_folder_problems(std::vector<std::string> problems) 
 void ServiceRegistry::report_start_failure(const std::string& folder, FailureReason reason) {
   Slot& at = slot(folder);
   const bool is_retry = std::exchange(at.is_retry, false) && at.running == nullptr && at.is_idle();
-  is_retry && !stopping_ ? schedule_restart(at, std::move(reason))
-                         : report_failure(folder, std::move(reason));
+  if (stopping_) return;
+  if (is_retry) return schedule_restart(at, std::move(reason));
+  report_failure(folder, reason);
+  if (at.status != ServiceStatus::failed) return;
+  at.failures.clear();
+  at.has_given_up = true;
+  at.final_failure = std::move(reason.message);
+  update_slow_retry(at);
 }
 
 void ServiceRegistry::mark_pending(const std::string& folder) {
@@ -295,6 +302,7 @@ void ServiceRegistry::finish_stop(Slot& at) {
   if (at.queued != nullptr) std::exchange(at.queued, nullptr)->instance->unload();
   at.step.clear();
   at.pending = false;
+  at.has_given_up = false;
   at.update_reason.reset();
   at.reason =
       FailureReason{at.lease == Slot::Lease::none ? "disabled" : "standby", at.disabled_reason, {}, 0, 0, {}};
@@ -319,9 +327,25 @@ void ServiceRegistry::erase(Slot& at) {
 
 // ---------------------------------------------------------------- the end of the node
 
+std::vector<LiveService*> ServiceRegistry::live_versions() const {
+  std::vector<LiveService*> all;
+  for (const auto& [folder, slot] : slots_)
+    for (LiveService* live : {slot->running.get(), slot->candidate.get(), slot->halted.get()})
+      if (live != nullptr) all.push_back(live);
+  for (const auto& live : retiring_) all.push_back(live.get());
+  return all;
+}
+
+std::chrono::milliseconds ServiceRegistry::longest_stop_timeout() const {
+  std::chrono::milliseconds longest{0};
+  for (const LiveService* live : live_versions()) longest = std::max(longest, live->settings().stop);
+  return longest;
+}
+
 void ServiceRegistry::stop_all(Job done) {
   stopping_ = true;
   on_stopped_ = std::move(done);
+  for (LiveService* live : live_versions()) live->limit_drain();
   for (const auto& [folder, slot] : slots_) {
     cancel_retry(*slot);
     if (slot->candidate != nullptr) slot->candidate->cancel_initialize();

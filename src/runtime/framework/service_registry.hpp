@@ -60,6 +60,11 @@ class ServiceRegistry {
   void report_page(const std::string& folder, bool has_page);
   /// Makes the service of this folder interchangeable, whatever its settings say.
   void set_interchangeable(const std::string& folder, bool is_so);
+  /// After restart.max_failures the service of this folder is `failed`, but is still tried every 30 s. The folder need
+  /// not exist yet, and its service may have failed already.
+  void set_always_retried(const std::string& folder, bool is_so);
+  /// The same for all services.
+  void set_all_retried(bool is_so);
   /// The folder had another name before, so it is no copy of the one that seems to be removed.
   void report_renamed(const std::string& folder);
   /// All that is wrong in the services folder and belongs to no service. New ones are logged.
@@ -106,6 +111,9 @@ class ServiceRegistry {
   /// Stops every service, dependents first; `done` runs when all have ended. No service can be added
   /// afterwards.
   void stop_all(Job done);
+  [[nodiscard]] bool is_stopping() const noexcept { return stopping_; }
+  /// The longest `timeouts.stop` of the versions that have not ended yet.
+  [[nodiscard]] std::chrono::milliseconds longest_stop_timeout() const;
 
   /// True once no service is starting any more; one that has waited 30 s for a dependency does not count.
   [[nodiscard]] bool is_settled() const;
@@ -165,6 +173,10 @@ class ServiceRegistry {
   void finish_switch(const std::string& folder, std::uint64_t number);
   void reject(Slot& slot, FailureReason reason);
   void schedule_restart(Slot& slot, FailureReason reason);
+  [[nodiscard]] bool is_always_retried(const Slot& slot) const;
+  [[nodiscard]] std::string final_failure_text(const Slot& slot) const;
+  void update_slow_retry(Slot& slot);
+  [[nodiscard]] std::vector<LiveService*> live_versions() const;
   void try_again(Slot& slot, std::chrono::seconds pause);
   void on_process_exit(const std::string& folder, std::uint64_t number, std::string why);
   void retire(std::unique_ptr<LiveService> live, bool cleanup, Job then);
@@ -196,7 +208,8 @@ class ServiceRegistry {
   std::map<std::string, std::unique_ptr<Slot>, std::less<>> slots_;
   std::vector<std::unique_ptr<LiveService>> retiring_, leaked_services_;
   std::vector<std::string> folder_problems_;
-  std::set<std::string> interchangeable_;  // folders
+  std::set<std::string> interchangeable_, always_retried_;  // folders
+  bool are_all_retried_ = false;
   Compiling compiling_;
   std::uint64_t next_number_ = 1;
   std::size_t leaked_ = 0;

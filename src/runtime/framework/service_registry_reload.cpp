@@ -5,6 +5,8 @@
 // its state, new calls wait, and if the successor fails it is started again.
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/backoff.hpp"
 #include "base/transient_error.hpp"
 #include "framework/service_registry.hpp"
@@ -17,6 +19,7 @@ constexpr std::chrono::seconds long_dependency_wait{
 constexpr std::chrono::milliseconds slow_hand_over{100};  // it blocks the main loop
 constexpr Backoff transient_retries{std::chrono::seconds(1), std::chrono::seconds(60)};
 constexpr Backoff restart_pauses{std::chrono::seconds(1), std::chrono::seconds(30)};
+constexpr std::chrono::seconds slow_retry_pause{30};
 
 bool is_exclusive_version(const std::unique_ptr<LiveService>& live) {
   return live && live->settings().exclusive;
@@ -37,7 +40,10 @@ void ServiceRegistry::offer(const std::string& folder, std::unique_ptr<ServiceIn
   at.lease = {};
   cancel_retry(at);
   // something has changed: count the failures from zero
-  if (!std::exchange(at.is_retry, false)) at.failures.clear();
+  if (!std::exchange(at.is_retry, false)) {
+    at.failures.clear();
+    at.has_given_up = false;
+  }
   ServiceOffer offer{std::move(instance), std::move(settings)};
   if (at.activity == Activity::idle && at.queued == nullptr) return make_candidate(at, std::move(offer));
   at.queue(std::move(offer));
@@ -224,6 +230,7 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   std::unique_ptr<LiveService> before = std::exchange(at.running, std::move(at.candidate));
   const bool is_reload = before != nullptr || at.halted != nullptr;
   at.reason.reset();
+  at.has_given_up = false;
   if (!rolled_back) at.update_reason.reset();
   if (!rolled_back) at.transient_failures = 0;
   at.pending = false;
@@ -427,8 +434,15 @@ void ServiceRegistry::reject(Slot& at, FailureReason reason) {
   // Not while the previous version is started again: each try would stop it.
   const bool passes = !rests && names_transient_error(reason.message);
   if (passes) reason.message += "; retrying until the error clears";
+  const bool is_final = at.has_given_up && !passes && !at.is_occupied();
+  if (is_final) {
+    at.final_failure = reason.message;
+    reason.message = final_failure_text(at);
+  }
+  const bool is_retried_slowly = is_final && is_always_retried(at);
   const std::optional<FailureReason>& last = at.running != nullptr ? at.update_reason : at.reason;
-  if (!passes || !last || last->message != reason.message) {  // else it has been reported already
+  if ((!passes && !is_retried_slowly) || !last ||
+      last->message != reason.message) {  // else it has been reported already
     log_.error("Hosting", "{}: {}{}", at.service, reason.text(),
                at.running != nullptr ? "; the new version was rejected, and the old version keeps running"
                : at.activity == Activity::rolling_back ? "; restarting the previous version"
@@ -437,6 +451,7 @@ void ServiceRegistry::reject(Slot& at, FailureReason reason) {
   }
   at.transient_failures = passes ? at.transient_failures + 1 : 0;
   if (passes) try_again(at, transient_retries.pause(at.transient_failures - 1));
+  if (is_retried_slowly) try_again(at, slow_retry_pause);
   notify_changed(at);
   if (at.running != nullptr || rests) {
     if (at.candidate == nullptr && !rests) at.step.clear();
@@ -472,9 +487,8 @@ void ServiceRegistry::schedule_restart(Slot& at, FailureReason reason) {
   const auto window = at.restart_policy.window + at.restart_policy.max_failures * at.start_timeout;
   std::erase_if(at.failures, [&](Instant when) { return now - when > window; });
   at.failures.push_back(now);
-  if (at.failures.size() >= most_failures && !names_transient_error(reason.message)) {
-    reason.message +=
-        "; gave up after " + std::to_string(most_failures) + " attempts: fix the service, then reload it";
+  if ((at.has_given_up || at.failures.size() >= most_failures) && !names_transient_error(reason.message)) {
+    at.has_given_up = true;
     return reject(at, std::move(reason));
   }
   const auto pause = restart_pauses.pause(at.failures.size() - 1);
@@ -482,6 +496,45 @@ void ServiceRegistry::schedule_restart(Slot& at, FailureReason reason) {
   at.reason = std::move(reason);
   try_again(at, pause);
   publish(at, ServiceStatus::error);
+  notify_changed(at);
+}
+
+void ServiceRegistry::set_always_retried(const std::string& folder, bool is_so) {
+  if (is_so)
+    always_retried_.insert(folder);
+  else
+    always_retried_.erase(folder);
+  if (const auto found = slots_.find(folder); found != slots_.end()) update_slow_retry(*found->second);
+}
+
+void ServiceRegistry::set_all_retried(bool is_so) {
+  are_all_retried_ = is_so;
+  for (const auto& [folder, slot] : slots_) update_slow_retry(*slot);
+}
+
+bool ServiceRegistry::is_always_retried(const Slot& at) const {
+  return are_all_retried_ || always_retried_.contains(at.folder);
+}
+
+std::string ServiceRegistry::final_failure_text(const Slot& at) const {
+  if (is_always_retried(at))
+    return fmt::format("{}; retrying every {} s", at.final_failure, slow_retry_pause.count());
+  if (at.failures.empty()) return at.final_failure;
+  return fmt::format(
+      "{}; gave up after {} attempts: fix the service, then reload it; the node's setting "
+      "services.retry_failed keeps trying",
+      at.final_failure, at.restart_policy.max_failures);
+}
+
+/// Starts or ends the retries of a service that has failed already, if the wish for them has changed.
+void ServiceRegistry::update_slow_retry(Slot& at) {
+  if (!at.has_given_up || at.status != ServiceStatus::failed || !at.reason) return;
+  std::string text = final_failure_text(at);
+  if (text == at.reason->message) return;
+  at.reason->message = std::move(text);
+  cancel_retry(at);
+  if (is_always_retried(at)) try_again(at, slow_retry_pause);
+  publish(at, ServiceStatus::failed);
   notify_changed(at);
 }
 

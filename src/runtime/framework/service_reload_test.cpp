@@ -132,16 +132,45 @@ TEST_F(ServiceReload, dependents_keep_running_while_what_they_need_reloads_or_st
   EXPECT_EQ(node.count("start b1"), 1);
 }
 
-TEST_F(ServiceReload, calls_that_outlast_the_drain_are_cancelled) {
+TEST_F(ServiceReload, a_call_gets_its_whole_timeout_however_its_version_is_replaced) {
+  const auto reload = [this](ReloadMode mode) {
+    ServiceSettings settings;
+    settings.reload = mode;
+    node.offer("a", "a2", settings);
+  };
+  const std::vector<std::function<void()>> changes{
+      [&] { reload(ReloadMode::pause); },
+      [&] { reload(ReloadMode::overlap); },
+      [&] { reload(ReloadMode::stop_first); },
+      [&] { EXPECT_TRUE(node.services.restart("a")); },
+      [&] { node.services.disable("a", "it stands by", ServiceSlot::Lease::elsewhere); },
+      [&] { node.services.remove("a"); }};
+  for (const auto& change : changes) {
+    Planned& old = node.offer("a", "a1");
+    node.events.clear();
+    FakeCall call;
+    begin(call, "a/stuck");
+    change();
+    node.executor.advance(590s);
+    EXPECT_EQ(node.count("cleanup a1"), 0);
+    old.gate.open();
+    EXPECT_EQ(call.response, "ok null");
+    node.executor.advance(1s);
+    EXPECT_EQ(node.count("destroy a1"), 1);
+  }
+}
+
+TEST_F(ServiceReload, a_node_that_stops_cancels_the_calls_that_outlast_the_drain) {
   node.offer("a", "a1");
   FakeCall old;
   begin(old, "a/nap");
   node.offer("a", "a2", overlap());
+  node.services.stop_all([] {});
   node.executor.advance(29s);
   EXPECT_EQ(old.responses, 0);
   EXPECT_EQ(node.count("cleanup a1"), 0);
   node.executor.advance(2s);
-  EXPECT_TRUE(old.response.starts_with("cancelled: ")) << old.response;
+  EXPECT_EQ(old.response, "cancelled: a/nap was cancelled: its service is stopping");
   EXPECT_EQ(node.count("destroy a1"), 1);
 }
 
@@ -156,7 +185,7 @@ TEST_F(ServiceReload, a_call_that_never_ends_keeps_the_code_loaded_but_stops_bac
   FakeCall call;
   begin(call, "a/stuck");
   node.offer("a", "a2");
-  node.executor.advance(50s);
+  node.executor.advance(620s);
   EXPECT_EQ(node.services.leaked(), 1u);
   EXPECT_EQ(node.count("cleanup a1"), 0);
   EXPECT_EQ(node.count("destroy a1"), 0);
@@ -167,7 +196,7 @@ TEST_F(ServiceReload, a_call_that_never_ends_keeps_the_code_loaded_but_stops_bac
   node.executor.advance(10s);
   EXPECT_EQ(ticks, before);
   old.gate.open();
-  EXPECT_EQ(call.response, "ok null");
+  EXPECT_TRUE(call.response.starts_with("timeout: ")) << call.response;
 }
 
 TEST_F(ServiceReload, a_background_task_that_ignores_its_cancellation_keeps_the_code_loaded) {

@@ -54,7 +54,7 @@ struct ServiceSettings {
     std::vector<std::string> flags, include, link;
     [[nodiscard]] bool operator==(const Build&) const = default;
   };
-  /// When failed starts are no longer retried; after that only a change or a reload helps.
+  /// When failed starts make the service `failed` (see ServiceRegistry::set_always_retried).
   struct Restart {
     int max_failures = 5;
     std::chrono::milliseconds window{60'000};  ///< plus the time that the starts themselves may take
@@ -63,6 +63,7 @@ struct ServiceSettings {
   struct Health {
     std::optional<std::chrono::milliseconds> interval;  ///< none: the node's setting; 0: only during rollouts
     std::chrono::milliseconds timeout{5'000};
+    std::chrono::milliseconds warm_up{0};  ///< after a start, until the check must have passed
     [[nodiscard]] bool operator==(const Health&) const = default;
   };
 

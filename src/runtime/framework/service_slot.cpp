@@ -77,7 +77,8 @@ Value ServiceSlot::describe(std::string_view node_id) const {
   if (activity == Activity::waiting && has_waited_long) entry.set("waits_long", true);
   entry.set("generation", running == nullptr ? std::uint64_t{0} : running->number());
   if (!loaded_at.empty()) entry.set("loaded_at", loaded_at);
-  if (status == ServiceStatus::error) entry.set("retry_at", rfc3339(retry_at));
+  if (status == ServiceStatus::error || (status == ServiceStatus::failed && retry != 0))
+    entry.set("retry_at", rfc3339(retry_at));
   entry.set("reason", reason ? reason->to_value() : Value());
   if (!problem.empty()) entry.set("problem", problem);
   if (Value events = subscriptions_of(this); events.size() > 0) entry.set("events", std::move(events));

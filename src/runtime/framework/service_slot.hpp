@@ -95,6 +95,9 @@ struct ServiceSlot {
   ServiceSettings::Restart restart_policy;     ///< limits for retries
   std::chrono::milliseconds start_timeout{0};  ///< of one start
   std::size_t transient_failures = 0;  ///< in a row, for causes that pass by themselves (transient_error.hpp)
+  /// It has used up its quick retries, or its process never started. Stays set during later tries, until one succeeds.
+  bool has_given_up = false;
+  std::string final_failure;  ///< with `has_given_up`: the message of `reason`, without what happens next
   Executor::TimerId retry = 0;
   WallTime retry_at{};
   bool is_retry = false;  ///< the next version offered is the retry that was requested

@@ -159,14 +159,24 @@ TEST_F(TwoLoops, a_call_on_a_side_loop_keeps_its_generation) {
   EXPECT_TRUE(next.response.find(R"("generation":2)") != std::string::npos) << next.response;
 }
 
+TEST_F(TwoLoops, a_reload_leaves_a_call_on_a_side_loop_its_timeout) {
+  begin(call, "a/long_nap");
+  offer("a2");
+  for (int i = 0; i < 59; ++i) advance(10s);
+  EXPECT_EQ(call.responses, 0);
+  for (int i = 0; i < 15; ++i) advance(1s);
+  EXPECT_EQ(node.count("destroy a1"), 1);
+}
+
 TEST_F(TwoLoops, calls_that_do_not_end_are_cancelled_on_every_loop) {
   FakeCall at_home;
   begin(call, "a/long_nap");
   node.rpc.call(FakeNode::request("a/long_nap"), at_home);
   offer("a2");
+  node.services.stop_all([] {});
   for (int i = 0; i < 37; ++i) advance(1s);
-  EXPECT_EQ(call.response, "cancelled: the call was cancelled");
-  EXPECT_EQ(at_home.response, "cancelled: the call was cancelled");
+  EXPECT_EQ(call.response, "cancelled: a/long_nap was cancelled: its service is stopping");
+  EXPECT_EQ(at_home.response, call.response);
   EXPECT_EQ(node.count("destroy a1"), 1);
   EXPECT_EQ(node.services.leaked(), 0u);
 }

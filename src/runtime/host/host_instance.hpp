@@ -40,6 +40,7 @@ class HostInstance final : public ServiceInstance {
   [[nodiscard]] BaseService& object() override { return *object_; }
   [[nodiscard]] std::size_t memory_bytes() const override { return host_ ? host_->memory_bytes() : 0; }
   void on_unexpected_exit(ExitHandler broken) override { host_->on_unexpected_exit(std::move(broken)); }
+  void set_stop_timeout(std::chrono::milliseconds timeout) override { object_->stop_timeout = timeout; }
   void kill_process() override { host_->kill("did not stop in time"); }
   void hold_timers(bool held) override { host_->hold_timers(held); }
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }

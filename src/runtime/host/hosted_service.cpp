@@ -98,7 +98,9 @@ Task<> HostedService::initialize() {
 Task<> HostedService::cleanup() {
   host_.expect_exit();
   if (host_.has_ended()) co_return;
-  const Value response = co_await request("shutdown", Value{{"grace_ms", 5'000}});
+  // The host's tasks and its cleanup() share the time.
+  const auto grace = std::max<std::chrono::milliseconds>(std::chrono::seconds(5), stop_timeout / 2);
+  const Value response = co_await request("shutdown", Value{{"grace_ms", grace.count()}});
   state_ = response["state"];
   if (has_handed_over_ && !state_.is_null())
     logger.warning("the old version's state was discarded: {}", ignored_hand_over_text);

@@ -6,6 +6,8 @@
 // Lifetime: its instance's; the ServiceHost must outlive it.
 #pragma once
 
+#include <chrono>
+
 #include <p2p/service.hpp>
 
 #include "host/declared_service.hpp"
@@ -27,6 +29,8 @@ class HostedService final : public BaseService {
     return std::move(state_);
   }
   void take_over(Value state) override { state_ = std::move(state); }
+
+  std::chrono::milliseconds stop_timeout{0};  ///< the time limit of cleanup()
 
  private:
   static detail::Frame start_call(BaseService& service, const MethodInfo& method, Value& arguments);

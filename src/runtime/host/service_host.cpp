@@ -449,6 +449,7 @@ void ServiceHost::tick() {
   const Instant now = loop_.clock().now();
   timer_ = loop_.post_at(now + check_interval, [this] { tick(); });
   if (process_ != nullptr) process_->check_limits();
+  if (stopping_) return;  // cleanup() may block the process for as long as timeouts.stop allows
   const auto stuck = static_cast<std::size_t>(std::ranges::count_if(
       abandoned_calls_, [&](const auto& entry) { return now - entry.second > abandoned_call_timeout; }));
   const bool hangs = ping_id_ != 0 && now - pinged_at_ > launch_.limits.hang_timeout;

@@ -203,6 +203,8 @@ constexpr Key<ServiceSettings::Health> health_keys[] = {
                     auto& h) { h.interval = std::chrono::ceil<milliseconds>(r.time(n, p, 0s, 24h)); }},
     {"timeout", [](auto& r, auto& n, auto& p,
                    auto& h) { h.timeout = duration_cast<milliseconds>(r.time(n, p, 1ms, 600s)); }},
+    {"warm_up", [](auto& r, auto& n, auto& p,
+                   auto& h) { h.warm_up = duration_cast<milliseconds>(r.time(n, p, 0s, 1h)); }},
 };
 
 // ---------------------------------------------------------------- services in separate processes

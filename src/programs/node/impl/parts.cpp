@@ -171,7 +171,9 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
 
 void P2PAdminSystem::Parts::make_health_checker() {
   HealthChecker::Hooks hooks;
-  hooks.changed = [this] { own_catalogue->schedule_update(); };
+  hooks.changed = [this] {
+    if (own_catalogue) own_catalogue->schedule_update();
+  };
   hooks.announce = [this](const std::string& service, const std::string& reason) {
     node_events->health_changed(service, reason, node->self());
   };
@@ -204,6 +206,7 @@ void P2PAdminSystem::Parts::make_catalogue() {
     return slot != nullptr && slot->has_page;
   };
   details.unhealthy_reason = [this](std::string_view service) { return health->announced_reason(service); };
+  details.awaits_check = [this] { return health->awaits_first_result(); };
   details.events = [this](std::string_view service) { return subscriptions_of(services->find(service)); };
   details.timeout_ms = [this](const MethodEntry& method) { return runner->timeout_of(method) / 1'000'000; };
   own_catalogue.emplace(
@@ -220,6 +223,15 @@ void P2PAdminSystem::Parts::make_catalogue() {
     return may_read_cluster ? add_offering_nodes(std::move(error), *cluster->catalogue(), request.path)
                             : error;
   });
+}
+
+/// Each step of a service's stop has a time limit, but may block the main loop until then.
+void P2PAdminSystem::Parts::allow_time_for_cleanup() {
+  const std::chrono::milliseconds timeout = services->longest_stop_timeout();
+  watchdog->set_cleanup_timeout(timeout);
+  if (timeout.count() == 0) return;
+  const std::chrono::microseconds longest = timeout + stop_margin;
+  notify_systemd(live.current().notify_socket, fmt::format("EXTEND_TIMEOUT_USEC={}", longest.count()));
 }
 
 void P2PAdminSystem::Parts::make_watchdog() {

@@ -216,6 +216,7 @@ struct P2PAdminSystem::Parts {
   void refuse_calls(bool refuse);
   void give_up_joining();
   void stop_services();
+  void allow_time_for_cleanup();
   void finish_features(std::size_t next);
 };
 

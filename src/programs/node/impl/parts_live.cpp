@@ -36,6 +36,7 @@ void P2PAdminSystem::Parts::apply(const Config& config) {
   apply_limits(limits, server, *rpc, *runner, *layer);
   for (const auto& side : sides) side->set_limits(limits);
   health->set_default_interval(config.health_interval);
+  services->set_all_retried(config.retry_failed);
   request_rates.set_limit(config.rate_per_user);
   watchdog->set_drain_timeout(config.drain_timeout);
   audit_log->set_limits({.age = config.audit_max_age, .bytes = config.audit_max_size});
@@ -232,6 +233,7 @@ void P2PAdminSystem::Parts::tick() {
   prepare_links();
   services->explain_waits(*node->catalogue());
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
+  if (services->is_stopping()) allow_time_for_cleanup();  // afterwards, since it extends that time limit too
   tell_systemd_when_ready();
   loop.post_at(clock.now() + std::chrono::seconds(1), [this] { tick(); });
 }

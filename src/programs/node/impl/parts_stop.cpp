@@ -116,6 +116,7 @@ void P2PAdminSystem::Parts::stop_beside_other_coordinator(const ClusterView& vie
 
 void P2PAdminSystem::Parts::stop_services() {
   loop.cancel(drain_timer);
+  allow_time_for_cleanup();
   services->stop_all([this] {
     links->stop();
     finish_features(0);

@@ -112,6 +112,23 @@ Result<void> check_settings_here(const Invocation& args, P2PClient& client, Valu
   return check_settings_known(keys, (*selected)["nodes"].as_array());
 }
 
+/// For a coordinator that accepts the member `settings`, but ignores this key in it.
+Result<void> check_warm_up_here(P2PClient& client, const Value& plan) {
+  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
+  if (!known) return known.error().code() == Errc::forbidden ? Result<void>() : fail(known.error());
+  Array coordinators, planned;
+  for (const Value& row : (*known)["nodes"].as_array()) {
+    const auto is_planned = [&](const Value& node) {
+      return node["node_id"] == row["node_id"] && !node["step"].is_null();
+    };
+    if (row["role"] == Value("coordinator")) coordinators.push_back(row);
+    if (std::ranges::any_of(plan["nodes"].as_array(), is_planned)) planned.push_back(row);
+  }
+  const std::vector<std::string> keys{std::string(warm_up_setting)};
+  if (check_settings_known(keys, coordinators)) return {};
+  return check_settings_known(keys, planned);
+}
+
 /// For a coordinator without dry runs: the selected nodes and the removals, but no batches.
 Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std::string& service) {
   const Result<Value> selected = fetch_selected(args, client);
@@ -236,6 +253,8 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
     if (auto checked = check_settings_here(args, client, body); !checked) return fail(checked.error());
     plan = post_deployment(args, cli, client, body, true);
   }
+  if (plan && std::ranges::count(listed_names(std::as_const(body)["settings"]), warm_up_setting) > 0)
+    if (auto checked = check_warm_up_here(client, *plan); !checked) return fail(checked.error());
   if (plan || !is_refused_as_unknown(client, plan.error())) return plan;
   if (args.has("dry-run") || args.has("canary"))
     return fail(too_old_for(args.has("canary") ? "--canary" : "--dry-run"));

@@ -43,6 +43,7 @@ std::span<const Value> listed_items(const Value& list) {
 }
 
 std::string health_word(const Value& health) {
+  if (health["warming_up"] == Value(true)) return "warming up";
   return health["state"] == Value("unchecked") ? "not checked" : cell_text(health["state"]);
 }
 
@@ -62,6 +63,7 @@ std::string copy_reasons(const Value& copy, WallTime now) {
   if (!health["reason"].is_null())
     text += fmt::format("  {} for {}: {}\n", health_word(health), cell_text(Cell::age, health["since"], now),
                         cell_text(health["reason"]));
+  if (!health["warning"].is_null()) text += "  warning: " + cell_text(health["warning"]) + '\n';
   for (const std::string what : {"timers", "methods"})
     if (const Value& names = health["failing_" + what]; names.size() > 0)
       text += fmt::format("  failing {}: {}\n", what, cell_text(names));

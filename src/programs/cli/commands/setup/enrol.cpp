@@ -221,6 +221,9 @@ Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliC
     plan.assignments.push_back({setting.key, setting.key == "join.proxy"
                                                  ? Value(config->dial_out.proxy)  // with its password
                                                  : find_config_key(setting.key)->get(*config)});
+  const bool is_new_machine = membership_of(*state) == Membership::none && !unit.is_in_use();
+  if (is_new_machine && !config->origins.contains("services.retry_failed"))
+    plan.assignments.push_back({"services.retry_failed", true});
   const Result<void> planned = unit.role == "worker" ? plan_worker(unit, *state, *config, order, plan, cli)
                                                      : plan_coordinator(*state, *config, order, plan, cli);
   if (!planned) return fail(planned.error());

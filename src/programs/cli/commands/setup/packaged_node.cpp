@@ -20,7 +20,7 @@ namespace {
 // As in packaging/p2p-admin@.service.
 constexpr const char* packaged_user_name = "p2p_admin";
 constexpr const char* packaged_working_directory = "/etc/p2p_admin";
-constexpr std::chrono::minutes systemctl_timeout{10};  // a stop and a start; the unit has limits of its own
+constexpr std::chrono::hours systemctl_timeout{3};  // a stop and a start; the unit has limits of its own
 
 void set_property(PackagedUnit& unit, std::string_view name, const std::string& value) {
   if (name == "ActiveState") unit.state = value;
