@@ -68,7 +68,7 @@ Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies
              "the table of deployments is full; remove a deployment that you no longer need with p2p_admin "
              "deploy rm SERVICE"),
       table_(node.peers, node.leadership, node.log, deployments_spec, store_),
-      reports_(node.peers) {
+      reports_(node.peers, node.leadership) {
   table_.set_tag_suffix(folder_);
   table_.on_change([this](bool) { table_changed(); });
   share_table();

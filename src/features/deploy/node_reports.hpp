@@ -1,5 +1,6 @@
 // NodeReports: how deployed services are on the other nodes. Each request
-// carries the version of this node's table, so that they take over a newer one.
+// carries the version of this node's table, so that they take over a newer one. A coordinator that does not reach a
+// node asks it through another coordinator, from which the node then fetches the table.
 //
 // Threads: the main loop.
 #pragma once
@@ -14,12 +15,14 @@
 
 #include "base/executor.hpp"
 #include "deploy/service_report.hpp"
-#include "fleet/peers.hpp"
+#include "fleet/leadership.hpp"
 
 namespace p2p {
 
-inline constexpr PeerRoute report_route{
-    .verb = "POST", .pattern = "/peer/deployments", .timeout = std::chrono::seconds(3)};
+inline constexpr PeerRoute report_route{.verb = "POST",
+                                        .pattern = "/peer/deployments",
+                                        .timeout = std::chrono::seconds(3),
+                                        .keeps_connection = true};
 
 class NodeReports {
  public:
@@ -32,7 +35,7 @@ class NodeReports {
     DrainStage drain = DrainStage::none;
   };
 
-  explicit NodeReports(Peers& peers) : peers_(peers) {}
+  NodeReports(Peers& peers, const Leadership& leadership);
 
   /// Gets a report from the nodes whose last one is older than `max_age`. `done` runs when each has responded or failed. `also`: a
   /// service that no deployment has.
@@ -42,14 +45,23 @@ class NodeReports {
   [[nodiscard]] const Report* find(std::string_view node) const;
   /// Whether the last request failed and no report is recent. Gossip may still find such a node alive.
   [[nodiscard]] bool is_silent(const std::string& node) const;
+  /// Keeps recent reports, since a node behind a hub may be known only to the other coordinators.
   void forget_except(const std::function<bool(std::string_view node)>& is_known);
 
  private:
+  struct Poll;
+  using PollPtr = std::shared_ptr<Poll>;
+
+  void ask_directly(const PollPtr& poll);
+  void ask_through_coordinator(const PollPtr& poll);
+  void on_response(Poll& poll, const Result<Value>& response);
   void take(const std::string& node, const Result<Value>& document);
 
   Peers& peers_;
+  const Leadership& leadership_;
   std::map<std::string, Report, std::less<>> reports_;
   std::set<std::string> failed_;
+  std::map<std::string, std::size_t> failed_relays_;  // by node; selects the coordinator to ask
 };
 
 }  // namespace p2p

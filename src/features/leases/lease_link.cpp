@@ -1,79 +1,84 @@
 #include "leases/lease_link.hpp"
 
-#include "feature/placements.hpp"
+#include "fleet/writer_relay.hpp"
+#include "host/process_fence.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
-namespace {
 
-constexpr PeerRoute lease_route{.verb = "POST", .pattern = "/peer/leases", .keeps_connection = true};
-constexpr std::array<std::string_view, 3> lease_actions{"acquire", "renew", "release"};
-constexpr std::size_t max_lease_text = 128;
-
-}  // namespace
-
-LeaseLink::LeaseLink(NodeContext& node) : node_(node) {
-  node.peers.handle(lease_route, [this](const PeerCall& call, NodeDone reply) {
-    serve(call.from.subject, call.body, std::move(reply));
-  });
+bool LeaseLink::Waiting::deliver(const Value& result) const {
+  if (!result["term"].is_string()) return false;
+  responded(result["term"].as_string(), plain_text(result["refusal"]).substr(0, LeaseMessage::max_text));
+  return true;
 }
 
-/// Asks all coordinators at once, so that one that hangs costs none of the lease's time.
-void LeaseLink::send(const std::string& service, const std::string& lock, const LeaseRequest& request,
-                     const Responded& responded) {
-  const Value body{{"action", lease_actions.at(static_cast<std::size_t>(request.kind))},
-                   {"service", service},
-                   {"lock", lock},
-                   {"tenure", request.tenure},
-                   {"term", request.term}};
-  const auto done = [responded](const Result<Value>& response) {
-    if (response && (*response)["term"].is_string())
-      responded((*response)["term"].as_string(),
-                plain_text((*response)["refusal"]).substr(0, max_lease_text));
-  };
-  if (node_.leadership.is_leader())
-    node_.loop.post([this, body, done] { serve(node_.facts.node_id, body, done); });
-  else if (node_.leadership.coordinators().empty())
-    node_.leadership.forward_to_leader(lease_route, {.body = body}, done);
-  for (const std::string& id : node_.leadership.coordinators())
-    if (id != node_.facts.node_id) node_.peers.request(lease_route, {.node = id, .body = body}, done);
+void LeaseLink::send(const LeaseMessage& message, LeaseTime deadline, Responded responded) {
+  const bool is_held = message.request.kind == LeaseRequest::Kind::renew;
+  waiting_[message.service] = {message.to_value(), is_held ? deadline : LeaseTime::max(),
+                               std::move(responded)};
+  node_.loop.cancel(timer_);
+  timer_ = node_.loop.post_at(node_.clock.now(), [this] { flush(); });
 }
 
-void LeaseLink::follow_term() {
-  if (!node_.leadership.is_networked() || !node_.leadership.is_leader()) return table_.reset();
-  if (table_ && store_term_ == node_.leadership.store().term()) return;
-  store_term_ = node_.leadership.store().term();
-  table_.emplace(std::to_string(node_.random.next()), node_.clock.now().time_since_epoch(),
-                 node_.placements->placed_so_far());
+std::vector<std::string> LeaseLink::coordinators() const {
+  if (node_.leadership.is_leader()) return {node_.facts.node_id};
+  return paths_to_writer(node_.peers, node_.leadership);
 }
 
-void LeaseLink::serve(const std::string& from, const Value& body, NodeDone reply) {
-  const auto action = std::ranges::find(lease_actions, plain_text(body["action"]));
-  const std::int64_t tenure = body["tenure"].kind() == Value::Kind::integer ? body["tenure"].as_int() : -1;
-  const auto is_text = [&](const char* key) {
-    return body[key].is_string() && body[key].as_string().size() <= max_lease_text;
+void LeaseLink::flush() {
+  if (waiting_.empty() || router_.is_in_flight()) return;
+  LeaseTime deadline = LeaseTime::max();
+  for (const auto& [service, each] : waiting_) deadline = std::min(deadline, each.deadline);
+  const auto attempt = router_.begin(coordinators(), deadline, ProcessFence::now());
+  if (!attempt) return waiting_.clear();  // the holders repeat their requests
+  while (!waiting_.empty() && in_flight_.size() < max_lease_batch)
+    in_flight_.insert(waiting_.extract(waiting_.begin()));
+  PeerMessage to{.node = attempt->to,
+                 .timeout = std::chrono::ceil<std::chrono::milliseconds>(attempt->timeout)};
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const member = view->find(to.node);
+  if (member != nullptr && !member->is_self && member->level() < relay_level)
+    return send_singly(std::move(to));
+  send_together(std::move(to));
+}
+
+void LeaseLink::send_together(PeerMessage to) {
+  Array messages;
+  for (const auto& [service, each] : in_flight_) messages.push_back(each.message);
+  to.body = Value{{"requests", std::move(messages)}};
+  auto done = [this](const Result<Value>& response) {
+    bool has_responded = false;
+    std::size_t index = 0;
+    if (response)
+      for (const auto& [service, each] : in_flight_)
+        has_responded |= each.deliver((*response)["results"][index++]);
+    end_attempt(has_responded);
   };
-  if (action == lease_actions.end() || tenure < 0 || tenure == INT64_MAX || !is_text("service") ||
-      !is_text("lock") || !is_text("term"))
-    return reply(fail(Errc::invalid_request, "lease: expected action, service, lock, tenure and term"));
-  const LeaseRequest request{static_cast<LeaseRequest::Kind>(action - lease_actions.begin()), tenure,
-                             body["term"].as_string()};
-  follow_term();
-  if (!table_) return reply(Value::object());
-  auto decide = [this, from, body, request, term = table_->term(),
-                 reply = std::move(reply)](const Result<void>& confirmed) mutable {
-    follow_term();
-    if (!confirmed || !table_ || table_->term() != term) return reply(Value::object());
-    const std::string& service = body["service"].as_string();
-    const bool is_placed = node_.placements->epoch(service, from) > 0U;
-    if (table_->decide(service, from + ' ' + body["lock"].as_string(), request, is_placed,
-                       node_.clock.now().time_since_epoch()))
-      return reply(Value{{"term", term}, {"refusal", ""}});
-    reply(Value{{"term", ""},
-                {"refusal", is_placed ? "an earlier copy may still hold it, for up to 40 s"
-                                      : "this copy has been replaced"}});
+  if (to.node == node_.facts.node_id) return server_.decide(to.node, to.body, done);
+  node_.peers.request(lease_batch_route, std::move(to), done);
+}
+
+/// For release 1.3.0. One request after another would take longer than a lease lasts on a slow link.
+void LeaseLink::send_singly(PeerMessage to) {
+  struct Progress {
+    std::size_t count = 0;
+    bool has_responded = false;
   };
-  node_.leadership.store().replace_as_writer({}, std::move(decide));
+  const auto progress = std::make_shared<Progress>();
+  for (const auto& [service, each] : in_flight_) {
+    to.body = each.message;
+    node_.peers.request(single_lease_route, to,
+                        [this, progress, sent = &each](const Result<Value>& response) {
+                          if (response && sent->deliver(*response)) progress->has_responded = true;
+                          if (++progress->count == in_flight_.size()) end_attempt(progress->has_responded);
+                        });
+  }
+}
+
+void LeaseLink::end_attempt(bool has_writer_responded) {
+  if (router_.end(has_writer_responded)) waiting_.merge(in_flight_);
+  in_flight_.clear();
+  flush();
 }
 
 }  // namespace p2p

@@ -1,10 +1,10 @@
-// LeaseLink: carries requests for leases to the writer, and answers them there.
+// LeaseLink: carries this node's requests for leases to the writer, all in one batch, and one batch at a time.
 //
 // Threads: the main loop.
 #pragma once
 
-#include "feature/feature.hpp"
-#include "leases/lease.hpp"
+#include "leases/lease_router.hpp"
+#include "leases/lease_server.hpp"
 
 namespace p2p {
 
@@ -13,19 +13,33 @@ class LeaseLink {
   /// One of the two is empty.
   using Responded = std::function<void(const std::string& term, const std::string& refusal)>;
 
-  explicit LeaseLink(NodeContext& node);
-  /// `responded` runs only if a writer responds, and never inside this call.
-  void send(const std::string& service, const std::string& lock, const LeaseRequest& request,
-            const Responded& responded);
-  /// Begins a new table if this node has become the writer.
-  void follow_term();
+  LeaseLink(NodeContext& node, LeaseServer& server) : node_(node), server_(server) {}
+  /// Replaces a request for the same service that still waits. `deadline` is that of the LeaseHolder. `responded` runs only
+  /// if a writer responds, and never inside this call.
+  void send(const LeaseMessage& message, LeaseTime deadline, Responded responded);
 
  private:
-  void serve(const std::string& from, const Value& body, NodeDone reply);
+  struct Waiting {
+    Value message;
+    LeaseTime deadline;
+    Responded responded;
+
+    /// False if `result` is not from a writer.
+    [[nodiscard]] bool deliver(const Value& result) const;
+  };
+  using Batch = std::map<std::string, Waiting>;  // by service
+
+  [[nodiscard]] std::vector<std::string> coordinators() const;
+  void flush();
+  void send_together(PeerMessage to);
+  void send_singly(PeerMessage to);
+  void end_attempt(bool has_writer_responded);
 
   NodeContext& node_;
-  std::string store_term_;
-  std::optional<LeaseTable> table_;
+  LeaseServer& server_;
+  LeaseRouter router_;
+  Batch waiting_, in_flight_;
+  Executor::TimerId timer_ = 0;
 };
 
 }  // namespace p2p

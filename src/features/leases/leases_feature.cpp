@@ -20,12 +20,12 @@ constexpr const char* placed_elsewhere = "it is exclusive, and its copy is not p
 
 class LeasesFeature final : public Feature {
  public:
-  explicit LeasesFeature(NodeContext& node) : node_(node), link_(node) {
+  explicit LeasesFeature(NodeContext& node) : node_(node), server_(node), link_(node, server_) {
     node.services_folder.ask_lease = std::bind_front(&LeasesFeature::ask, this);
   }
 
   void tick() override {
-    link_.follow_term();
+    server_.follow_term();
     for (const auto& [folder, own] : leases_) keep(folder, own);
     std::erase_if(leases_, [this](const auto& each) {
       return !each.second->lock && each.second->holder.is_idle(ProcessFence::now()) && !stands_by(each.first);
@@ -154,7 +154,7 @@ class LeasesFeature final : public Feature {
     const LeaseTime sent = ProcessFence::now();
     const std::optional<LeaseRequest> next = own->holder.next(own->fence != nullptr, sent);
     if (!next) return;
-    link_.send(folder, own->lock_name, *next,
+    link_.send({folder, own->lock_name, *next}, own->holder.deadline(),
                [this, own, sent, request = *next](const std::string& term, const std::string& refusal) {
                  own->answered_at = ProcessFence::now();
                  own->refusal = refusal;
@@ -170,6 +170,7 @@ class LeasesFeature final : public Feature {
   }
 
   NodeContext& node_;
+  LeaseServer server_;
   LeaseLink link_;
   std::map<std::string, OwnPtr> leases_;
   Job finished_;

@@ -1,5 +1,7 @@
 #include "service_store/store_link.hpp"
 
+#include "feature/placements.hpp"
+#include "fleet/writer_relay.hpp"
 #include "model/error_table.hpp"
 #include "model/value_text.hpp"
 
@@ -20,6 +22,10 @@ constexpr PeerRoute store_batch_route{
     .response_limits = {.values = 2 * max_store_batch_bytes},
     .timeout = StoreWriter::time_in_queue + StoreWriter::time_for_round + std::chrono::seconds(2),
     .keeps_connection = true};
+constexpr PeerRoute relayed_store_route = relayed_route(store_batch_route, "/peer/stores/relayed");
+/// Short, because a writer that has just died must not use up the time in which requests wait for the election.
+constexpr std::chrono::milliseconds relayed_ticket_timeout{1500};
+constexpr std::chrono::seconds direct_probe_pause{10};
 
 Value store_result_row(Result<Value> result) {
   if (result) return {{"result", *std::move(result)}};
@@ -37,16 +43,28 @@ Result<Value> read_store_result(const Value& row, bool is_write) {
 }  // namespace
 
 StoreLink::StoreLink(NodeContext& node, StoreWriter& writer) : node_(node), writer_(writer) {
-  node.peers.handle(store_batch_route, std::bind_front(&StoreLink::serve, this));
-  node.peers.handle(store_ticket_route, [this](const PeerCall& call, NodeDone reply) {
-    if (!node_.leadership.is_networked())
-      return reply(fail(Errc::conflict, "in local mode, each node reads the stores itself"));
-    if (auto writes = node_.leadership.check_may_write(); !writes) return reply(fail(writes.error()));
-    reply(Value{{"ticket", tickets_[call.from.subject] = std::to_string(node_.random.next())}});
+  node.peers.handle(store_ticket_route, std::bind_front(&StoreLink::serve_ticket, this));
+  node.peers.handle(store_batch_route, [this](const PeerCall& call, NodeDone reply) {
+    serve(call.from.subject, call.body, std::move(reply));
   });
+  handle_relayed(node.peers, node.leadership, relayed_store_route,
+                 [this](const std::string& from, const Value& body, NodeDone reply) {
+                   if (body["requests"].is_null()) return reply(issue_ticket(from));
+                   serve(from, body, std::move(reply));
+                 });
+}
+
+// ---------------------------------------------------------------- this node's requests
+
+void StoreLink::tick() {
+  expire();
+  if (is_busy_ || unserved_.empty()) return;
+  if (node_.leadership.check_may_write()) return on_writer_reached();
+  ask_for_ticket();
 }
 
 void StoreLink::submit(QueuedStoreRequest request) {
+  unserved_.insert(request.request.store);
   queue_.push(std::move(request));
   if (!is_busy_) resume_after({});
 }
@@ -57,7 +75,7 @@ void StoreLink::resume_after(std::chrono::milliseconds pause) {
 }
 
 void StoreLink::resume() {
-  tick();
+  expire();
   if (!queue_.waiting.empty() && !node_.leadership.check_may_write()) return ask_for_ticket();
   is_busy_ = false;
   for (QueuedStoreRequest& each : std::exchange(queue_.waiting, {})) {
@@ -70,26 +88,62 @@ void StoreLink::resume() {
 }
 
 void StoreLink::ask_for_ticket() {
-  const ClusterViewPtr view = node_.peers.members();
-  const std::vector<std::string>& all = node_.leadership.coordinators();
-  const ClusterMember* const asked =
-      all.empty() ? node_.leadership.coordinator_in(*view) : view->find(all[candidate_ % all.size()]);
-  auto done = [this, id = asked == nullptr ? "" : asked->id](const Result<Value>& response) {
-    if (response) return send(id, (*response)["ticket"]);
-    last_error_ = store_not_reached(response.error().code() == Errc::not_found
-                                        ? "the coordinator " + id + " runs an earlier release; upgrade it"
-                                        : "no writer responds (" + response.error().message() +
-                                              "); see `p2p_admin coordinators`");
-    ++candidate_;
-    resume_after(store_retry_pause);
-  };
-  if (asked == nullptr) return done(fail(Errc::node_unreachable, "the coordinator is off or unreachable"));
-  if (asked->is_self) return done(fail(node_.leadership.not_leader()));
-  node_.peers.request(store_ticket_route, {.node = asked->id, .body = Value::object()}, std::move(done));
+  for (const QueuedStoreRequest& each : queue_.waiting) unserved_.insert(each.request.store);
+  is_busy_ = true;
+  const Instant now = node_.clock.now();
+  if (auto paths = paths_to_writer(node_.peers, node_.leadership); paths != paths_) {
+    paths_ = std::move(paths);
+    candidate_ = 0;
+  }
+  if (paths_.empty())
+    return on_writer_missed(Error(Errc::node_unreachable, "the coordinator is off or unreachable"), now);
+  const std::string& id = paths_[candidate_ % paths_.size()];
+  node_.peers.request(store_ticket_route, {.node = id, .body = Value::object()},
+                      [this, id, now](const Result<Value>& response) {
+                        if (!response) return on_writer_missed(response.error(), now);
+                        on_writer_reached();
+                        if ((*response)["writer"] == Value(paths_.front())) probe_direct_path();
+                        send(id, (*response)["ticket"]);
+                      });
+}
+
+void StoreLink::on_writer_reached() {
+  failures_ = 0;
+  unserved_.clear();
+  for (const std::string& store : std::exchange(cut_off_, {})) {
+    node_.log.info("Store", "{}: reaches its store again", store);
+    node_.placements->set_store_problem(store, "");
+  }
+}
+
+void StoreLink::on_writer_missed(const Error& error, Instant asked_at) {
+  last_error_ = store_not_reached(
+      error.code() == Errc::not_found
+          ? "the coordinator " + paths_[candidate_ % paths_.size()] + " runs an earlier release; upgrade it"
+          : "no writer responds (" + error.message() + "); see `p2p_admin coordinators`");
+  ++candidate_;
+  if (failures_++ == 0) failing_since_ = asked_at;
+  if (failures_ > paths_.size() && node_.clock.now() - failing_since_ >= time_until_cut_off)
+    for (const std::string& store : unserved_) {
+      if (!cut_off_.insert(store).second) continue;
+      node_.log.warn("Store", "{}: {}", store, last_error_.message());
+      node_.placements->set_store_problem(store, last_error_.message());
+    }
+  resume_after(store_retry_pause);
+}
+
+/// Runs beside the requests, so that none of them waits for a path that is still broken.
+void StoreLink::probe_direct_path() {
+  if (node_.clock.now() < probe_direct_at_) return;
+  probe_direct_at_ = node_.clock.now() + direct_probe_pause;
+  node_.peers.request(store_ticket_route, {.node = paths_.front(), .body = Value{{"probe", true}}},
+                      [this](const Result<Value>& response) {
+                        if (response) candidate_ = 0;
+                      });
 }
 
 void StoreLink::send(const std::string& to, const Value& ticket) {
-  tick();
+  expire();
   last_error_ = store_not_reached("the writer " + to + " does not respond in time");
   Array messages;
   std::size_t bytes = 0;
@@ -108,6 +162,7 @@ void StoreLink::send(const std::string& to, const Value& ticket) {
         bool has_progress = false;
         for (std::size_t i = 0; i < batch.size(); ++i) {
           const bool is_write = batch[i].request.is_write();
+          if (!response) unserved_.insert(batch[i].request.store);
           has_progress |= settle(std::move(batch[i]),
                                  response ? read_store_result((*response)["results"][i], is_write)
                                           : fail(store_response_lost(is_write, response.error().message())));
@@ -127,14 +182,44 @@ bool StoreLink::settle(QueuedStoreRequest request, Result<Value> result) {
   return false;
 }
 
-void StoreLink::serve(const PeerCall& call, NodeDone reply) {
-  const Value& messages = call.body["requests"];
+// ---------------------------------------------------------------- requests of other nodes
+
+void StoreLink::serve_ticket(const PeerCall& call, NodeDone reply) {
+  if (call.body["probe"] == Value(true)) return reply(Value::object());
+  const std::string& from = call.from.subject;
+  const std::optional<std::string> writer = writer_to_relay_to(node_.peers, node_.leadership);
+  if (!writer) return reply(issue_ticket(from));
+  relay_request(node_.peers, relayed_store_route, from,
+                {.node = *writer, .body = Value::object(), .timeout = relayed_ticket_timeout},
+                [this, from, id = *writer, reply = std::move(reply)](const Result<Value>& response) mutable {
+                  if (!response) return reply(fail(Errc::unavailable, response.error().message()));
+                  const Ticket& ticket = tickets_[from] = {plain_text((*response)["ticket"]), id};
+                  reply(Value{{"ticket", ticket.text}, {"writer", id}});
+                });
+}
+
+Result<Value> StoreLink::issue_ticket(const std::string& from) {
+  if (!node_.leadership.is_networked())
+    return fail(Errc::conflict, "in local mode, each node reads the stores itself");
+  if (auto writes = node_.leadership.check_may_write(); !writes) return fail(writes.error());
+  const Ticket& ticket = tickets_[from] = {std::to_string(node_.random.next()), node_.facts.node_id};
+  return Value{{"ticket", ticket.text}};
+}
+
+/// A batch goes to the issuer of its ticket even after an election, since only that node can say that it had no effect.
+void StoreLink::serve(const std::string& from, const Value& body, NodeDone reply) {
+  const Value& messages = body["requests"];
   if (!messages.is_array() || messages.size() == 0 || messages.size() > max_store_batch)
     return reply(fail(Errc::invalid_request, "requests: expected a list of 1 to 256 requests"));
-  const auto ticket = tickets_.find(call.from.subject);
-  if (ticket == tickets_.end() || call.body["ticket"] != Value(ticket->second))
+  const auto ticket = tickets_.find(from);
+  if (ticket == tickets_.end() || body["ticket"] != Value(ticket->second.text))
     return reply(fail(Errc::conflict, "the request has arrived before, or too late"));
-  tickets_.erase(ticket);
+  const std::string writer = tickets_.extract(ticket).mapped().writer;
+  if (writer == node_.facts.node_id) return run_batch(from, messages, std::move(reply));
+  relay_request(node_.peers, relayed_store_route, from, {.node = writer, .body = body}, std::move(reply));
+}
+
+void StoreLink::run_batch(const std::string& from, const Value& messages, NodeDone reply) {
   struct Gathered {
     Array rows;
     NodeDone reply;
@@ -150,7 +235,7 @@ void StoreLink::serve(const PeerCall& call, NodeDone reply) {
       all->rows[i] = store_result_row(std::move(result));
       if (++all->count == all->rows.size()) all->reply(Value{{"results", std::move(all->rows)}});
     };
-    if (request) request->node = call.from.subject;
+    if (request) request->node = from;
     std::chrono::milliseconds wait = StoreWriter::time_in_queue;
     if (const Value& left = messages[i]["wait_ms"]; left.kind() == Value::Kind::integer)
       wait = std::clamp(std::chrono::milliseconds(left.as_int()), {}, wait);

@@ -4,8 +4,13 @@
 // requests wait through an election, and only writes that were under way get an unknown outcome. A batch that arrives twice, or
 // after the next one, has no effect.
 //
+// A node that does not reach the writer asks the other coordinators, which pass its requests on. If that fails too, it reports
+// the services concerned to Placements, and keeps asking until a writer responds.
+//
 // Threads: the main loop.
 #pragma once
+
+#include <set>
 
 #include "service_store/store_writer.hpp"
 
@@ -14,30 +19,46 @@ namespace p2p {
 class StoreLink {
  public:
   /// Longer than an election.
-  static constexpr std::chrono::seconds time_to_find_writer{8};
+  static constexpr std::chrono::seconds time_to_find_writer{8}, time_until_cut_off{10};
 
   StoreLink(NodeContext& node, StoreWriter& writer);
 
   void submit(QueuedStoreRequest request);
-  void tick() { queue_.expire(node_.clock.now(), last_error_); }
+  void tick();
 
  private:
+  struct Ticket {
+    std::string text, writer;
+  };
+
+  void expire() { queue_.expire(node_.clock.now(), last_error_); }
   void resume_after(std::chrono::milliseconds pause);
   void resume();
   void ask_for_ticket();
+  void on_writer_reached();
+  void on_writer_missed(const Error& error, Instant asked_at);
+  void probe_direct_path();
   void send(const std::string& to, const Value& ticket);
   /// False if the request waits for another attempt.
   bool settle(QueuedStoreRequest request, Result<Value> result);
-  void serve(const PeerCall& call, NodeDone reply);
+
+  void serve_ticket(const PeerCall& call, NodeDone reply);
+  [[nodiscard]] Result<Value> issue_ticket(const std::string& from);
+  void serve(const std::string& from, const Value& body, NodeDone reply);
+  void run_batch(const std::string& from, const Value& messages, NodeDone reply);
 
   NodeContext& node_;
   StoreWriter& writer_;
   StoreQueue queue_;
   Error last_error_ = store_not_reached("the writer does not respond");
-  std::size_t candidate_ =
-      0;  // among the coordinators, which may have elected a writer that this node does not know yet
+  std::vector<std::string> paths_;  // as from paths_to_writer
+  std::size_t candidate_ = 0;       // among them
+  std::size_t failures_ = 0;        // since a writer last responded
+  Instant failing_since_{}, probe_direct_at_{};
+  std::set<std::string> unserved_;  // the stores that have had a request since then
+  std::set<std::string> cut_off_;   // those of them that were reported
   bool is_busy_ = false;
-  std::map<std::string, std::string> tickets_;  // by node
+  std::map<std::string, Ticket> tickets_;  // by node
 };
 
 }  // namespace p2p
