@@ -8,6 +8,7 @@ command line of its own release. The tests check effects and JSON, since message
 
 import json
 import pathlib
+import re
 import shutil
 import signal
 import sys
@@ -44,6 +45,11 @@ def is_first_release(cluster: Cluster) -> bool:
     return rows(cluster.hub)["web"]["metadata"].get("protocol_level", 1) == 1
 
 
+def is_before_1_3(cluster: Cluster) -> bool:
+    """Whether the earlier release lacks health checks, runbooks, schedules and rules that expire."""
+    return any(rows(cluster.hub)[name]["metadata"].get("protocol_level", 1) < 10 for name in NAMES)
+
+
 class Mixed(Cluster):
     def test_all_nodes_see_the_same_members_with_their_roles_and_tags(self):
         for machine in self.nodes:
@@ -66,7 +72,9 @@ class Mixed(Cluster):
 
     def test_the_copies_of_a_service_include_those_on_the_earlier_release(self) -> None:
         new, old = (self.hub, self.web) if self.hub.program == NEW else (self.web, self.hub)
-        self.assertRegex(new.run("services", "probe"), rf"(?m)^{old.name} +running +not checked ")
+        health = "not checked" if is_before_1_3(self) else "healthy"
+        until(lambda: re.search(rf"(?m)^{old.name} +running +{health} ", new.run("services", "probe")),
+              lambda: new.run("services", "probe"), strict=True)
 
     def test_the_earlier_release_calls_an_unhealthy_interchangeable_copy_and_shows_its_problem(self):
         new, old = (self.hub, self.web) if self.hub.program == NEW else (self.web, self.hub)
@@ -74,7 +82,8 @@ class Mixed(Cluster):
         code += "\n    @service_method(public=True)\n    async def take(self, name, data): ...\n"
         settings = 'interchangeable = true\nevents = { "shop.sold" = "take" }\n'
         self.addCleanup(shutil.rmtree, put(new, "services/sick", {"main.py": code, "service.toml": settings}))
-        until(lambda: "sick: its health check returned false" in old.run("status"), lambda: old.run("status"), 60)
+        problem = "sick: " if is_before_1_3(self) else "sick: 1 of 1 copy unhealthy .*"
+        until(lambda: re.search(problem + "its health check returned false", old.run("status")), lambda: old.run("status"), 60)
         until(lambda: rows(old)[new.name]["catalog"] == rows(new)[new.name]["catalog"], "it is announced", 60)
         wait_result(old, "sick.version", "one", on="auto")
 
@@ -172,6 +181,9 @@ class Mixed(Cluster):
 
     def test_settings_that_the_release_refuses_stop_a_deployment_before_it_starts(self):
         folder = put(self.hub, "checked", {"main.py": "", "service.toml": "[health]\n"})
+        if not is_before_1_3(self):
+            self.assert_exit(self.hub.ran("deploy", folder, "--dry-run"))
+            return
         self.addCleanup(setattr, self.hub, "program", self.hub.program)
         older = [machine.name for machine in self.nodes if machine.program != NEW]
         attempts = [(NEW, "--dry-run"), (NEW, "--yes")]
@@ -412,13 +424,16 @@ class Labels(Cluster, NetworkCase):
 class Rules(Cluster, NetworkCase):
     coordinator_program, other_program = NEW, OLD
 
-    def test_rules_that_expire_or_name_a_runbook_allow_nothing_on_the_release_and_survive_a_downgrade(self):
+    def test_rules_that_expire_or_name_a_runbook_apply_only_where_they_are_known_and_survive_a_downgrade(self):
+        is_ignored = is_before_1_3(self)
+        old_status = 403 if is_ignored else 200
         key = self.hub.run("user", "add", "eve", "--role", "viewer", "--api-key", "-q").strip()
         rule = ("allow", "eve", "call:system/list_processes", "--node", "*", "--expires", "1d")
         end = self.hub.json(*rule)["rule"]["expires"]
         mark = self.web.home / "mark"
         self.hub.run("runbook", "set", "mark", "--node", "web", "--param", "x=.+", "--", f"echo $P2P_PARAM_X >{mark}")
-        self.assertIn("no effect on web", self.hub.ran("allow", "eve", "runbook:mark", "--node", "web").stderr)
+        said = self.hub.ran("allow", "eve", "runbook:mark", "--node", "web").stderr
+        self.assertEqual("no effect on web" in said, is_ignored, said)
         _, text = self.laptop.tool("curl", "-sk", "-H", f"Authorization: Bearer {key}", "--json", "{}",
                                    f"https://{self.hub.at}/auth/token")
         token = json.loads(text)["access_token"]
@@ -427,12 +442,16 @@ class Rules(Cluster, NetworkCase):
             return int(self.laptop.tool("curl", "-sk", "-w", "%{http_code}", "-H", f"Authorization: Bearer {token}", "--json",
                                         json.dumps({"params": params}), f"https://{node.at}/rpc/system/{method}")[1][-3:])
 
-        self.assertEqual([status(node, "list_processes") for node in self.nodes], [200, 403, 200])
+        self.assertEqual([status(node, "list_processes") for node in self.nodes], [200, old_status, 200])
         self.assertEqual(status(self.web, "start_command", job="x", command="true"), 403)
         _, text = self.laptop.tool("curl", "-sk", "-H", f"Authorization: Bearer {token}", "--json",
                                    json.dumps({"runbook": "mark", "params": {"x": "eve"}}), f"https://{self.hub.at}/jobs")
-        self.assertIn("your rules have no effect on web", text)
-        self.assertFalse(mark.exists())
+        if is_ignored:
+            self.assertIn("your rules have no effect on web", text)
+            self.assertFalse(mark.exists())
+        else:
+            until(lambda: mark.exists() and mark.read_text() == "eve\n", text)
+            self.hub.run("jobs", "attach", json.loads(text)["job_id"])
         ran = self.hub.ran("run", "--runbook", "mark", "x=root")
         self.assertEqual(mark.exists() and mark.read_text(), ran.returncode == 0 and "root\n", ran)
         if is_first_release(self):
@@ -445,9 +464,10 @@ class Rules(Cluster, NetworkCase):
             self.wait_until_whole()
             self.hub.program = NEW  # only the command line
             if program == OLD:
-                self.assertIn("no rule was added", self.hub.ran(*rule).stderr)
+                if is_ignored:
+                    self.assertIn("no rule was added", self.hub.ran(*rule).stderr)
                 self.hub.run("user", "add", "dan")  # rewrites the table
-                self.assertEqual(status(self.hub, "list_processes"), 403)
+                self.assertEqual(status(self.hub, "list_processes"), old_status)
         self.assertEqual([each["expires"] for each in self.hub.json("allow", "ls")["rules"]], [end, None])
 
     def test_schedules_can_be_stopped_while_a_coordinator_runs_the_release(self):
@@ -457,11 +477,16 @@ class Rules(Cluster, NetworkCase):
         self.hub.run(*leap, "--", "true")
         self.extra.start("coordinator", "--coord", self.hub.at, "--join-token",
                          self.hub.run("token", "join", "--coordinator", "-q").strip())
-        until(lambda: "earlier release" in self.hub.ran(*leap, "--dry-run", "--", "false").stderr, self.extra.text, 60)
-        self.hub.run("runbook", "pause", "leap", code=7)
-        self.assertIn("earlier release", self.hub.ran("runbook", "resume", "leap").stderr)
+        is_refused = is_before_1_3(self)
+        if is_refused:
+            until(lambda: "earlier release" in self.hub.ran(*leap, "--dry-run", "--", "false").stderr, self.extra.text, 60)
+        else:
+            until(lambda: "leap" in self.extra.run("runbook", "ls"), self.extra.text, 60)
+        self.hub.run("runbook", "pause", "leap", code=7 if is_refused else 0)
+        if is_refused:
+            self.assertIn("earlier release", self.hub.ran("runbook", "resume", "leap").stderr)
         self.assertTrue(self.hub.json("runbook", "ls", "leap")["schedule"]["paused"])
-        self.hub.run("runbook", "rm", "leap", code=7)
+        self.hub.run("runbook", "rm", "leap", code=7 if is_refused else 0)
         self.assertNotIn("leap", self.hub.run("runbook", "ls"))
 
 
