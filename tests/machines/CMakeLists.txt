@@ -9,12 +9,22 @@ set(common LABELS machines ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR}")
 add_test(NAME machines.images COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/images.py)
 set_tests_properties(machines.images PROPERTIES ${common} TIMEOUT 1800 SKIP_RETURN_CODE 77 FIXTURES_SETUP machine_images)
 
+function(p2p_machines_test name)   # p2p_machines_test(<name> FILE [CLASS])
+  add_test(NAME machines.${name} COMMAND ${Python3_EXECUTABLE} -B ${ARGN})
+  set_tests_properties(machines.${name} PROPERTIES ${common} TIMEOUT 600 FIXTURES_REQUIRED machine_images
+    SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
+endfunction()
+
 file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
 foreach(test ${tests})
   cmake_path(GET test STEM name)
   string(REGEX REPLACE "_test$" "" name ${name})
-  add_test(NAME machines.${name} COMMAND ${Python3_EXECUTABLE} -B ${test})
-  set_tests_properties(machines.${name} PROPERTIES ${common} TIMEOUT 600 FIXTURES_REQUIRED machine_images
-    SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
+  if(name STREQUAL "availability")   # its classes mostly wait, so they run side by side
+    p2p_machines_test(availability ${test} MovableCopies)
+    p2p_machines_test(availability_fixed ${test} FixedCopies Obstacles)
+  else()
+    p2p_machines_test(${name} ${test})
+  endif()
 endforeach()
+set_tests_properties(machines.availability machines.availability_fixed PROPERTIES TIMEOUT 900)
 set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500)   # the longest, with two releases of Ansible
