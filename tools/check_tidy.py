@@ -5,7 +5,7 @@
     tools/check_tidy.py build/ci HEAD~3
 
 TREE is configured without batches. The default of BASE is the first of these that exists: where the branch left
-origin/main, the commit in .ci/tidy_base, the parent of the last commit.
+origin/main, the commit in .ci/base, the parent of the last commit.
 
 Most of clang-tidy's time goes to the headers of libraries, so the changed files of a target are checked as one
 translation unit. Changed includes do not count. The newest changes go first,
@@ -25,6 +25,8 @@ import sys
 import tempfile
 import time
 
+from changes import commit_of, default_base, git
+
 TIDY = "clang-tidy-19"
 TIME_LIMIT = 60 * 60  # seconds for all files; in CI it gets only the time that the tests leave
 BATCH = 32  # files, as in the build
@@ -32,25 +34,6 @@ CPP = ["*.cpp", "*.hpp"]
 
 Lines = dict[str, list[list[int]]]  # the changed lines of each file: [first, last]
 Flags = tuple[str, ...]
-
-
-def git(*words: str) -> str:
-    """Empty when the command fails."""
-    command = ["git", "-c", "core.quotePath=false", *words]
-    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
-    return done.stdout.strip() if done.returncode == 0 else ""
-
-
-def commit_of(name: str) -> str:
-    return git("rev-parse", "--verify", "-q", name + "^{commit}")
-
-
-def default_base() -> str:
-    fork = git("merge-base", "HEAD", "origin/main")
-    if fork and changed_lines(fork):  # in a fresh clone it is HEAD itself
-        return fork
-    recorded = pathlib.Path(".ci/tidy_base")
-    return (recorded.exists() and commit_of(recorded.read_text().strip())) or commit_of("HEAD~1")
 
 
 def changed_lines(base: str) -> Lines:
@@ -139,7 +122,7 @@ def main(arguments: list[str]) -> int:
     if shutil.which(TIDY) is None or not (tree / "compile_commands.json").exists():
         print(f"{TIDY} or {tree}/compile_commands.json is missing: apt install {TIDY}; cmake --preset ci", file=sys.stderr)
         return 2
-    base = commit_of(arguments[1]) if arguments[1:] else default_base()
+    base = commit_of(arguments[1]) if arguments[1:] else default_base().commit
     if not base:
         print("clang-tidy was not run: there is no commit to compare with")
         return 2 if arguments[1:] else 77

@@ -4,7 +4,8 @@ function(takes seconds)
   set_tests_properties(${ARGN} PROPERTIES COST ${seconds})
 endfunction()
 
-# The same for the part `slow`, which `./run test` leaves to --ci. Every feature keeps a test outside this part.
+# The same for the part `slow`, which `./run test` leaves out. Every feature keeps a test outside this part.
+# Also list a slow test in areas.toml, from which --ci chooses.
 function(slow seconds)
   set_tests_properties(${ARGN} PROPERTIES COST ${seconds} LABELS slow)   # ctest adds to the labels
 endfunction()
@@ -46,6 +47,6 @@ slow(10 api.host_hostile network.python_failover)
 # With five coordinators, a change misses its time limit on a small share of a core.
 set_tests_properties(network.quorum PROPERTIES PROCESSORS 2)
 
-# Estimates, which only decide the order within the part `machines`.
-takes(400 machines.ansible)
+# Estimates, for the order within the part `machines` and for the time budget of --ci.
+takes(400 machines.ansible machines.availability machines.availability_fixed)
 takes(200 machines.quorum machines.reboot machines.ssh_setup machines.units machines.upgrade)

@@ -24,7 +24,7 @@ class CheckTidy(unittest.TestCase):
                     for name in ("a.cpp", "a_test.cpp")]
         self.git("init", "-q")
         self.commit({".clang-tidy": CONFIG, "build/compile_commands.json": json.dumps(commands), "src/a.cpp": endless("old")})
-        self.commit({".ci/tidy_base": self.git("rev-parse", "HEAD")})
+        self.commit({".ci/base": self.git("rev-parse", "HEAD")})
 
     def git(self, *words):
         author = ["-c", "user.name=t", "-c", "user.email=t@example.com"]
