@@ -336,10 +336,15 @@ std::vector<LiveService*> ServiceRegistry::live_versions() const {
   return all;
 }
 
+/// Services can block the loop one after the other, so the timeouts that they have raised add up.
 std::chrono::milliseconds ServiceRegistry::longest_stop_timeout() const {
-  std::chrono::milliseconds longest{0};
-  for (const LiveService* live : live_versions()) longest = std::max(longest, live->settings().stop);
-  return longest;
+  std::chrono::milliseconds longest{0}, raised{0};
+  for (const LiveService* live : live_versions()) {
+    const ServiceSettings& settings = live->settings();
+    longest = std::max(longest, settings.stop);
+    if (settings.stop > times_.stop) raised += settings.stop;
+  }
+  return std::max(longest, raised);
 }
 
 void ServiceRegistry::stop_all(Job done) {
