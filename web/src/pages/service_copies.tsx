@@ -50,7 +50,7 @@ interface Copy extends Record<Metric, number | null> {
   version: string | null;
   program: string | null;
   reason: string | null;
-  health: { state: string; reason?: string; since?: string; failing_timers?: string[]; failing_methods?: string[] } | null;
+  health: { state: string; reason?: string; since?: string; warming_up?: boolean; warning?: string; failing_timers?: string[]; failing_methods?: string[] } | null;
   logs?: LogLine[];
   log_error?: string;
 }
@@ -66,7 +66,7 @@ export function OverallHealth({ of: { health, total } }: { of: Totals }) {
 
 function reasons({ reason, health }: Copy): string {
   const failing = (what: 'timers' | 'methods', names: string[] = []) => names.length > 0 && t(what, { names: names.join(', ') });
-  return [health?.reason, failing('timers', health?.failing_timers), failing('methods', health?.failing_methods), reason].filter(Boolean).join('\n');
+  return [health?.reason, health?.warning, failing('timers', health?.failing_timers), failing('methods', health?.failing_methods), reason].filter(Boolean).join('\n');
 }
 
 function Health({ copy }: { copy: Copy }) {
@@ -74,7 +74,7 @@ function Health({ copy }: { copy: Copy }) {
   const why = reasons(copy);
   return (
     <>
-      {health && <div><Status of={health.state} /> {health.reason && health.since && <small>{t('since', { time: clockOrDate(health.since) })}</small>}</div>}
+      {health && <div><Status of={health.warming_up ? 'warming_up' : health.state} /> {health.reason && health.since && <small>{t('since', { time: clockOrDate(health.since) })}</small>}</div>}
       {why ? <span class="wrap">{why}</span> : !health && '–'}
     </>
   );

@@ -8,7 +8,7 @@ const t = texts({
     failed: 'failed', error: 'failed', pending: 'waiting', timeout: 'timeout', unreachable: 'unreachable',
     cancelled: 'cancelled', calling: 'calling', done: 'done', waiting: 'waiting', skipped: 'skipped', interrupted: 'interrupted',
     rolled_back: 'rolled back', removed: 'removed', fetching: 'fetching', active: 'active', inactive: 'inactive', activating: 'starting',
-    deactivating: 'stopping', unknown: 'unknown', healthy: 'healthy', unhealthy: 'unhealthy', warning: 'warning', unchecked: 'not checked', missed: 'missed', not_started: 'not started',
+    deactivating: 'stopping', unknown: 'unknown', healthy: 'healthy', unhealthy: 'unhealthy', warning: 'warning', unchecked: 'not checked', warming_up: 'warming up', missed: 'missed', not_started: 'not started',
   },
   ru: {
     alive: 'работает', ready: 'готов', running: 'работает', ok: 'успешно', suspected: 'не отвечает', dead: 'мёртв',
@@ -16,7 +16,7 @@ const t = texts({
     stopped: 'остановлен', failed: 'сбой', error: 'сбой', pending: 'ждёт', timeout: 'нет ответа вовремя',
     unreachable: 'недоступен', cancelled: 'отменён', calling: 'вызывается', done: 'выполнено', waiting: 'ждёт', skipped: 'пропущен', interrupted: 'прервано',
     rolled_back: 'возвращён', removed: 'удалён', fetching: 'загружает', active: 'работает', inactive: 'не запущен', activating: 'запускается',
-    deactivating: 'останавливается', unknown: 'неизвестно', healthy: 'исправен', unhealthy: 'неисправен', warning: 'предупреждение', unchecked: 'не проверяется', missed: 'просрочен', not_started: 'не начат',
+    deactivating: 'останавливается', unknown: 'неизвестно', healthy: 'исправен', unhealthy: 'неисправен', warming_up: 'прогревается', warning: 'предупреждение', unchecked: 'не проверяется', missed: 'просрочен', not_started: 'не начат',
   },
 });
 
@@ -27,7 +27,7 @@ const looks: Record<string, [tone: string, shape: string]> = {
   starting: ['mute', '◌'], stopping: ['mute', '◌'], stopped: ['mute', '■'], left: ['mute', '○'], calling: ['mute', '◌'], cancelled: ['mute', '○'],
   done: ['ok', '●'], active: ['ok', '●'], waiting: ['mute', '◌'], fetching: ['mute', '◌'], activating: ['mute', '◌'], deactivating: ['mute', '◌'],
   skipped: ['mute', '○'], removed: ['mute', '○'], inactive: ['mute', '■'], rolled_back: ['warn', '▲'], unknown: ['warn', '?'],
-  healthy: ['ok', '●'], unhealthy: ['bad', '✕'], warning: ['warn', '▲'], unchecked: ['mute', '○'],
+  healthy: ['ok', '●'], unhealthy: ['bad', '✕'], warning: ['warn', '▲'], unchecked: ['mute', '○'], warming_up: ['mute', '○'],
 };
 
 export function Status({ of }: { of: string }) {
