@@ -60,6 +60,56 @@ class Checks(HealthCase):
         self.assertEqual(self.bad.metric("p2p_rpc_requests_total", service="shop"), 0)
         self.assertNotIn("health_check", json.dumps([self.bad.audit(), self.bad.get("/traces").json]))
 
+    def test_checks_that_mislead_get_a_warning_and_count_as_healthy(self):
+        self.start(QUICK_CHECKS)
+        alternating = '(self.data_dir / "checks").read_text().count("True") % 2 == 0'
+        for result, text in ('"down"', 'returns "down", which counts as healthy'), (alternating, "alternates"):
+            self.file(self.bad, "health").write_text(result)
+            self.wait_listed(text, "warning")
+            self.assertIn(text, self.cli("services", "shop")[1])
+            self.assertEqual(self.bad.service("shop")["health"]["state"], "healthy")
+            self.assertEqual(self.cli("status", "--check")[0], 0)
+        self.file(self.bad, "health").unlink()
+        self.bad.wait_service("shop", lambda service: "warning" not in service["health"])
+
+    def start_cold(self, node):
+        """Starts the copy again, with calls and checks that fail."""
+        self.assertEqual(self.cli("service", "disable", "shop", "--node", node.id, "--yes")[0], 0)
+        until(lambda: self.skipped(self.entry).get(node.id) not in (None, "unhealthy"), "it is withdrawn")
+        self.file(node, "health").write_text("False")
+        self.file(node, "broken").touch()
+        self.assertEqual(self.cli("service", "enable", "shop", "--node", node.id)[0], 0)
+
+    def test_copies_that_warm_up_get_no_calls_and_are_no_problem(self):
+        self.start('interchangeable = true\n[health]\ninterval = "1h"\nwarm_up = "5m"\n')
+        third = self.worker(self.entry, verbose=False)
+        until(lambda: len(self.explain(self.entry)["candidates"]) == 3, "the third copy")
+
+        def is_skipped(cold):
+            for caller in self.entry, cold:
+                self.assertEqual(caller.rpc("shop/order").status, 200)
+            return self.skipped(self.entry).get(cold.id) == "unhealthy"
+
+        for cold in self.bad, third:
+            self.start_cold(cold)
+            until(lambda cold=cold: is_skipped(cold), "it is announced")
+        self.assertEqual(self.answers(self.entry, 40, "shop/order"), {self.good.id: 40})
+        until(lambda: len(self.lines(third, "checks")) > 3, "more checks")
+        self.assertEqual(self.cli("status", "--check")[0], 0)
+        self.assertRegex(self.cli("services", "shop")[1], f"{third.id}.* warming up")
+        self.assertNotIn("unhealthy", third.log())
+        for gone in self.good, self.bad:
+            gone.stop()
+        self.file(third, "broken").unlink()
+        until(lambda: self.answers(self.entry, 4) == {third.id: 4}, "the only copy answers")
+        self.file(third, "health").unlink()
+        self.wait_health(third, "healthy")
+
+    def test_a_copy_is_unhealthy_when_its_warm_up_has_elapsed(self):
+        self.start(QUICK_CHECKS + 'warm_up = "1s"\n')
+        self.start_cold(self.bad)
+        self.wait_listed("1 of 2 copies unhealthy")
+
     def test_checks_that_hang_do_not_pile_up(self):
         self.start(QUICK_CHECKS)
         pid = self.bad.call("shop/pid")
@@ -104,6 +154,21 @@ class Checks(HealthCase):
             os.kill(pid, signal.SIGKILL)
             until(lambda pid=pid: self.bad.call("shop/pid", target="local") != pid, "it is restarted", 60)
         self.wait_listed("was restarted several times")
+
+    def test_failed_services_start_again_with_the_setting_retry_failed(self):
+        database = self.folders.path / "database"
+        connect = f"open({str(database)!r}).close()"
+        services = {"early": python_service(before=connect),
+                    "late": python_service(f"    async def initialize(self): {connect}", toml="restart.max_failures = 1")}
+        for name, files in services.items():
+            self.folders.supply(name, files)
+        node = harness.Node("coordinator", folders=self.folders, env={"P2P_SERVICES_RETRY_FAILED": "true"})
+        self.addCleanup(node.close)
+        for name in services:
+            node.wait_service(name, lambda service: service["status"] == "failed" and "retry_at" in service)
+        harness.write(database, "")
+        for name in services:
+            node.wait_service(name, lambda service: service["status"] == "running", 60)
 
     def test_the_same_version_is_checked_anew_when_it_is_deployed_again(self):
         self.entry = self.coordinator()

@@ -18,6 +18,10 @@ class Run : public BaseService {
     every("tick", 20_ms, &Run::tick);
     co_return;
   }
+  Task<> cleanup() override {
+    ::sleep(static_cast<unsigned>(config["cleanup_seconds"].get<int>(0)));
+    co_return;
+  }
   SERVICE_METHOD(until_there, (file), public = true, role = "viewer", timeout = 600);
   bool until_there(std::string file) {
     while (::access(file.c_str(), F_OK) != 0) {
@@ -149,6 +153,13 @@ class Watchdog(unittest.TestCase):
         self.file.touch()
         self.assertEqual(call.result(60).status, 200)
         self.assertEqual(kept.wait(60), 0)
+
+    def test_a_cleanup_may_block_the_loop_for_its_stop_timeout(self):
+        harness.write(self.folders.services / "spin" / "service.toml", 'timeouts.stop = "1m"\nconfig.cleanup_seconds = 7\n')
+        node = self.start(P2P_NODE_DRAIN_TIMEOUT="1s")
+        node.signal(signal.SIGTERM)
+        self.assertEqual(node.wait(60), 0)
+        self.assertIn("has been blocked", node.log())
 
     def test_a_shortage_of_descriptors_is_reported_until_it_ends(self):
         first, short = self.pair()

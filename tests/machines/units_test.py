@@ -8,6 +8,14 @@ from machines import MachinesTest, wait_for
 UNIT = "p2p-admin@coordinator"
 CONFIG = "/etc/p2p_admin/config.toml"
 SETTINGS = '[node]\naddress = "0.0.0.0"\n'
+SLOW_TO_STOP = """import time
+from service_framework import BaseService
+
+class Run(BaseService):
+    async def cleanup(self):
+        time.sleep(38)   # longer than TimeoutStopSec, WatchdogSec and limits.hang_timeout
+        (self.data_dir / "saved").touch()
+"""
 
 
 def encrypt(machine, name, secret):
@@ -41,6 +49,16 @@ class Units(MachinesTest):
 
     def test_a_worker_has_joined_with_an_encrypted_token(self):
         self.assertEqual(self.info("web-1")["node_id"], "web-1")
+
+    def test_a_restart_gives_a_service_its_stop_timeout(self):
+        self.web.run("mkdir /root/slow")
+        self.web.put("/root/slow/main.py", SLOW_TO_STOP)
+        self.web.put("/root/slow/service.toml", 'timeouts.stop = "2m"\n')
+        self.web.run("mv /root/slow /etc/p2p_admin/services/")
+        wait_for("the service", lambda: self.ctl.succeeds("p2p_admin call slow.health_check"))
+        self.web.run("systemctl restart p2p-admin@worker")
+        self.web.run("ls /var/lib/p2p_admin/nodes/*/data/slow/saved")
+        wait_for("its return", lambda: self.ctl.succeeds("p2p_admin call slow.health_check"))
 
     def test_a_node_waits_for_an_address_that_comes_late(self):
         self.addCleanup(self.restore)
