@@ -119,6 +119,8 @@ ROUTES = [
     ("POST", "/notify/receivers/nothing/test", "admin"),
     ("POST", "/notify/mute", "admin"),
     ("POST", "/notify/unmute", "admin"),
+    ("POST", "/peer/reservations", "node"),
+    ("POST", "/peer/reservations/relayed", "node"),
     ("GET", "/peer/runbooks", "node"),
     ("POST", "/peer/runbooks", "node"),
     ("GET", "/peer/schedules", "node"),

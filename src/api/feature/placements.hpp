@@ -52,12 +52,26 @@ class Placements {
     std::vector<std::string> nodes;  ///< that hold the service now
     std::string obstacle{};          ///< why it cannot move
     bool is_moving = false;
-    bool is_needed = false;  ///< its replacement does not answer calls yet
+    bool is_needed = false;  ///< its replacement is not ready yet
+  };
+  struct DrainOptions {
+    OutagePolicy policy = OutagePolicy::avoid;
+    std::chrono::milliseconds longest_wait = std::chrono::minutes(10);  ///< for other copies to become ready
+  };
+  /// Of the services that stay on this node during its drain.
+  struct DrainStatus {
+    bool is_asking = false;  ///< whether they may stop serving
+    std::string waits_for{};
+    std::string refusal{};  ///< why the drain was given up; the node accepts calls
+    std::vector<std::string> warnings{};
   };
   /// Drains this node as soon as none of its copies is needed. NodeContext::set_drained(false) cancels that.
-  virtual void drain_after_moves() {}
+  virtual void drain_after_moves(const DrainOptions& /*options*/) {}
   [[nodiscard]] virtual std::vector<Move> moves() const { return {}; }
-  [[nodiscard]] bool is_moving() const { return std::ranges::any_of(moves(), &Move::is_moving); }
+  [[nodiscard]] virtual DrainStatus drain_status() const { return {}; }
+  [[nodiscard]] bool is_moving() const {
+    return drain_status().is_asking || std::ranges::any_of(moves(), &Move::is_moving);
+  }
 
  protected:
   ~Placements() = default;

@@ -16,6 +16,9 @@ Value row_with_moves(const NodeContext& node) {
                            {"nodes", Array(move.nodes.begin(), move.nodes.end())},
                            {"reason", move.obstacle}});
   if (copies.size() > 0) row.set("copies", std::move(copies));
+  const Placements::DrainStatus status = node.placements->drain_status();
+  if (status.is_asking) row.set("waits_for", status.waits_for);
+  if (!status.warnings.empty()) row.set("warnings", Array(status.warnings.begin(), status.warnings.end()));
   return row;
 }
 
@@ -27,12 +30,14 @@ class ControlFeature final : public Feature {
                    .row_of = [&node](const ClusterMember& member) { return node.view.row_of(member); },
                    .running = [&node] { return node.view.running_calls(); },
                    .set_drained =
-                       [&node](bool is_so) {
-                         is_so ? node.placements->drain_after_moves() : node.set_drained(false);
+                       [&node](bool is_so, OutagePolicy policy) {
+                         is_so ? node.placements->drain_after_moves({policy}) : node.set_drained(false);
                        },
                    .forget = node.forget_machine,
                    .unlisted = node.unlisted_machine,
-                   .is_moving = [&node] { return node.placements->is_moving(); }}),
+                   .is_moving = [&node] { return node.placements->is_moving(); },
+                   .drain_status = [&node] { return node.placements->drain_status(); },
+                   .survey = [&node](auto done) { node.placements->survey(std::move(done)); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
         copies_(node) {
     add_node_command_routes(node, commands_);

@@ -32,6 +32,8 @@ void run_for_user(NodeCommands& commands, ApiContext& api, const Request& reques
     return;
   command_request.by = request.caller;
   const std::string node(request.path_params[0]);
+  if (command_request.is_dry_run)
+    return commands.run(node, command_request, responder(api, request, exchange));
   api.node.audit().run_recorded(
       make_audit_event(request, node_action(command_request.command), node.substr(0, 128)),
       [&](NodeDone done) { commands.run(node, command_request, std::move(done)); },
@@ -42,6 +44,14 @@ void drain(NodeCommands& commands, ApiContext& api, const Request& request, Http
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   NodeCommandRequest command_request{.command = NodeCommand::drain};
+  for (const auto& [name, flag] : {std::pair{"keep_available", &command_request.keeps_available},
+                                   {"dry_run", &command_request.is_dry_run}}) {
+    const std::string_view given = query->get(name);
+    *flag = given == "1" || given == "true";
+    if (query->has(name) && !*flag && given != "0" && given != "false")
+      return respond_error(api, request, exchange,
+                           Error(Errc::invalid_request, std::string(name) + ": expected 1 or 0"));
+  }
   if (query->has("wait")) {
     const auto wait = read_duration(query->get("wait"));
     if (!wait || std::chrono::nanoseconds(*wait) > longest_wait)
@@ -71,10 +81,16 @@ void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerC
   const NodeCommand command = draining.as_bool() ? NodeCommand::drain : NodeCommand::resume;
   const Result<AuditEvent> event = forwarded_event(call, node_action(command), node.facts.node_id);
   if (!event) return reply(fail(event.error()));
-  const NodeCommandRequest request{command, std::chrono::milliseconds(wait.as_int()), event->caller};
+  const NodeCommandRequest request{command, std::chrono::milliseconds(wait.as_int()), event->caller,
+                                   call.body["keep_available"] == Value(true)};
   node.audit.run_recorded(
       *event, [&](NodeDone done) { commands.run(node.facts.node_id, request, std::move(done)); },
-      std::move(reply));
+      [reply = std::move(reply)](Result<Value> row) mutable {
+        // An error between nodes would lose its reason.
+        if (!row && row.error().detail()["reason"] == Value("keep_available"))
+          return reply(Value{{"refusal", row.error().message()}});
+        reply(std::move(row));
+      });
 }
 
 }  // namespace
@@ -84,12 +100,12 @@ void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/admin/nodes/{id}/drain", .handler = bound(&drain, commands),
-       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .query = {"wait"},
+       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .query = {"wait", "keep_available", "dry_run"},
        .accepts_idempotency_key = true,
        .doc = {.id = "drainNode", .tag = "Administration",
                .summary = "Drain a node, so that it accepts no new calls",
                .description = "Calls that are already running continue; `running_calls` in the response counts them. "
-                              "A node with `copies` accepts calls until their replacements run.",
+                              "A node with `copies` accepts calls until their replacements are ready.",
                .response = "Node",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::audit_unavailable}}},

@@ -8,10 +8,19 @@ namespace {
 constexpr std::chrono::milliseconds idle_poll_interval{20};  // how often to check whether calls still run
 constexpr std::chrono::seconds gossip_wait{3};     // tags change at most once a second, and gossip needs time
 constexpr std::chrono::seconds request_margin{5};  // added to the time that the other node may wait
+constexpr std::chrono::seconds time_for_writer{4};
+/// A client that repeats its request within this time learns that the drain was refused, and does not start another.
+constexpr std::chrono::seconds time_for_refusal{60};
+
+std::unexpected<Error> refused_drain(std::string message) {
+  return fail(Errc::conflict, std::move(message), Value{{"reason", "keep_available"}});
+}
 
 /// The row that another node returned, as this node shows it.
 Result<Value> row_from(const std::string& id, Result<Value> row) {
   if (!row) return row;
+  if (const Value& refusal = (*row)["refusal"]; refusal.is_string())
+    return refused_drain(refusal.as_string());
   if ((*row)["node_id"] != Value(id)) return fail(Errc::unavailable, id + " sent an invalid response");
   return std::move(row->set("self", false));
 }
@@ -56,25 +65,53 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
                             "stop the node (SIGTERM), then repeat the command with another node's address: "
                             "--coord HOST:PORT"}}));
   }
+  if (request.command == NodeCommand::drain && member != nullptr &&
+      (request.is_dry_run || (!is_self && member->level() < readiness_level)))
+    return drain_with_forecast(*member, request, std::move(done));
+  if (request.is_dry_run) return done(fail(Errc::unavailable, id + " is still starting; try again shortly"));
   is_self ? run_here(request, std::move(done)) : forward(id, request, std::move(done));
+}
+
+/// For a dry run, and for a node whose release does not ask the writer itself.
+void NodeCommands::drain_with_forecast(const ClusterMember& member, const NodeCommandRequest& request,
+                                       Done done) {
+  if (request.keeps_available && !member.is_self && member.level() < readiness_level)
+    return done(fail(Errc::conflict, member.id + " runs an earlier release, which cannot follow "
+                                                 "--keep-available; upgrade it, or omit the option"));
+  node_.survey([this, id = member.id, row = node_.row_of(member), request,
+                done = std::move(done)](const Availability& now) mutable {
+    const Disruption change{.drained = {id}};
+    Array losses;
+    for (const ServiceLoss& loss : losses_of(now, change)) losses.push_back(loss.to_value());
+    auto respond = [warnings = availability_warnings(now, change),
+                    done = std::move(done)](Result<Value> result) mutable {
+      if (result && !warnings.empty()) result->set("warnings", Array(warnings.begin(), warnings.end()));
+      done(std::move(result));
+    };
+    if (request.is_dry_run) return respond(row.set("dry_run", true).set("service_losses", std::move(losses)));
+    forward(id, request, std::move(respond));
+  });
 }
 
 void NodeCommands::run_here(const NodeCommandRequest& request, Done done) {
   const bool drain = request.command == NodeCommand::drain;
-  node_.set_drained(drain);
+  const Instant now = loop_.clock().now();
+  const bool is_repeated = now - std::exchange(asked_at_, now) < time_for_refusal;
+  if (request.keeps_available && is_repeated && !node_.drain_status().refusal.empty())
+    return done(own_outcome());
+  node_.set_drained(drain, request.keeps_available ? OutagePolicy::refuse : OutagePolicy::avoid);
   if (!drain) finish_idle([](const IdleWaiter&) { return true; });
-  if (!drain || request.wait.count() <= 0 || (node_.running() == 0 && !node_.is_moving()))
-    return done(own_row());
-  idle_waiters_.push_back({loop_.clock().now() + request.wait, std::move(done)});
+  IdleWaiter wait{now + request.wait, request.wait.count() > 0 ? now : now + time_for_writer,
+                  std::move(done)};
+  if (!drain || is_over(wait)) return wait.done(own_outcome());
+  idle_waiters_.push_back(std::move(wait));
   if (idle_timer_ == 0)
     idle_timer_ = loop_.post_at(loop_.clock().now() + idle_poll_interval, [this] { check_idle(); });
 }
 
 void NodeCommands::check_idle() {
   idle_timer_ = 0;
-  const bool idle = node_.running() == 0 && !node_.is_moving();
-  finish_idle(
-      [idle, now = loop_.clock().now()](const IdleWaiter& wait) { return idle || wait.until <= now; });
+  finish_idle(std::bind_front(&NodeCommands::is_over, this));
   if (!idle_waiters_.empty() && idle_timer_ == 0)
     idle_timer_ = loop_.post_at(loop_.clock().now() + idle_poll_interval, [this] { check_idle(); });
 }
@@ -85,10 +122,23 @@ void NodeCommands::finish_idle(const std::function<bool(const IdleWaiter&)>& end
     const auto current = at++;
     if (ends(*current)) over.splice(over.end(), idle_waiters_, current);
   }
-  for (IdleWaiter& wait : over) wait.done(own_row());
+  if (over.empty()) return;
+  const Result<Value> outcome = own_outcome();
+  for (IdleWaiter& wait : over) wait.done(outcome);
 }
 
-Value NodeCommands::own_row() const {
+bool NodeCommands::is_over(const IdleWaiter& wait) const {
+  const Instant now = loop_.clock().now();
+  const Placements::DrainStatus status = node_.drain_status();
+  if (status.is_asking && status.waits_for.empty() && now < wait.until_answered) return false;
+  return !status.refusal.empty() || wait.until <= now || (node_.running() == 0 && !node_.is_moving());
+}
+
+Result<Value> NodeCommands::own_outcome() {
+  if (const std::string refusal = node_.drain_status().refusal; !refusal.empty()) {
+    asked_at_ = loop_.clock().now() - time_for_refusal;
+    return refused_drain(peers_.self() + " was not drained: " + refusal);
+  }
   Value row = node_.row();
   row.set("running_calls", node_.running());
   return row;
@@ -96,8 +146,10 @@ Value NodeCommands::own_row() const {
 
 void NodeCommands::forward(const std::string& id, const NodeCommandRequest& request, Done done) {
   const bool drain = request.command == NodeCommand::drain;
-  const Value order{
-      {"draining", drain}, {"wait_ms", request.wait.count()}, {"actor", forwarded_actor(*request.by)}};
+  const Value order{{"draining", drain},
+                    {"wait_ms", request.wait.count()},
+                    {"keep_available", request.keeps_available},
+                    {"actor", forwarded_actor(*request.by)}};
   const std::uint64_t number = next_id_++;
   forwarded_.emplace(number, ForwardedCommand{id, std::move(done)});
   peers_.request(

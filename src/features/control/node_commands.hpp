@@ -25,6 +25,7 @@
 
 #include "base/executor.hpp"
 #include "base/result.hpp"
+#include "feature/placements.hpp"
 #include "fleet/peers.hpp"
 
 namespace p2p {
@@ -37,6 +38,7 @@ struct NodeCommandRequest {
   NodeCommand command = NodeCommand::drain;
   std::chrono::milliseconds wait{0};  ///< how long to wait at most until no call runs there
   CallerPtr by{};
+  bool keeps_available = false, is_dry_run = false;  ///< of a drain
 };
 
 inline constexpr PeerRoute drain_route{.verb = "POST", .pattern = "/peer/drain", .scope = "admin:nodes"};
@@ -48,14 +50,19 @@ class NodeCommands {
 
   /// This node, as far as the commands need it.
   struct Node {
-    std::function<Value()> row;                          ///< this node's row of /cluster/nodes
-    std::function<Value(const ClusterMember&)> row_of;   ///< the row of any member
-    std::function<std::uint64_t()> running;              ///< number of running calls
-    std::function<void(bool)> set_drained;               ///< refuse new calls, or accept them again
-    std::function<void(std::string, Forgotten)> forget;  ///< through gossip
+    std::function<Value()> row;                           ///< this node's row of /cluster/nodes
+    std::function<Value(const ClusterMember&)> row_of;    ///< the row of any member
+    std::function<std::uint64_t()> running;               ///< number of running calls
+    std::function<void(bool, OutagePolicy)> set_drained;  ///< refuse new calls, or accept them again
+    std::function<void(std::string, Forgotten)> forget;   ///< through gossip
     /// A machine that has this name without being listed, because it has not come online. May be empty.
     std::function<std::optional<ClusterMember>(const std::string&)> unlisted = {};
     std::function<bool()> is_moving = [] { return false; };  ///< whether copies are still leaving this node
+    /// As in Placements.
+    std::function<Placements::DrainStatus()> drain_status = [] { return Placements::DrainStatus(); };
+    std::function<void(std::move_only_function<void(const Availability&)>)> survey = [](auto done) {
+      done({});
+    };
   };
 
   NodeCommands(Peers& peers, Node node) : loop_(peers.loop()), peers_(peers), node_(std::move(node)) {}
@@ -74,7 +81,7 @@ class NodeCommands {
 
  private:
   struct IdleWaiter {
-    Instant until;
+    Instant until, until_answered;  // even without a wait, the writer's first response is awaited
     Done done;
   };
   struct GossipWaiter {
@@ -90,6 +97,7 @@ class NodeCommands {
   };
 
   void run_here(const NodeCommandRequest& request, Done done);
+  void drain_with_forecast(const ClusterMember& member, const NodeCommandRequest& request, Done done);
   void forward(const std::string& id, const NodeCommandRequest& request, Done done);
   void forget(const ClusterMember& member, Done done);
   void on_response(std::uint64_t number, bool drain, Result<Value> response);
@@ -97,7 +105,8 @@ class NodeCommands {
   void stop_waiting(std::uint64_t number);
   void check_idle();
   void finish_idle(const std::function<bool(const IdleWaiter&)>& ends);
-  [[nodiscard]] Value own_row() const;
+  [[nodiscard]] bool is_over(const IdleWaiter& wait) const;
+  [[nodiscard]] Result<Value> own_outcome();
 
   Executor& loop_;
   Peers& peers_;
@@ -107,6 +116,7 @@ class NodeCommands {
   std::map<std::uint64_t, ForwardedCommand> forwarded_;   // sent to another node that has not responded yet
   std::map<std::uint64_t, GossipWaiter> gossip_waiters_;  // done on another node, but not visible here yet
   std::uint64_t next_id_ = 1;
+  Instant asked_at_{};  // to drain this node
   bool stopped_ = false;
 };
 

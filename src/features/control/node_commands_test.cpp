@@ -28,7 +28,7 @@ class NodeCommandsTest : public testing::Test {
     functions.row = [this] { return Value{{"node_id", "here"}, {"state", drained_ ? "draining" : "ready"}}; };
     functions.row_of = [](const ClusterMember& member) { return Value{{"node_id", member.id}}; };
     functions.running = [this] { return running_; };
-    functions.set_drained = [this](bool drained) { drained_ = drained; };
+    functions.set_drained = [this](bool drained, OutagePolicy) { drained_ = drained; };
     functions.forget = [this](std::string id, NodeCommands::Forgotten done) {
       forgotten_.push_back(std::move(id));
       done(may_forget_);

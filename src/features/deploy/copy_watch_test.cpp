@@ -53,12 +53,18 @@ class KeptCopies : public testing::Test {
     const Wanted wanted = each.wanted(web());
     if (wanted.kind != Wanted::Kind::as_it_is) report.package = report.wanted = wanted.package;
     const bool fails = broken_.contains(each.id) || report.package.starts_with('f');
-    report.is_up = !report.package.empty() && !fails && !slow_.contains(each.id);
+    report.is_up = !report.package.empty() && !fails && !(slow_ + disabled_ + unleased_).contains(each.id);
     if (web().moves.contains(each.id) && web().moves.at(each.id) == CopyMove::stopping)
       report.is_up = busy_.contains(each.id);
     report.state = fails || unhealthy_.contains(each.id) ? ServiceState::failed
                    : report.is_up                        ? ServiceState::running
                                                          : ServiceState::starting;
+    report.stated_readiness = readiness_of({.runs = report.is_up,
+                                            .is_disabled = disabled_.contains(each.id),
+                                            .awaits_lease = unleased_.contains(each.id),
+                                            .has_failed = fails,
+                                            .is_unhealthy = unhealthy_.contains(each.id),
+                                            .is_cut_off_from_store = storeless_.contains(each.id)});
     each.heard_at = now_;
   }
   /// "1-2x": the version on each node; x: it is off.
@@ -72,9 +78,9 @@ class KeptCopies : public testing::Test {
       now_ += std::chrono::seconds(1);
       for (FleetNode& each : fleet_)
         if (!each.is_off && !each.is_silent) follow(each);
-      if (watch_.advance(
+      if (const auto next = watch_.advance(
               web(), fleet_, [&](const std::string& id) { return !forbidden_.contains(id); }, now_))
-        store(web());
+        store(*next);
       if (rollout_.advance(web(), look, now_)) store(web());
     }
     std::string all;
@@ -87,7 +93,7 @@ class KeptCopies : public testing::Test {
   CopyWatch watch_;
   RolloutWatch rollout_;
   Instant now_{};
-  std::string broken_, slow_, busy_, unhealthy_, forbidden_;
+  std::string broken_, slow_, busy_, unhealthy_, forbidden_, disabled_, unleased_, storeless_;
 };
 
 TEST_F(KeptCopies, a_dead_node_is_replaced_unless_it_returns_and_a_new_leader_counts_afresh) {
@@ -158,15 +164,107 @@ TEST_F(KeptCopies, a_shortfall_is_shown_and_only_allowed_nodes_of_this_release_f
   EXPECT_EQ(shortfall_of(web(), fleet_), "");
 }
 
-TEST_F(KeptCopies, an_unhealthy_copy_stays_and_one_that_cannot_start_moves_with_growing_pauses) {
+TEST_F(KeptCopies, an_unhealthy_copy_stays_and_one_that_cannot_start_does_not_move_in_circles) {
   start(1);
   unhealthy_ = "a";
   EXPECT_EQ(after(200), "1---");
   broken_ = "ab";
   EXPECT_EQ(after(40), "--1-");
   broken_ = "abcd";
-  after(3600);
+  after(600);
+  EXPECT_EQ(table_.last_epoch, 4U) << "each node is tried once";
+  after(3000);
   EXPECT_LT(table_.last_epoch, 35U);
+}
+
+TEST_F(KeptCopies, a_node_that_is_avoided_still_replaces_a_dead_one) {
+  start(1);
+  broken_ = "abcd";
+  EXPECT_EQ(after(120), "---1");
+  power('d', false);
+  broken_.clear();
+  EXPECT_EQ(after(35), "1--x");
+}
+
+TEST_F(KeptCopies, a_drained_copy_waits_for_a_ready_replacement_and_tries_each_node) {
+  start(1);
+  unhealthy_ = "b";
+  broken_ = "c";
+  node('a').drain = DrainStage::leaving;
+  EXPECT_EQ(after(10), "11--");
+  EXPECT_EQ(web().move_of("a"), CopyMove::moving);
+  EXPECT_EQ(after(40), "1--1");
+  EXPECT_EQ(web().move_of("a"), CopyMove::replaced);
+}
+
+TEST_F(KeptCopies, an_unhealthy_copy_elsewhere_does_not_hold_up_a_drain) {
+  start(2);
+  unhealthy_ = "b";
+  node('a').drain = DrainStage::idle;
+  EXPECT_EQ(after(30), "-11-");
+}
+
+TEST_F(KeptCopies, an_exclusive_copy_returns_if_no_successor_works_and_the_next_drain_tries_again) {
+  start(1, "exclusive=true");
+  unhealthy_ = "bc";
+  broken_ = "d";
+  node('a').drain = DrainStage::leaving;
+  EXPECT_EQ(after(10), "-1--");
+  EXPECT_EQ(after(90), "1---");
+  EXPECT_EQ(web().move_of("a"), CopyMove::stuck);
+  node('a').drain = DrainStage::none;
+  after(2);
+  unhealthy_.clear();
+  node('a').drain = DrainStage::leaving;
+  EXPECT_EQ(after(10), "-1--");
+  EXPECT_TRUE(web().moves.empty());
+}
+
+TEST_F(KeptCopies, a_disabled_copy_is_not_replaced_even_during_a_reboot) {
+  start(1);
+  disabled_ = "a";
+  node('a').drain = DrainStage::idle;
+  EXPECT_EQ(after(1000), "1---");
+  power('a', false);
+  EXPECT_EQ(after(100), "x---");
+}
+
+TEST_F(KeptCopies, unhealthy_copies_are_replaced_on_request_one_at_a_time) {
+  start(2);
+  ASSERT_TRUE(deploy('1', {{"replace_unhealthy_ms", 20'000}}));
+  after(10);
+  unhealthy_ = "ab";
+  slow_ = "c";
+  EXPECT_EQ(after(18), "11--");
+  EXPECT_EQ(after(60), "111-");
+  slow_.clear();
+  EXPECT_EQ(after(20), "--11");
+  unhealthy_ = "abcd";
+  EXPECT_EQ(after(600), "--11") << "an unhealthy copy is not traded for another";
+}
+
+TEST_F(KeptCopies, a_copy_without_its_store_or_lease_is_replaced) {
+  start(1, "exclusive=true");
+  storeless_ = "a";
+  EXPECT_EQ(after(25), "1---");
+  EXPECT_EQ(after(15), "-1--");
+  unleased_ = "b";
+  EXPECT_EQ(after(50), "-1--");
+  EXPECT_EQ(after(10), "--1-");
+}
+
+TEST_F(KeptCopies, variables_count_before_load_and_load_before_the_role) {
+  node('a').count_missing_vars = [](const std::string&) { return 1U; };
+  node('b').copies = 1;
+  node('c').row.set("role", "coordinator");
+  for (int copies = 0; const char* expected : {"---1", "--11", "-111"}) {
+    start(++copies);
+    EXPECT_EQ(after(0), expected);
+  }
+  unhealthy_ = "cd";
+  after(2);
+  start(1);
+  EXPECT_EQ(after(0), "-1--") << "copies that are not ready are removed first";
 }
 
 TEST_F(KeptCopies, all_follows_the_selector_and_never_means_everywhere) {
@@ -247,7 +345,8 @@ TEST(Placement, any_cluster_gets_as_many_copies_as_it_can_without_needless_moves
     for (std::size_t left = random() % 10; left > 0; --left)
       sites.push_back({.id = std::to_string(left),
                        .folder = std::to_string(random() % 8),
-                       .state = static_cast<State>(random() % 8),
+                       .state = static_cast<State>(random() % 14),
+                       .is_replacement = true,
                        .load = random() % 3});
     const std::vector<std::string> holders = place_copies(copies, sites).holders;
     const auto holds = [&](const CopySite& site) { return std::ranges::count(holders, site.id) > 0; };
@@ -260,7 +359,7 @@ TEST(Placement, any_cluster_gets_as_many_copies_as_it_can_without_needless_moves
       if (site.state > State::free) continue;
       usable.insert(site.folder);
       ASSERT_TRUE(!holds(site) || used.insert(site.folder).second);
-      if (holds(site) && site.state == State::running) ++running;
+      if (holds(site) && (site.state == State::running || site.state == State::unready)) ++running;
     }
     ASSERT_EQ(used.size(), std::min(copies.count, usable.size()));
     for (const CopySite& site : sites) {

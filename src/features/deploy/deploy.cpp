@@ -45,6 +45,31 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
   return {.state = State::busy};
 }
 
+ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
+  ServiceKeeper::Loaded loaded = loaded_service(node, name);
+  const ServiceSlot* const slot = node.services.find_folder(name);
+  if (slot == nullptr) return loaded;
+  const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
+                    slot->order == ServiceSlot::Order::run;
+  const bool is_stopped = slot->order == ServiceSlot::Order::disable;
+  loaded.facts = {.runs = runs,
+                  .is_disabled = is_stopped && slot->lease == ServiceSlot::Lease::none,
+                  .is_blocked = slot->activity == ServiceSlot::Activity::waiting && slot->has_waited_long,
+                  .awaits_lease = !is_stopped && slot->lease == ServiceSlot::Lease::awaited,
+                  .lacks_variable = !runs && slot->reason && slot->reason->step == "vars",
+                  .has_failed = slot->reason.has_value(),
+                  .has_passed_check = node.health.has_passed(slot->service),
+                  .is_warming_up = node.health.is_warming_up(slot->service),
+                  .is_unhealthy = node.health.health_of(slot->service) == Health::unhealthy};
+  if (runs)
+    loaded.detail = node.health.last_failure(slot->service);
+  else if (is_stopped)
+    loaded.detail = slot->disabled_reason;
+  else
+    loaded.detail = slot->reason ? line_of(*slot->reason, name) : slot->step;
+  return loaded;
+}
+
 void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) {
@@ -103,7 +128,7 @@ class DeployFeature final : public Feature {
                     return deployments_.is_deployed(to, hash);
                   }),
         keeper_(node.loop, node.log, versions_,
-                {.loaded = std::bind_front(&loaded_service, std::ref(node)),
+                {.loaded = std::bind_front(&loaded_copy, std::ref(node)),
                  .reload = std::bind_front(&reload_deployed, std::ref(node)),
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
         copies_(node, store, versions_.fetches()),

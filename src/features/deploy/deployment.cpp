@@ -104,11 +104,14 @@ std::vector<std::string> other_packages(const std::vector<Deployment::Release>& 
 
 std::optional<Copies> copies_of(const Value& value) {
   if (value.is_null()) return std::nullopt;
-  return Copies{size_of(value["count"]), selector_of(value["among"]),
-                std::chrono::milliseconds(size_of(value["replace_after_ms"])), value["exclusive"].get<bool>(),
+  return Copies{size_of(value["count"]),
+                selector_of(value["among"]),
+                std::chrono::milliseconds(size_of(value["replace_after_ms"])),
+                value["exclusive"].get<bool>(),
                 value["credential"].is_null()
                     ? std::nullopt
-                    : std::optional(TokenOrigin::read(value["credential"]).value_or(TokenOrigin()))};
+                    : std::optional(TokenOrigin::read(value["credential"]).value_or(TokenOrigin())),
+                std::chrono::milliseconds(size_of(value["replace_unhealthy_ms"]))};
 }
 
 Value with_origin(Value value, const NodeSelector& by_labels, const std::optional<Copies>& copies) {
@@ -116,6 +119,7 @@ Value with_origin(Value value, const NodeSelector& by_labels, const std::optiona
     value.set("copies", Value{{"count", copies->count},
                               {"among", selector_value(copies->among)},
                               {"replace_after_ms", copies->replace_after.count()},
+                              {"replace_unhealthy_ms", copies->replace_unhealthy.count()},
                               {"exclusive", copies->is_exclusive},
                               {"credential", copies->credential ? copies->credential->to_value() : Value()}});
   if (!by_labels.empty()) value.set("by_labels", selector_value(by_labels));
@@ -280,7 +284,10 @@ Result<void> DeploymentTable::add(Deployment deployment) {
 std::string DeploymentTable::serialise() const {
   Value all = Value::array();
   for (const Deployment& deployment : deployments) all.push_back(deployment_value(deployment));
-  return json::dump(Value{{"version", version}, {"deployments", std::move(all)}, {"last_epoch", last_epoch}});
+  return json::dump(Value{{"version", version},
+                          {"deployments", std::move(all)},
+                          {"last_epoch", last_epoch},
+                          {"has_options", !may_lack_options}});
 }
 
 Result<DeploymentTable> DeploymentTable::parse(std::string_view text) {
@@ -289,6 +296,7 @@ Result<DeploymentTable> DeploymentTable::parse(std::string_view text) {
   try {
     DeploymentTable table{.version = static_cast<std::uint64_t>((*document)["version"].as_int())};
     table.last_epoch = size_of((*document)["last_epoch"]);
+    table.may_lack_options = (*document)["has_options"] != Value(true);
     for (const Value& deployment : (*document)["deployments"].as_array())
       table.deployments.push_back(deployment_of(deployment));
     return table;

@@ -65,7 +65,8 @@ struct Copies {
   NodeSelector among{};
   std::chrono::milliseconds replace_after{30'000};
   bool is_exclusive = false;
-  std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where new copies go
+  std::optional<TokenOrigin> credential{};         ///< of a user whose rules limit where new copies go
+  std::chrono::milliseconds replace_unhealthy{0};  ///< 0: unhealthy copies stay
 };
 
 /// How far a copy is that has to leave its node. A `replaced` one only finishes its calls. A `stopping` one is being
@@ -117,6 +118,10 @@ struct Deployment {
 
   [[nodiscard]] bool has_number() const noexcept { return copies && copies->count > 0; }
   [[nodiscard]] bool is_exclusive() const noexcept { return copies && copies->is_exclusive; }
+  [[nodiscard]] std::optional<CopyMove> move_of(std::string_view node) const {
+    const auto found = moves.find(node);
+    return found == moves.end() ? std::nullopt : std::optional(found->second);
+  }
   /// The nodes that have the service or may get it.
   [[nodiscard]] const NodeSelector& candidates() const noexcept { return copies ? copies->among : select; }
   /// Whether the node with this row is to run some version, if only until the rollout is done.
@@ -135,7 +140,8 @@ struct DeploymentTable {
 
   std::uint64_t version = 0;
   std::vector<Deployment> deployments{};
-  std::uint64_t last_epoch = 0;  ///< 0: copies have never been used
+  std::uint64_t last_epoch = 0;   ///< 0: copies have never been used
+  bool may_lack_options = false;  ///< an earlier release has written it; see kept_options.hpp
 
   /// Gives new placements an epoch, and all of them if this table has not seen the epoch `highest`. Epochs are at least
   /// the time in milliseconds, because versions repeat after a backup is restored.

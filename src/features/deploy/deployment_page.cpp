@@ -120,6 +120,11 @@ Value node_page(const Deployment& deployment, const FleetNode& node) {
             {"error", text_or_null(condition.error)},
             {"pending", node.is_off},
             {"edits", running.empty() ? Value() : text_or_null(node.report(deployment.service)->edits)}};
+  const ServiceReport* const report =
+      node.is_off || node.is_silent ? nullptr : node.report(deployment.service);
+  row.set("ready", node.has_ready(deployment.service))
+      .set("unready_reason",
+           report == nullptr || running.empty() ? Value() : text_or_null(report->unready_reason()));
   if (const auto held = deployment.epochs.find(node.id); held != deployment.epochs.end())
     row.set("epoch", held->second);
   const RolloutNode* const planned = deployment.rollout.find(node.id);
@@ -143,6 +148,8 @@ Value copies_page(const Deployment& deployment, const FleetNodes& fleet) {
   const Copies& copies = *deployment.copies;
   return Value{{"wanted", copies.count > 0 ? Value(copies.count) : Value("all")},
                {"running", running_copies(deployment, fleet)},
+               {"ready", ready_copies(deployment, fleet)},
+               {"replace_unhealthy_ms", copies.replace_unhealthy.count()},
                {"select", selector_value(copies.among)},
                {"replace_after_ms", copies.replace_after.count()},
                {"exclusive", copies.is_exclusive},
@@ -151,18 +158,28 @@ Value copies_page(const Deployment& deployment, const FleetNodes& fleet) {
 
 }  // namespace
 
+std::size_t ready_copies(const Deployment& deployment, const FleetNodes& fleet) {
+  return static_cast<std::size_t>(std::ranges::count_if(deployment.select.nodes, [&](const std::string& id) {
+    const FleetNode* const node = find_node(fleet, id);
+    return node != nullptr && node->has_ready(deployment.service) && !node->row_has("state", "draining");
+  }));
+}
+
 std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) {
   if (!deployment.copies) return {};
   const Copies& copies = *deployment.copies;
   const std::size_t placed = deployment.select.exact_ids().size();
   const std::size_t present = deployment.is_rolling() ? placed : running_copies(deployment, fleet);
-  std::vector<std::string> older, silent, parts;
+  std::vector<std::string> older, silent, disabled, parts;
   std::size_t able = 0;
   for (const FleetNode& node : fleet) {
     if (node.is_off || !copies.among.matches(node.row)) continue;
     if (!knows_copies(node)) older.push_back(node.id);
     if (node.is_silent) silent.push_back(node.id);
     if (can_take_copy(node)) ++able;
+    if (const ServiceReport* const report = node.report(deployment.service);
+        report != nullptr && report->readiness() == Readiness::disabled)
+      disabled.push_back(node.id);
   }
   const std::size_t wanted = copies.count > 0 ? copies.count : able + older.size();
   if (present >= wanted || (copies.count == 0 && older.empty() && placed >= wanted)) return {};
@@ -170,6 +187,7 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
                               deployment.is_rolling() ? "placed" : "running"));
   if (std::min(able, placed) < copies.count) parts.emplace_back("too few matching machines are available");
   if (!silent.empty()) parts.push_back(fmt::format("no response from {}", fmt::join(silent, ", ")));
+  if (!disabled.empty()) parts.push_back(fmt::format("it is disabled on {}", fmt::join(disabled, ", ")));
   if (!older.empty()) parts.push_back(fmt::format("p2p_admin is too old on {}", fmt::join(older, ", ")));
   if (copies.credential)
     parts.push_back("copies go only where the rules of " + copies.credential->subject + " allow");

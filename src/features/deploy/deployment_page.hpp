@@ -7,6 +7,9 @@
 
 namespace p2p {
 
+/// Of a deployment with copies, without those on drained nodes.
+[[nodiscard]] std::size_t ready_copies(const Deployment& deployment, const FleetNodes& fleet);
+
 /// `stalled`: why the node that runs rollouts cannot store their progress; empty when it can.
 [[nodiscard]] Value deployment_page(const Deployment& deployment, const FleetNodes& fleet,
                                     const std::string& stalled = {});

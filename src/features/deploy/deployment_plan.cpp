@@ -211,6 +211,9 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
   if (request.replace_after && (!copies || copies->count == 0))
     return fail(Errc::invalid_params,
                 "replace_after_ms (--replace-after): requires a number of copies; add --copies N");
+  if (request.replace_unhealthy && (!copies || copies->count == 0))
+    return fail(Errc::invalid_params,
+                "replace_unhealthy_ms (--replace-unhealthy): requires a number of copies; add --copies N");
   if (!copies) return copies;
   if (request.is_canary) {
     if (std::ranges::any_of(matching, [&](const FleetNode* node) {
@@ -222,6 +225,7 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
   }
   copies->is_exclusive = is_exclusive;
   copies->replace_after = request.replace_after.value_or(copies->replace_after);
+  copies->replace_unhealthy = request.replace_unhealthy.value_or(copies->replace_unhealthy);
   const NodeSelector select =
       keeps_selection ? current->candidates() : request.options.select.resolved(fleet_rows(fleet));
   copies->among = {
@@ -307,6 +311,13 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
       if (*request.replace_after < std::chrono::seconds(1) || *request.replace_after > std::chrono::hours(24))
         return fail(Errc::invalid_params,
                     "replace_after_ms (--replace-after): expected 1 second to 24 hours");
+    } else if (key == "replace_unhealthy_ms") {
+      const auto time =
+          request.replace_unhealthy.emplace(value.kind() == Value::Kind::integer ? value.as_int() : -1);
+      if (time.count() != 0 && (time < std::chrono::seconds(1) || time > std::chrono::hours(24)))
+        return fail(
+            Errc::invalid_params,
+            "replace_unhealthy_ms (--replace-unhealthy): expected 1 second to 24 hours, or 0 to turn it off");
     } else if (key == "settings" && value.is_array() &&
                std::ranges::all_of(value.as_array(), &Value::is_string)) {
       for (const Value& name : value.as_array()) request.settings.push_back(name.as_string());
@@ -316,7 +327,7 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
       return fail(Errc::invalid_params,
                   key.substr(0, 64) +
                       ": unknown field or invalid value; the fields are service and package (strings), "
-                      "settings (a list of strings), copies, replace_after_ms, "
+                      "settings (a list of strings), copies, replace_after_ms, replace_unhealthy_ms, "
                       "select, batch, max_failures, healthy_for_ms (up to 3600000), and rollback, replace, "
                       "canary, same_nodes and dry_run (true or false)");
     }
@@ -343,6 +354,8 @@ Result<DeploymentRequest> DeploymentRequest::read(Value body) {
   if (request.is_canary && (request.copies || request.replace_after))
     return fail(Errc::invalid_params,
                 "canary: it updates existing copies; omit --copies and --replace-after");
+  if (request.is_canary && request.replace_unhealthy)
+    return fail(Errc::invalid_params, "canary: it updates existing copies; omit --replace-unhealthy");
   if (request.is_canary && request.options.select.empty())
     return fail(Error(Errc::invalid_params, "canary: no nodes are selected").with("hint", "add --node NAME"));
   return request;
@@ -476,6 +489,19 @@ Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fle
       .service = current.service, .package = {}, .select = current.select, .by = author.by, .at = author.at};
   next.rollout = {.status = RolloutStatus::done, .removes = losing(current, next, fleet)};
   return next;
+}
+
+std::vector<std::string> placement_warnings(const Deployment* current, const Deployment& next,
+                                            const FleetNodes& fleet) {
+  std::vector<std::string> warnings;
+  for (const FleetNode& node : fleet)
+    if (next.copies && node.row_has("role", "coordinator") && next.is_placed_on(node.row) &&
+        (current == nullptr || !current->is_placed_on(node.row)))
+      warnings.push_back(
+          fmt::format("the copy of {} on the coordinator {} can read the key of the cluster's CA; to "
+                      "prevent that, deploy it with --role worker",
+                      next.service, node.id));
+  return warnings;
 }
 
 Error no_deployment(const std::string& service) {

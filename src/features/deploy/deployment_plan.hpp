@@ -24,7 +24,7 @@ struct DeploymentRequest {
   std::vector<std::string>
       settings{};  ///< top-level keys of service.toml; a dry run may have no package to read
   std::optional<std::size_t> copies{};  ///< as Copies::count
-  std::optional<std::chrono::milliseconds> replace_after{};
+  std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{};
 
   [[nodiscard]] static Result<DeploymentRequest> read(Value body);
 };
@@ -48,6 +48,10 @@ struct Author {
                                                const Author& author);
 [[nodiscard]] Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet,
                                               const Author& author);
+
+/// What to know about the nodes to which `next` adds copies.
+[[nodiscard]] std::vector<std::string> placement_warnings(const Deployment* current, const Deployment& next,
+                                                          const FleetNodes& fleet);
 
 [[nodiscard]] Error no_deployment(const std::string& service);
 

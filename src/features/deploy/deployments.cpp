@@ -12,6 +12,7 @@
 #include "deploy/deployment_page.hpp"
 #include "deploy/deployment_plan.hpp"
 #include "deploy/deployment_rights.hpp"
+#include "deploy/kept_options.hpp"
 #include "deploy/new_settings.hpp"
 #include "deploy/package.hpp"
 #include "framework/service_registry.hpp"
@@ -206,8 +207,12 @@ void Deployments::table_changed() {
   const DeploymentTable before = std::exchange(applied_, table);
   highest_epoch_ = std::max(highest_epoch_, table.last_epoch);
   stalled_.clear();
+  if (auto kept = node_.leadership.signer().may_sign() ? keep_options(node_.state, table) : Result<void>();
+      !kept)
+    node_.log.error("Deploy", "{}; a downgrade would lose --replace-unhealthy", kept.error().message());
   for (const Deployment& deployment : table.deployments) {
     node_.services.set_interchangeable(deployment.service, deployment.has_number());
+    node_.services.set_always_retried(deployment.service, deployment.copies.has_value());
     const Deployment* const old = before.find(deployment.service);
     const Rollout &now = deployment.rollout, then = old == nullptr ? Rollout() : old->rollout;
     const bool is_same = old != nullptr && old->at == deployment.at && now.status == then.status &&
@@ -399,7 +404,8 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
       std::make_shared<const Caller>(by), {.action = Action::deploy, .object = service},
       affected_nodes(table_.snapshot().find(service), *planned, nodes));
   if (!admitted) return fail(admitted.error());
-  if (auto checked = planned->copies ? check_copies_survive(nodes) : Result<void>(); !checked)
+  if (auto checked = planned->copies ? check_copies_survive(*planned->copies, nodes) : Result<void>();
+      !checked)
     return fail(checked.error());
   Value warnings = Value::array();
   if (planned->copies && table_.snapshot().last_epoch == 0)
@@ -410,6 +416,9 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
     warnings.push_back(service +
                        " is exclusive, so it stops when its node reaches no writer (the coordinator that "
                        "makes changes) for 30 s");
+  if (node_.leadership.is_networked())
+    for (std::string& warning : placement_warnings(table_.snapshot().find(service), *planned, nodes))
+      warnings.push_back(std::move(warning));
   if (is_dry_run) return deployment_page(*planned, nodes).set("dry_run", true).set("warnings", warnings);
   if (auto raised = planned->copies ? raise_format() : Result<void>(); !raised) return fail(raised.error());
   const auto edit = [&](DeploymentTable& table) -> Result<void> {

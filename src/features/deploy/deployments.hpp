@@ -16,11 +16,13 @@
 #include <string>
 #include <vector>
 
-#include "deploy/copy_watch.hpp"
+#include "deploy/copy_placer.hpp"
 #include "deploy/deployment_plan.hpp"
+#include "deploy/drain.hpp"
 #include "deploy/fleet.hpp"
 #include "deploy/node_reports.hpp"
 #include "deploy/package_copies.hpp"
+#include "deploy/reservation_link.hpp"
 #include "deploy/rollout.hpp"
 #include "deploy/service_keeper.hpp"
 #include "feature/feature.hpp"
@@ -63,14 +65,21 @@ class Deployments final : public Placements {
                                                    std::string_view node) const override;
   [[nodiscard]] bool has_number(std::string_view folder) const override;
   [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
-  void drain_after_moves() override;
+  void set_store_problem(const std::string& folder, const std::string& why) override {
+    keeper_.set_store_problem(folder, why);
+  }
+  [[nodiscard]] bool has_services() const override;
+  void survey(std::move_only_function<void(const Availability&)> done) override;
+  void reserve(const ReservationRequest& request, std::function<void(const Clearances&)> done) override {
+    link_.send(request, std::move(done));
+  }
+  void drain_after_moves(const DrainOptions& options) override;
+  [[nodiscard]] DrainStatus drain_status() const override {
+    return drain_ ? drain_->status() : DrainStatus();
+  }
   [[nodiscard]] std::vector<Move> moves() const override;
 
  private:
-  struct Drain {
-    std::optional<Instant> refuses_since;
-    std::map<std::string, Instant> services;  // whose copies have to leave, and since when
-  };
   using Store = TableFile<DeploymentTable>;
   /// The service's next entry in the table; `current` is null when it has none.
   using Plan = std::function<Result<Deployment>(const Deployment* current)>;
@@ -104,12 +113,19 @@ class Deployments final : public Placements {
   /// As ReplicatedTable::commit, with epochs for new placements.
   [[nodiscard]] Result<void> commit(const Store::Edit& edit);
   [[nodiscard]] Result<void> raise_format();
-  [[nodiscard]] Result<void> check_copies_survive(const FleetNodes& nodes) const;
+  [[nodiscard]] Result<void> check_copies_survive(const Copies& copies, const FleetNodes& nodes) const;
   /// Whether the rules with which the copies were deployed allow that node.
   [[nodiscard]] bool may_place(const Deployment& deployment, const std::string& node) const;
   void keep_copies();
   void replace_copies(FleetNodes& nodes, Instant now);
   void stop_if_replaced(const Deployment& deployment, const Wanted& wanted);
+  /// Asks for reports, unless one is awaited already. `done` may run inside the call.
+  void poll(const std::set<std::string>& nodes, Job done);
+  void restore_dropped_options();
+
+  [[nodiscard]] Availability availability(Instant fresh_from) const;
+  void decide_claims(const std::string& from, const ReservationRequest& request, ReservationLink::Done done);
+  Drain& begin_drain(const DrainOptions& options);
   void set_drained(bool is_drained);
   void continue_drain();
   [[nodiscard]] DrainStage drain_stage() const;
@@ -126,12 +142,14 @@ class Deployments final : public Placements {
   DeploymentTable applied_;  // as of the last `table_changed`
   NodeReports reports_;
   std::map<std::string, RolloutWatch> watches_;  // by service
-  std::map<std::string, CopyWatch> copy_watches_;
-  std::set<std::string> polled_;   // the holders whose report is awaited
-  std::set<std::string> stopped_;  // by stop_if_replaced
-  Instant ticked_at_{}, leading_since_{};
-  std::uint64_t highest_epoch_ = 0;  // of all tables since the start
-  std::optional<Drain> drain_;
+  CopyPlacer placer_{node_.facts.node_id, std::bind_front(&Deployments::may_place, this)};
+  ReservationLink link_{node_, std::bind_front(&Deployments::decide_claims, this)};
+  std::set<std::string> polled_;       // the holders whose report is awaited
+  std::set<std::string> stopped_;      // by stop_if_replaced
+  std::uint64_t options_checked_ = 0;  // the last version in which no dropped options were found
+  std::uint64_t highest_epoch_ = 0;    // of all tables since the start
+  std::shared_ptr<Drain> drain_;
+  std::weak_ptr<Drain> asking_drain_;  // while its request is in flight
   std::function<void(bool)> refuse_calls_;
   bool is_asking_ = false, has_raised_format_ = false, was_shared_ = false;
   std::string problem_;  // of the table's file, already logged

@@ -1,20 +1,15 @@
-// Deployments with `copies`: the leader's replacements, and the drain of a node that holds some.
+// Deployments with `copies`: the leader's replacements.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "deploy/deployments.hpp"
+#include "deploy/kept_options.hpp"
 #include "hosting/services_folder.hpp"
+#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {
-namespace {
-
-/// A new leader first hears from the nodes, which may have a newer table. So does one that was frozen for as long.
-constexpr std::chrono::seconds leader_settles{5};
-constexpr std::chrono::seconds longest_unnoticed_drain{20}, longest_last_calls{30};
-
-}  // namespace
 
 std::optional<std::uint64_t> Deployments::epoch(std::string_view folder, std::string_view node) const {
   const Deployment* const deployment = table_.snapshot().find(folder);
@@ -51,6 +46,9 @@ std::function<bool(const std::string&)> Deployments::placed_so_far() const {
 
 Result<void> Deployments::commit(const Store::Edit& edit) {
   return table_.commit([&](DeploymentTable& table) {
+    if (const Result<bool> restored = restore_options(node_.state, table); !restored)
+      node_.log.error("Deploy", "{}; deploy services again with --replace-unhealthy if they had it",
+                      restored.error().message());
     Result<void> edited = edit(table);
     if (edited) table.assign_epochs(highest_epoch_, node_.clock.wall());
     return edited;
@@ -64,9 +62,10 @@ Result<void> Deployments::raise_format() {
 }
 
 /// Any other writer would drop the copies from the table.
-Result<void> Deployments::check_copies_survive(const FleetNodes& nodes) const {
+Result<void> Deployments::check_copies_survive(const Copies& copies, const FleetNodes& nodes) const {
+  const int level = copies.replace_unhealthy.count() > 0 ? readiness_level : first_level;
   for (const FleetNode& node : nodes)
-    if (!knows_copies(node) &&
+    if (protocol_level_of(node.row) < level &&
         (node_.leadership.is_networked() ? std::ranges::count(node_.leadership.coordinators(), node.id) > 0
                                          : !node.is_off))
       return fail(
@@ -84,39 +83,57 @@ bool Deployments::may_place(const Deployment& deployment, const std::string& nod
 void Deployments::keep_copies() {
   const Instant now = node_.clock.now();
   was_shared_ = node_.leadership.store().is_shared();
-  if (now - std::exchange(ticked_at_, now) > leader_settles || !node_.leadership.is_leader()) {
-    leading_since_ = now;
-    copy_watches_.clear();
-  }
+  placer_.tick(node_.leadership.is_leader(), now);
   const DeploymentTable& table = table_.snapshot();
   if (table.last_epoch > 0 && node_.leadership.signer().may_sign())
     if (auto raised = raise_format(); !raised) stalled_ = raised.error().message();
   const auto has_copies = [](const Deployment& deployment) { return deployment.copies.has_value(); };
   if (!node_.leadership.is_leader() || std::ranges::none_of(table.deployments, has_copies)) return;
+  restore_dropped_options();
   FleetNodes nodes = fleet();
-  if (now - leading_since_ >= leader_settles) replace_copies(nodes, now);
+  if (placer_.has_settled(now)) replace_copies(nodes, now);
+  const bool has_relays = !node_.leadership.other_coordinators().empty();
   for (const FleetNode& node : nodes)
-    if ((node.copies > 0 || node.is_silent || node.drain != DrainStage::none) && !node.is_off &&
-        node.id != node_.facts.node_id && polled_.insert(node.id).second)
-      reports_.refresh({node.id}, {}, table.version, {}, [this, id = node.id] { polled_.erase(id); });
+    if (node.is_off ? node.copies > 0 && has_relays
+                    : node.copies > 0 || node.is_silent || node.drain != DrainStage::none)
+      poll({node.id}, [] {});
+}
+
+void Deployments::poll(const std::set<std::string>& nodes, Job done) {
+  std::vector<std::string> due;
+  for (const std::string& id : nodes)
+    if (id != node_.facts.node_id && polled_.insert(id).second) due.push_back(id);
+  if (due.empty()) return done();
+  const auto ask = [this](std::size_t, const std::string& id, NodeDone asked) {
+    reports_.refresh({id}, {}, table_.snapshot().version, {}, [this, id, asked = std::move(asked)]() mutable {
+      polled_.erase(id);
+      asked(Value());
+    });
+  };
+  fan_out(node_.loop, std::move(due), Peers::request_rules, ask,
+          [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
+}
+
+void Deployments::restore_dropped_options() {
+  if (!table_.snapshot().may_lack_options || options_checked_ == table_.snapshot().version) return;
+  DeploymentTable table = table_.snapshot();
+  if (restore_options(node_.state, table).value_or(true))
+    (void)save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again
+  else
+    options_checked_ = table.version;
 }
 
 void Deployments::replace_copies(FleetNodes& nodes, Instant now) {
-  std::vector<Deployment> changed;
-  std::vector<std::string> lines;
-  for (const Deployment& known : table_.snapshot().deployments) {
-    if (!known.copies) {
-      copy_watches_.erase(known.service);
-      continue;
-    }
-    const auto is_allowed = [&](const std::string& id) { return may_place(known, id); };
-    Deployment next = known;
-    if (!copy_watches_[next.service].advance(next, nodes, is_allowed, now)) continue;
-    if (next.select.nodes != known.select.nodes)
-      lines.push_back(fmt::format("{} on [{}] instead of [{}]", next.service,
-                                  fmt::join(next.select.exact_ids(), ", "),
-                                  fmt::join(known.select.exact_ids(), ", ")));
-    changed.push_back(std::move(next));
+  const std::vector<Deployment> changed = placer_.advance(table_.snapshot(), nodes, now);
+  std::vector<std::string> lines, warnings;
+  for (const Deployment& next : changed) {
+    const Deployment* const known = table_.snapshot().find(next.service);
+    if (next.select.nodes == known->select.nodes) continue;
+    lines.push_back(fmt::format("{} on [{}] instead of [{}]", next.service,
+                                fmt::join(next.select.exact_ids(), ", "),
+                                fmt::join(known->select.exact_ids(), ", ")));
+    if (node_.leadership.is_networked())
+      std::ranges::move(placement_warnings(known, next, nodes), std::back_inserter(warnings));
   }
   if (changed.empty() && table_.snapshot().last_epoch >= highest_epoch_) return;
   bool is_current = false;  // in local mode, another node may have changed the table
@@ -131,6 +148,7 @@ void Deployments::replace_copies(FleetNodes& nodes, Instant now) {
     node_.log.info("Deploy", "placed {}", line);
     node_.audit.record_own("deploy.place", line);
   }
+  for (const std::string& warning : warnings) node_.log.warn("Deploy", "{}", warning);
 }
 
 /// Removing the folder takes ten seconds, in which a replaced copy would accept calls without having a store.
@@ -140,8 +158,7 @@ void Deployments::stop_if_replaced(const Deployment& deployment, const Wanted& w
   const ServiceSlot* const slot = node_.services.find_folder(name);
   if (slot == nullptr) stopped_.erase(name);
   if (slot == nullptr || keeper_.report(name).package.empty()) return;
-  const auto move = deployment.moves.find(node_.facts.node_id);
-  const bool is_replaced = (move != deployment.moves.end() && move->second == CopyMove::stopping) ||
+  const bool is_replaced = deployment.move_of(node_.facts.node_id) == CopyMove::stopping ||
                            (wanted.kind == Wanted::Kind::nothing && !deployment.is_exclusive() &&
                             (deployment.copies || stopped_.contains(name)));
   if (!is_replaced && stopped_.erase(name) > 0) node_.services_folder.force_load(name);
@@ -152,62 +169,6 @@ void Deployments::stop_if_replaced(const Deployment& deployment, const Wanted& w
   node_.services_folder.stand_by(name, why);
   // An exclusive service that merely stands by is started again while it is placed here.
   if (deployment.is_exclusive()) node_.services.disable(name, why, ServiceSlot::Lease::awaited);
-}
-
-// ---------------------------------------------------------------- this node's drain
-
-void Deployments::set_drained(bool is_drained) {
-  if (!is_drained) drain_.reset();
-  if (is_drained && !drain_) drain_ = Drain();
-  if (is_drained && !drain_->refuses_since) drain_->refuses_since = node_.clock.now();
-  refuse_calls_(is_drained);
-}
-
-void Deployments::drain_after_moves() {
-  if (!drain_) drain_ = Drain();
-  continue_drain();
-}
-
-void Deployments::continue_drain() {
-  if (!drain_ || node_.is_stopping) return;
-  for (const Deployment& deployment : table_.snapshot().deployments)
-    if (deployment.epochs.contains(node_.facts.node_id))
-      drain_->services.try_emplace(deployment.service, node_.clock.now());
-  if (std::ranges::none_of(moves(), &Move::is_needed)) set_drained(true);
-}
-
-DrainStage Deployments::drain_stage() const {
-  if (!drain_) return DrainStage::none;
-  const Instant now = node_.clock.now();
-  const bool is_idle = drain_->refuses_since &&
-                       (node_.view.running_calls() == 0 || now - *drain_->refuses_since > longest_last_calls);
-  return is_idle ? DrainStage::idle : DrainStage::leaving;
-}
-
-std::vector<Placements::Move> Deployments::moves() const {
-  std::vector<Move> all;
-  if (!drain_) return all;
-  for (const auto& [service, since] : drain_->services) {
-    const Deployment* const deployment = table_.snapshot().find(service);
-    if (deployment == nullptr || !deployment->has_number()) continue;
-    const auto noted = deployment->moves.find(node_.facts.node_id);
-    const bool is_noted = noted != deployment->moves.end(),
-               is_held = deployment->epochs.contains(node_.facts.node_id);
-    const auto age = node_.clock.now() - since;
-    Move move{.service = service, .nodes = deployment->select.exact_ids()};
-    if (is_noted && noted->second == CopyMove::stuck)
-      move.obstacle = "no other matching machine can run it";
-    else if (is_held && !is_noted && age > longest_unnoticed_drain &&
-             std::ranges::count(move.nodes, node_.facts.node_id) > 0)
-      move.obstacle = "the coordinator has not placed a replacement";
-    else if ((is_held || is_noted) && age > RolloutWatch::longest_start)
-      move.obstacle = "its replacement has not started";
-    move.is_moving = move.obstacle.empty() && (is_held || is_noted || keeper_.is_removing(service));
-    move.is_needed = move.is_moving && is_held && (!is_noted || noted->second == CopyMove::moving);
-    move.is_moving = move.is_moving || !drain_->refuses_since;  // no outcome before the node is drained
-    all.push_back(std::move(move));
-  }
-  return all;
 }
 
 }  // namespace p2p

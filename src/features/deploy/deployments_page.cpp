@@ -38,6 +38,7 @@ bool is_listed(const Deployment& deployment, const FleetNodes& fleet) {
 FleetNodes Deployments::fleet(const ServiceReport* own) const {
   const ClusterViewPtr view = node_.peers.members();
   const Value rows = node_.view.known_nodes();
+  const bool has_relays = !node_.leadership.other_coordinators().empty();
   FleetNodes fleet;
   for (const Value& row : rows.as_array()) {
     FleetNode node{.id = row["node_id"].as_string(), .row = row, .is_off = is_away(row)};
@@ -59,12 +60,19 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       node.reports = known->services;
       node.heard_at = known->at;
       node.drain = known->drain;
+      // Another coordinator may reach a node that this one takes for dead.
+      if (!node.responds() && has_relays && !node.row_has("status", "left") &&
+          node_.clock.now() - known->at < 2 * report_route.timeout && reports_.has_responded(node.id)) {
+        node.row.set("status", "alive");
+        node.is_off = false;
+      }
     } else if (member != nullptr) {
       node.folder = folder_in(*member);
     }
     for (const Deployment& deployment : table_.snapshot().deployments)
       node.copies += deployment.epochs.count(node.id);
     node.is_silent = reports_.is_silent(node.id);
+    node.count_missing_vars = std::bind_front(std::cref(node_.count_missing_vars), node.id);
     fleet.push_back(std::move(node));
   }
   std::ranges::sort(fleet, {}, &FleetNode::id);
@@ -76,17 +84,22 @@ std::vector<FeatureProblem> Deployments::problems() const {
   std::vector<FeatureProblem> all;
   for (const std::string& problem : {unstored_problem(), stalled_})
     if (!problem.empty()) all.push_back({"folder", problem});
-  for (const Deployment& deployment : table_.snapshot().deployments)
-    if (const ServiceReport report = keeper_.report(deployment.service); !report.edits.empty())
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    const ServiceReport report = keeper_.report(deployment.service);
+    if (report.readiness() == Readiness::lacks_store)
+      all.push_back({"store", fmt::format("{} on {}: {}", deployment.service, node_.facts.node_id,
+                                          report.unready_reason())});
+    if (!report.edits.empty())
       all.push_back(
           {"folder",
            fmt::format("{}: files differ from the deployed version: {}; deploy it again to restore them",
                        deployment.service, report.edits)});
+  }
   if (table_.snapshot().last_epoch == 0 || !node_.leadership.is_leader())
     return all;  // only the leader has recent reports
   const FleetNodes nodes = fleet();
   for (const Deployment& deployment : table_.snapshot().deployments) {
-    if (const std::string text = shortfall_of(deployment, nodes); !text.empty())
+    if (const std::string text = placer_.shortfall(deployment, nodes, node_.clock.now()); !text.empty())
       all.push_back({"deployment", deployment.service + ": " + text});
     if (deployment.copies && deployment.copies->credential &&
         std::ranges::none_of(nodes, [&](const FleetNode& node) { return may_place(deployment, node.id); }))

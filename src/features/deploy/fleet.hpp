@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -21,6 +22,9 @@ namespace p2p {
 }
 
 struct FleetNode {
+  /// Whether planned work is going to take the machine down, or may already have (reservations.hpp).
+  enum class Claim { none, announced, down };
+
   std::string id;
   Value row{};                      ///< as in /cluster/nodes
   std::string folder{};             ///< identifies its services folder; empty: not known
@@ -33,7 +37,18 @@ struct FleetNode {
   bool is_silent = false;                                       ///< see NodeReports::is_silent
   DrainStage drain = DrainStage::none;
   std::size_t copies = 0;  ///< that it holds, of services with a number of them
+  Claim claim = Claim::none;
+  std::function<std::size_t(const std::string& service)> count_missing_vars{};
 
+  [[nodiscard]] bool row_has(std::string_view member, std::string_view text) const {
+    const Value& value = row[member];
+    return value.is_string() && value.as_string() == text;
+  }
+  [[nodiscard]] bool responds() const { return !is_silent && row_has("status", "alive"); }
+  [[nodiscard]] bool has_ready(std::string_view service) const {
+    const ServiceReport* const known = report(service);
+    return known != nullptr && known->readiness() == Readiness::ready && !is_off && !is_silent;
+  }
   [[nodiscard]] const ServiceReport* report(std::string_view service) const {
     const auto found = reports.find(service);
     return found == reports.end() ? nullptr : &found->second;

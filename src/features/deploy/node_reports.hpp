@@ -43,6 +43,9 @@ class NodeReports {
                const std::string& also, Job done);
   /// The last report; null when there is none.
   [[nodiscard]] const Report* find(std::string_view node) const;
+  [[nodiscard]] bool has_responded(const std::string& node) const {
+    return !failed_.contains(node);
+  }  ///< to the last request
   /// Whether the last request failed and no report is recent. Gossip may still find such a node alive.
   [[nodiscard]] bool is_silent(const std::string& node) const;
   /// Keeps recent reports, since a node behind a hub may be known only to the other coordinators.

@@ -75,6 +75,7 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
   if (std::exchange(watched_, now_watched) != now_watched) {
     since_ = now;
     reported_.clear();
+    warmed_at_.clear();
   }
   if (!rollout.nodes.empty() && std::exchange(last_node_, rollout.nodes.back().id) != rollout.nodes.back().id)
     since_ = now;  // a replacement has joined the step
@@ -149,10 +150,13 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
   if (knows_it && has_package && report.state == ServiceState::running &&
       report.healthy_for >= rollout.healthy_for)
     return end_node(node, Outcome::good);
-  if (age > longest_start + rollout.healthy_for)
+  if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
+  const std::string& why = report.error.empty() ? report.readiness_detail : report.error;
+  const auto warmed = warmed_at_.find(node.id);
+  if ((warmed == warmed_at_.end() ? age : now - warmed->second) > longest_start + rollout.healthy_for)
     end_node(node, Outcome::failed,
              fmt::format("not ready after {} minutes: {}{}{}", longest_start.count(),
-                         service_state_name(report.state), report.error.empty() ? "" : ", ", report.error));
+                         service_state_name(report.state), why.empty() ? "" : ", ", why));
 }
 
 /// It has ended when no node that can be reached has the version any more.

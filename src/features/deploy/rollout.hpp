@@ -63,6 +63,7 @@ class RolloutWatch {
   std::string last_node_;
   Instant since_{};  // when it was first seen
   std::map<std::string, Instant> reported_;
+  std::map<std::string, Instant> warmed_at_;  // a declared warm-up does not count for `longest_start`
 };
 
 struct NodeToPlan {

@@ -116,6 +116,7 @@ void ServiceKeeper::load(const std::string& name, Service& service) {
   service.work = Work::loading;
   service.healthy_since = service.unhealthy_since = {};
   service.complaint.clear();
+  service.has_passed = false;
   hooks_.reload(name, [this, alive = alive_, name, package = service.installed](const Result<void>& done) {
     if (!*alive) return;
     Service& loaded = services_.at(name);
@@ -161,6 +162,7 @@ void ServiceKeeper::check_health(const std::string& name, Service& service) {
     Instant& since = done ? checked.healthy_since : checked.unhealthy_since;
     if (since == Instant{}) since = now;
     (done ? checked.unhealthy_since : checked.healthy_since) = {};
+    checked.has_passed = checked.has_passed || done;
     checked.complaint = done ? "" : "health_check: " + first_line(done.error().message());
   });
 }
@@ -210,13 +212,33 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
     if (loaded.state != LoadedState::running) return ServiceState::starting;
     if (service.unhealthy_since == Instant{}) return ServiceState::running;
     report.error = service.complaint;
-    return now - service.unhealthy_since > unhealthy_grace ? ServiceState::failed : ServiceState::starting;
+    if (loaded.facts.is_warming_up || now - service.unhealthy_since <= unhealthy_grace)
+      return ServiceState::starting;
+    if (!service.has_passed)
+      report.error += "; if it needs longer to warm up, raise health.warm_up in service.toml";
+    return ServiceState::failed;
   };
   report.state = state();
   if (report.state == ServiceState::starting && report.error.empty()) report.error = loaded.waits;
   if (report.state == ServiceState::running && service.healthy_since != Instant{})
     report.healthy_for = std::chrono::duration_cast<std::chrono::milliseconds>(now - service.healthy_since);
+  add_readiness(service, loaded, report);
   return report;
+}
+
+void ServiceKeeper::add_readiness(const Service& service, const Loaded& loaded, ServiceReport& report) {
+  CopyFacts facts = service.installed.empty() ? CopyFacts() : loaded.facts;
+  facts.has_failed = facts.has_failed || report.state == ServiceState::failed;
+  facts.is_cut_off_from_store = !service.store_problem.empty();
+  report.stated_readiness = readiness_of(facts);
+  if (report.stated_readiness == Readiness::lacks_store)
+    report.readiness_detail = first_line(service.store_problem);
+  else if (report.stated_readiness != Readiness::ready)
+    report.readiness_detail = first_line(loaded.detail.empty() ? report.error : loaded.detail);
+}
+
+void ServiceKeeper::set_store_problem(const std::string& name, const std::string& why) {
+  if (const auto found = services_.find(name); found != services_.end()) found->second.store_problem = why;
 }
 
 }  // namespace p2p

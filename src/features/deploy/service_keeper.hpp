@@ -46,6 +46,8 @@ class ServiceKeeper {
     std::string error{};      ///< also of a new version that was rejected while the one before runs on
     std::string waits{};      ///< why it cannot start yet, if an administrator has to act
     bool is_leaving = false;  ///< it finishes its calls, because another node is to run it
+    CopyFacts facts{};
+    std::string detail{};  ///< about what keeps it from being ready
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {
@@ -64,6 +66,8 @@ class ServiceKeeper {
   void keep(const std::vector<Order>& orders);
   [[nodiscard]] ServiceReport report(const std::string& service) const;
   [[nodiscard]] bool is_removing(const std::string& service) const;
+  /// As Placements::set_store_problem.
+  void set_store_problem(const std::string& service, const std::string& why);
 
  private:
   enum class Work { none, installing, removing, loading };
@@ -83,9 +87,10 @@ class ServiceKeeper {
     Instant next_try{}, loaded_at{};
     std::string error;  // of the last one
     // its health_check
-    bool is_checking = false;
+    bool is_checking = false, has_passed = false;
     Instant healthy_since{}, unhealthy_since{};
     std::string complaint;
+    std::string store_problem;
   };
 
   void keep_one(const Order& order, Service& service);
@@ -94,6 +99,7 @@ class ServiceKeeper {
   void remove(const std::string& name, Service& service);
   void load(const std::string& name, Service& service);
   void check_health(const std::string& name, Service& service);
+  static void add_readiness(const Service& service, const Loaded& loaded, ServiceReport& report);
   void end_work(const std::string& name, const std::string& what, const Result<void>& done);
 
   Executor& loop_;

@@ -13,6 +13,30 @@ namespace {
 constexpr std::array<std::string_view, 6> state_names{"absent",   "waiting", "fetching",
                                                       "starting", "running", "failed"};
 
+struct ReadinessWords {
+  std::string_view name, reason;
+};
+constexpr auto readiness_words =
+    std::to_array<ReadinessWords>({{"ready", ""},
+                                   {"starting", "it is starting"},
+                                   {"warming_up", "it is warming up"},
+                                   {"blocked", "it is not running"},
+                                   {"lacks_lease", "it has no lease"},
+                                   {"lacks_variable", "it lacks a variable"},
+                                   {"lacks_store", "it is cut off from its store"},
+                                   {"unhealthy", "it is unhealthy"},
+                                   {"failed", "it has failed"},
+                                   {"disabled", "it is disabled"}});
+
+/// A later release may know further causes.
+std::optional<Readiness> readiness_in(const Value& name) {
+  if (name.is_null()) return std::nullopt;
+  const auto* const found =
+      std::ranges::find(readiness_words, std::string_view(name.as_string()), &ReadinessWords::name);
+  return found == readiness_words.end() ? Readiness::blocked
+                                        : static_cast<Readiness>(found - readiness_words.begin());
+}
+
 /// The hash of a package, or nothing. It comes from another node, and is kept in the table of deployments.
 std::string package_in(const Value& value) {
   const auto hash = value.get<std::string>();
@@ -27,6 +51,21 @@ std::string_view service_state_name(ServiceState state) noexcept {
   return state_names[static_cast<std::size_t>(state)];
 }
 
+/// The texts of those releases no longer change.
+Readiness ServiceReport::readiness() const {
+  if (stated_readiness) return *stated_readiness;
+  return readiness_of({.runs = is_up || state == ServiceState::running,
+                       .is_disabled = error.starts_with("it is disabled on this node"),
+                       .has_failed = state == ServiceState::failed,
+                       .is_unhealthy = error.starts_with("health_check: ")});
+}
+
+std::string ServiceReport::unready_reason() const {
+  const std::string reason(readiness_words.at(static_cast<std::size_t>(readiness())).reason);
+  const std::string& detail = stated_readiness ? readiness_detail : error;
+  return reason.empty() || detail.empty() ? reason : reason + ": " + detail;
+}
+
 Value ServiceReport::to_value() const {
   Value value{{"service", service}, {"package", package}, {"state", service_state_name(state)}};
   if (!wanted.empty()) value.set("wanted", wanted);
@@ -36,6 +75,9 @@ Value ServiceReport::to_value() const {
   if (!edits.empty()) value.set("edits", edits);
   if (!attempt.empty()) value.set("attempt", attempt);
   if (is_up) value.set("up", true);
+  if (stated_readiness)
+    value.set("readiness", readiness_words.at(static_cast<std::size_t>(*stated_readiness)).name);
+  if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
   return value;
 }
 
@@ -53,7 +95,9 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .is_by_hand = value["by_hand"].get<bool>(),
         .edits = value["edits"].get<std::string>().substr(0, 500),
         .attempt = value["attempt"].get<std::string>().substr(0, 64),
-        .is_up = value["up"].get<bool>()};
+        .is_up = value["up"].get<bool>(),
+        .stated_readiness = readiness_in(value["readiness"]),
+        .readiness_detail = value["readiness_detail"].get<std::string>().substr(0, 500)};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/result.hpp"
+#include "deploy/readiness.hpp"
 
 namespace p2p {
 
@@ -35,8 +37,14 @@ struct ServiceReport {
   std::string edits{};      ///< the files that were edited on the node, as one line
   /// `Deployment::at` of the deployment that this report is about. Nodes of protocol level 1 do not say.
   std::string attempt{};
-  bool is_up = false;  ///< some deployed version runs, healthy or not
+  bool is_up = false;                           ///< some deployed version runs, healthy or not
+  std::optional<Readiness> stated_readiness{};  ///< none from a node of an earlier release
+  std::string readiness_detail{};
 
+  /// For an earlier release, as far as its other members tell.
+  [[nodiscard]] Readiness readiness() const;
+  /// "it is unhealthy: no database"; empty if it is ready.
+  [[nodiscard]] std::string unready_reason() const;
   [[nodiscard]] Value to_value() const;
   /// invalid_params when it is not one.
   [[nodiscard]] static Result<ServiceReport> parse(const Value& value);

@@ -51,6 +51,9 @@ void read_node(const Value& row, JobNode& node) {
   node.output_bytes = unsigned_in(row["output_bytes"]);
   if (row["waited_for"] == Value(true)) node.absence = Absence::off;  // until the job has looked again
   node.call = row["call"];
+  std::vector<std::string> services, warnings;
+  if (read_job_texts(row, "services", services)) node.services.insert(services.begin(), services.end());
+  if (read_job_texts(row, "warnings", warnings)) node.add_warnings(warnings);
   node.has_dropped_output = row["output_dropped"] == Value(true);
 }
 
@@ -79,6 +82,18 @@ void JobNode::leave_out(JobNodeStatus as, std::string why) {
   status = as;
   certainty = Certainty::not_run;
   error = std::move(why);
+  warnings.clear();
+}
+
+bool JobNode::add_warnings(const std::vector<std::string>& texts) {
+  constexpr std::size_t max_warnings = 20, max_warning = 400;  // they are part of the job's record
+  const std::size_t before = warnings.size();
+  for (const std::string& whole : texts) {
+    const std::string text = shortened(whole, max_warning);
+    if (warnings.size() > max_warnings || std::ranges::count(warnings, text) > 0) continue;
+    warnings.push_back(warnings.size() < max_warnings ? text : "further warnings are left out");
+  }
+  return warnings.size() > before;
 }
 
 Value JobNode::to_value() const {
@@ -99,6 +114,8 @@ Value JobNode::to_value() const {
   if (goes_alone) document.set("alone", true);
   if (status == JobNodeStatus::waiting && !waits_for.empty() && !is_awaited())
     document.set("waits_for", waits_for);
+  if (!services.empty()) document.set("services", Array(services.begin(), services.end()));
+  if (!warnings.empty()) document.set("warnings", string_array(warnings));
   if (!call.is_null()) document.set("call", call);
   if (lacks_output()) document.set("output_dropped", true);
   if (accepts_input && !has_ended()) document.set("accepts_input", true);
@@ -126,6 +143,8 @@ Value JobRecord::to_value(bool with_nodes) const {
   if (spec.wait_offline)
     document.set("wait_offline_until", rfc3339(awaits_until()))
         .set("offline_count", count([](const JobNode& each) { return each.is_awaited(); }));
+  if (const auto warned = count([](const JobNode& each) { return !each.warnings.empty(); }); warned > 0)
+    document.set("warning_count", warned);
   if (is_automatic()) document.set("automatic", true);
   if (takeovers > 0) document.set("takeovers", takeovers);
   if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
@@ -155,6 +174,8 @@ void JobRecord::add_options(Value& document) const {
   if (spec.allows_outage) document.set("allow_outage", true);
   if (spec.is_forced) document.set("force", true);
   if (spec.waits_for_jobs) document.set("wait_jobs", true);
+  if (spec.keeps_available) document.set("keep_available", true);
+  if (spec.ignores_services) document.set("ignore_services", true);
 }
 
 void JobRecord::describe(Value& document) const {
@@ -259,6 +280,8 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.spec.allows_outage = saved["allow_outage"] == Value(true);
   job.spec.is_forced = saved["force"] == Value(true);
   job.spec.waits_for_jobs = saved["wait_jobs"] == Value(true);
+  job.spec.keeps_available = saved["keep_available"] == Value(true);
+  job.spec.ignores_services = saved["ignore_services"] == Value(true);
   job.spec.runbook.digest = text_in(saved["runbook_digest"]);
   job.owes_report = saved["owes_report"].is_null() ? job.ended_at.empty() && !job.is_cancelled
                                                    : saved["owes_report"] == Value(true);

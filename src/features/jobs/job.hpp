@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,8 +59,12 @@ struct JobNode {
   std::string waits_for{};  ///< why it has not started although it is its turn
   Value call{};             ///< of work that is one call: its row, as in a broadcast
   Absence absence = Absence::none;
-  std::string instance{};  ///< of a shared job: the start of the node to which its command was sent
+  std::string instance{};            ///< of a shared job: the start of the node to which its command was sent
+  std::set<std::string> services{};  ///< the deployed ones that were ready before its restart
+  std::vector<std::string> warnings{};  ///< about outages that its restart has caused
 
+  /// Returns whether one of them is new.
+  bool add_warnings(const std::vector<std::string>& texts);
   [[nodiscard]] Value to_value() const;
   [[nodiscard]] Value to_saved() const;
   /// Applies a row {"node": ...} of the output, unless what was saved is newer.

@@ -10,6 +10,7 @@
 #include "jobs/job_keepers.hpp"
 #include "jobs/job_vars.hpp"
 #include "jobs/restart_rule.hpp"
+#include "jobs/service_plan.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -206,6 +207,12 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     Result<JobRecord> job = authorised_plan();
     if (!job) return finish(fail(job.error()));
     if (kind_of(spec_).needs_preparation(spec_)) return prepare(*job);
+    if (traits_of(spec_).restarts_nodes && parts_.survey && !copies_) return survey_services();
+    if (copies_) {
+      spread_copies(*job, *copies_);
+      for (std::string& warning : service_warnings(*job, jobs_.machines(), *copies_))
+        warn_once(std::move(warning));
+    }
     std::ranges::move(plan_warnings(*job, jobs_.machines()), std::back_inserter(warnings_));
     if (spec_.is_dry_run) return finish_dry_run(*job);
     Result<std::shared_ptr<JobRecord>> reserved = jobs_.reserve(*std::move(job));
@@ -215,6 +222,13 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     list_others(then([this](const Value& others) {
       then([this] { claim_key(); })(spec_.runbook.name.empty() ? kind_of(spec_).check_rivals(spec_, others)
                                                                : check_runbook_batch(*reserved_, others));
+    }));
+  }
+
+  void survey_services() {
+    parts_.survey(then([this](Availability copies) {
+      copies_ = std::move(copies);
+      plan();
     }));
   }
 
@@ -277,8 +291,10 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     if (!attempts.empty() && attempts.back()["restored"] == Value(true))
       warn_once("the job comes from a backup, so a retry that succeeded after the backup would be repeated");
     for (const Value& attempt : attempts)
-      if (const JobRecord* const earlier = jobs_.record_of(text_in(attempt["job_id"])))
+      if (const JobRecord* const earlier = jobs_.record_of(text_in(attempt["job_id"]))) {
         expect_same_tunnels(*earlier, job);
+        expect_same_services(*earlier, job);
+      }
     return {};
   }
 
@@ -376,6 +392,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   Result<void>
       expanded_;  // its error waits until the key is looked up, since the runbook may have been edited
   int lookups_ = 0;
+  std::optional<Availability> copies_;
   std::shared_ptr<JobRecord> reserved_;
   Value remarks_ = Value::object();  // further members of the response
   std::vector<std::string> warnings_;

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "fleet/availability.hpp"
 #include "jobs/job_keys.hpp"
 #include "jobs/jobs.hpp"
 
@@ -25,6 +26,7 @@ struct JobRetryOptions {
   Value env{};
   bool includes_unknown = false, has_input = false;
   bool is_dry_run = false, is_attached = false, allows_outage = false, is_forced = false;
+  bool keeps_available = false, ignores_services = false;  ///< with neither, the job keeps its own
 
   [[nodiscard]] static Result<JobRetryOptions> read(const Value& body);
 };
@@ -47,6 +49,8 @@ class JobIntake {
     std::function<void(const JobRecord& plan, std::function<void(std::vector<std::string>)> done)>
         forecast_restart{};
     std::function<Result<JobSpec>(const JobSpec& request)> expand_runbook{};
+    /// Placements::survey.
+    std::function<void(std::function<void(const Availability&)> done)> survey{};
   };
   explicit JobIntake(Parts parts);
 

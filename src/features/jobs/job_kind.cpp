@@ -4,6 +4,7 @@
 #include <array>
 
 #include "auth/policy.hpp"
+#include "fleet/availability.hpp"
 #include "jobs/remote_command.hpp"
 #include "jobs/restart_findings.hpp"
 
@@ -20,6 +21,8 @@ JobTraits traits_of(const JobSpec& spec) {
   constexpr std::int64_t runbook_level = 10;
   JobTraits traits = kind_of(spec).traits(spec);
   if (spec.waits_for_jobs) traits.coordinator_level = std::max(traits.coordinator_level, patch_level);
+  if (spec.keeps_available)
+    traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, readiness_level);
   if (spec.runbook.name.empty()) return traits;
   traits.right = {.action = Action::runbook, .object = spec.runbook.name};
   traits.has_rivals = spec.batch.has_value();
@@ -77,7 +80,7 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
   if (job.by.credential && node.protocol_level >= credential_level)
     params.set("credential", job.by.credential->to_value());
   if (traits(job.spec).restarts_nodes && node.protocol_level >= patch_level)
-    params.set("restart", RestartOptions{job.spec.is_forced, job.spec.waits_for_jobs}.to_value());
+    params.set("restart", RestartOptions::of(job.spec).to_value());
   return params;
 }
 

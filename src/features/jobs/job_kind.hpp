@@ -34,6 +34,8 @@ struct JobTraits {
   std::chrono::milliseconds time_to_return{};
   std::chrono::milliseconds
       time_for_locks{};  ///< how long the job waits for a machine that cannot restart yet
+  /// How long a machine waits for ready copies elsewhere before its restart, and for its own afterwards.
+  std::chrono::milliseconds time_for_services{};
   std::string_view away_notice =
       "the node does not respond; the job waits for it, because the command keeps running even if the node "
       "has stopped";

@@ -32,6 +32,8 @@ JobMachines::JobMachines(const Value& rows, const std::vector<std::string>& hubs
                       .is_coordinator = row["role"] == Value("coordinator"),
                       .is_hub = std::ranges::count(hubs, id) > 0};
     (void)read_job_texts(row, "via", node.via);
+    if (node.is_up && !node.address.empty()) by_address_.emplace(node.address, id);
+    if (node.is_up && node.via.size() == 1) by_only_hub_.emplace(node.via.front(), id);
     if (row["self"] == Value(true)) self_ = id;
     if ((node.is_coordinator || node.is_hub) && (node.is_up || node.is_expected)) central_.push_back(id);
   }
@@ -45,6 +47,16 @@ const JobMachine& JobMachines::operator[](const std::string& id) const {
 std::vector<std::string> JobMachines::central_beside(const std::string& id) const {
   std::vector<std::string> found = central_;
   std::erase_if(found, [&](const std::string& each) { return !(*this)[each].shares_machine((*this)[id]); });
+  return found;
+}
+
+std::vector<std::string> JobMachines::dependants_of(const std::string& id) const {
+  std::vector<std::string> found;
+  for (auto [at, end] = by_address_.equal_range((*this)[id].address); at != end; ++at) {
+    if (at->second != id) found.push_back(at->second);
+    for (auto [behind, last] = by_only_hub_.equal_range(at->second); behind != last; ++behind)
+      found.push_back(behind->second);
+  }
   return found;
 }
 

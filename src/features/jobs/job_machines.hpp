@@ -44,6 +44,8 @@ class JobMachines {
   [[nodiscard]] const std::vector<std::string>& central() const noexcept { return central_; }
   /// Those of them that are on the machine of this node, which may be one itself.
   [[nodiscard]] std::vector<std::string> central_beside(const std::string& id) const;
+  /// The other live nodes that a restart of this one's machine stops, or cuts off from their only hub.
+  [[nodiscard]] std::vector<std::string> dependants_of(const std::string& id) const;
   /// The tunnels that end on the machine of this node.
   [[nodiscard]] std::size_t tunnels_to(const std::string& id) const;
   /// Adds the nodes of this object for which `other` has another `is_up` or `is_expected`.
@@ -51,6 +53,7 @@ class JobMachines {
 
  private:
   std::map<std::string, JobMachine> nodes_;
+  std::multimap<std::string, std::string> by_address_, by_only_hub_;  // the live nodes
   JobMachine unknown_;
   std::string self_;
   std::vector<std::string> central_;

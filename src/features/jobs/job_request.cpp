@@ -22,7 +22,8 @@ constexpr std::size_t max_job_name = 255;
 
 /// The last kind whose first member the request has; else the first kind.
 Result<const JobKind*> kind_of_request(const Value& body) {
-  std::vector<std::string_view> known{"name", "key", "attached", "allow_outage", "force", "wait_jobs"};
+  std::vector<std::string_view> known{"name",  "key",       "attached",       "allow_outage",
+                                      "force", "wait_jobs", "keep_available", "ignore_services"};
   known.insert(known.end(), saved_members.begin(), saved_members.end());
   const JobKind* chosen = job_kinds().front();
   for (const JobKind* kind : job_kinds()) {
@@ -54,6 +55,8 @@ Result<void> read_pace(const Value& body, JobSpec& spec) {
   if (auto read = read_job_flag(body, "allow_outage", spec.allows_outage); !read) return read;
   if (auto read = read_job_flag(body, "force", spec.is_forced); !read) return read;
   if (auto read = read_job_flag(body, "wait_jobs", spec.waits_for_jobs); !read) return read;
+  if (auto read = read_job_flag(body, "keep_available", spec.keeps_available); !read) return read;
+  if (auto read = read_job_flag(body, "ignore_services", spec.ignores_services); !read) return read;
   return read_job_texts(body, "first", spec.first);
 }
 
@@ -85,8 +88,8 @@ Value amount_value(const Amount& amount) {
 }
 
 Result<JobSpec> read_runbook_request(const Value& body) {
-  constexpr std::array<std::string_view, 6> members{"runbook", "params",   "select",
-                                                    "dry_run", "attached", "key"};
+  constexpr std::array<std::string_view, 7> members{"runbook",  "params", "select",        "dry_run",
+                                                    "attached", "key",    "keep_available"};
   for (const auto& [member, value] : body.as_object())
     if (!value.is_null() && std::ranges::count(members, member) == 0)
       return invalid_job(member.substr(0, 64) +
@@ -125,6 +128,13 @@ Result<void> complete_job_spec(JobSpec& spec) {
   if ((spec.is_forced || spec.waits_for_jobs) && !traits_of(spec).restarts_nodes)
     return invalid_job(
         "force (--force), wait_jobs (--wait-jobs): only valid for a job that reboots or upgrades");
+  if ((spec.keeps_available || spec.ignores_services) && !traits_of(spec).restarts_nodes)
+    return invalid_job(
+        "keep_available (--keep-available), ignore_services (--ignore-services): only valid for a job that "
+        "reboots or upgrades");
+  if (spec.keeps_available && spec.ignores_services)
+    return invalid_job(
+        "keep_available (--keep-available): cannot be combined with ignore_services (--ignore-services)");
   if (spec.first.size() > max_first_nodes) return invalid_job("first: expected a list of up to 64 node ids");
   if (spec.retry_of.size() > max_job_name) return invalid_job("retry_of: expected the id of a job");
   if (spec.name.size() > max_job_name) return invalid_job("name: longer than 255 bytes");

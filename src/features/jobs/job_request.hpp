@@ -15,7 +15,7 @@ namespace p2p {
 /// Checks the values, and adds the defaults of the job's kind. The planner checks the selection.
 [[nodiscard]] Result<void> complete_job_spec(JobSpec& spec);
 /// Without the values of `env`. Release 1.2.0 ignores a saved job whose request has a member that it does not know, so
-/// `name`, `attached`, `allow_outage`, `force` and `wait_jobs` are left out, and saved beside it.
+/// `name`, `attached` and the options of restarts, such as `force`, are left out, and saved beside it.
 [[nodiscard]] Value saved_request(const JobSpec& spec);
 /// The reverse, also for the job of a runbook.
 [[nodiscard]] Result<JobSpec> read_saved_request(Value request);

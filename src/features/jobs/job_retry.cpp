@@ -27,6 +27,10 @@ Result<JobSpec> spec_for_retry(const JobRecord& job, const JobRetryOptions& opti
   spec.allows_outage = options.allows_outage;
   spec.is_forced = options.is_forced;
   if (spec.is_forced) spec.waits_for_jobs = false;
+  if (options.keeps_available || options.ignores_services) {
+    spec.keeps_available = options.keeps_available;
+    spec.ignores_services = options.ignores_services;
+  }
   kind_of(spec).renew(spec);
   return spec;
 }
@@ -44,8 +48,9 @@ std::vector<std::string> chosen_for_retry(const RetryNodes& known, const JobRetr
 }  // namespace
 
 Result<JobRetryOptions> JobRetryOptions::read(const Value& body) {
-  constexpr std::array<std::string_view, 8> members{"dry_run",      "unknown", "stdin", "attached",
-                                                    "allow_outage", "env",     "nodes", "force"};
+  constexpr std::array<std::string_view, 10> members{
+      "dry_run", "unknown", "stdin", "attached",       "allow_outage",
+      "env",     "nodes",   "force", "keep_available", "ignore_services"};
   if (auto known = check_known_members(body, members); !known) return fail(known.error());
   JobRetryOptions options{.env = body["env"]};
   if (!options.env.is_null() && !options.env.is_object()) return invalid_job("env: expected an object");
@@ -54,7 +59,9 @@ Result<JobRetryOptions> JobRetryOptions::read(const Value& body) {
                                      {"stdin", &options.has_input},
                                      {"attached", &options.is_attached},
                                      {"allow_outage", &options.allows_outage},
-                                     {"force", &options.is_forced}})
+                                     {"force", &options.is_forced},
+                                     {"keep_available", &options.keeps_available},
+                                     {"ignore_services", &options.ignores_services}})
     if (auto valid = read_job_flag(body, member, *flag); !valid) return fail(valid.error());
   if (body["nodes"].is_null()) return options;
   if (auto valid = read_job_texts(body, "nodes", options.among.emplace()); !valid) return fail(valid.error());
@@ -83,6 +90,9 @@ void JobIntake::retry(const std::string& id, const JobRetryOptions& options, Job
                       {"nodes", Value::array()},
                       {"batches", Value::array()},
                       {"left_unknown", left}});
+  if (options.ignores_services && !job->spec.runbook.name.empty() && origin.by->role != Role::admin)
+    return done(fail(Errc::forbidden, "ignore_services: overriding a runbook requires the admin role",
+                     Value{{"reason", "role"}}));
   Result<JobSpec> spec = spec_for_retry(*job, options);
   if (!spec) return done(fail(spec.error()));
   spec->select = selection_of(nodes);

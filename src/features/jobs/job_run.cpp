@@ -61,6 +61,7 @@ void JobRun::start(std::function<void(Result<void>)> saved) {
   feed_->expect_follower(now() + time_for_first_follower);
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)
     if (job_.nodes[i].has_ended() || job_.nodes[i].is_awaited()) changed(i);
+  needs_save_ = true;  // also if no machine may start yet
   mark_due();
   step();
 }
@@ -114,6 +115,7 @@ void JobRun::cancel(bool is_reported) {
 }
 
 void JobRun::tick(const std::set<std::string>& changed_machines) {
+  if (job_.ended_at.empty() || guard_.has_claims()) send_claims();
   if (is_suspended_ || on_first_save_ || !job_.ended_at.empty()) return;
   join_group();
   if (job_.spec.wait_offline && !is_writing_) share();  // its group may be ending
@@ -186,7 +188,7 @@ void JobRun::step() {
   const auto wait = job_.spec.batch_wait;
   if (wait.count() == 0 && !is_writing_)  // else `on_written` steps again, once for all changes until then
     mark_due();
-  else if (wait.count() > 0 && batch_timer_ == 0 && !progress_.due().empty())
+  else if (wait.count() > 0 && batch_timer_ == 0 && !guard_.holds_back() && !progress_.due().empty())
     after(batch_timer_, wait, [this] {
       mark_due();
       flush();
@@ -194,6 +196,7 @@ void JobRun::step() {
   if (progress_.is_over()) {
     job_.end(rfc3339(calls_.loop.clock().wall()));
     job_.spec.env = env_without_values(job_.spec);
+    if (guard_.has_claims()) send_claims();  // releases them
   }
   flush();
 }
@@ -202,8 +205,8 @@ void JobRun::mark_due() {
   std::vector<std::size_t> due = progress_.due();
   std::erase_if(
       due, [this](std::size_t index) { return holds_.contains(index) && now() < holds_[index].next_try; });
-  if (due.empty() || waits_for_client() || (job_.spec.wait_offline && !write_error_.empty())) return;
-  for (const std::size_t index : hold_by_restart_rule(std::move(due))) {
+  if (!due.empty() && (waits_for_client() || (job_.spec.wait_offline && !write_error_.empty()))) due.clear();
+  for (const std::size_t index : hold_for_services(hold_by_restart_rule(std::move(due)))) {
     if (refuse_late_start(index)) continue;
     job_.nodes[index].status = JobNodeStatus::running;
     job_.nodes[index].protocol_level = calls_.protocol_level(job_.nodes[index].id);
@@ -275,7 +278,7 @@ void JobRun::on_end(std::size_t index, CommandEnd end) {
   else if (end.is_busy)
     queue_busy(index, end.error);
   else if (!await_tunnels(index, end))
-    record_end(index, std::move(end));
+    end_after_services(index, std::move(end));
   step();
 }
 
@@ -285,6 +288,8 @@ void JobRun::record_end(std::size_t index, CommandEnd end) {
   node.certainty = end.certainty;
   node.return_code = end.return_code;
   node.duration_ms = end.duration_ms;
+  node.add_warnings(end.warnings);
+  if (end.certainty == Certainty::not_run) node.warnings.clear();
   if (const std::size_t size = end.call.is_null() ? 0 : json::dump(end.call).size();
       size <= std::min(max_call_row, max_call_rows / job_.nodes.size()))
     node.call = std::move(end.call);

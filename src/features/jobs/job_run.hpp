@@ -27,9 +27,12 @@
 #include "jobs/job_text.hpp"
 #include "jobs/remote_command.hpp"
 #include "jobs/restart_rule.hpp"
+#include "jobs/service_guard.hpp"
 #include "jobs/shared_jobs.hpp"
 
 namespace p2p {
+
+class Placements;
 
 class JobRun final : private RemoteCommandListener {
  public:
@@ -45,7 +48,8 @@ class JobRun final : private RemoteCommandListener {
     /// For the restart rule.
     std::function<const JobMachines&()> machines{};
     std::function<RestartingNodes(const std::string& except_job)> restarting{};
-    SharedJobs* shared = nullptr;  ///< required for a job with a `group`
+    SharedJobs* shared = nullptr;               ///< required for a job with a `group`
+    std::function<Placements&()> placements{};  ///< without it, services are not considered
   };
   JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
   JobRun(const JobRun&) = delete;
@@ -137,6 +141,13 @@ class JobRun final : private RemoteCommandListener {
   [[nodiscard]] bool await_tunnels(std::size_t index, const CommandEnd& end);
   void check_tunnels();
 
+  // job_run_services.cpp
+  [[nodiscard]] bool guards_services() const;
+  [[nodiscard]] std::vector<std::size_t> hold_for_services(std::vector<std::size_t> nodes);
+  void send_claims();
+  void take_clearances(const Clearances& clearances);
+  void end_after_services(std::size_t index, CommandEnd end);
+
   // job_run_offline.cpp
   void look_for_absent(const std::set<std::string>& changed_machines);
   void look_for(std::size_t index, bool has_expired);
@@ -169,6 +180,8 @@ class JobRun final : private RemoteCommandListener {
   JobRecord job_;
   JobProgress progress_{job_};
   JobText text_{job_};
+  ServiceGuard guard_{job_, progress_};
+  bool is_claiming_ = false;
   const std::shared_ptr<Journal> journal_ = std::make_shared<Journal>(files_.journal_of(job_.id));
   bool may_append_ = false;
   const JobTraits traits_;

@@ -112,7 +112,7 @@ void JobRun::check_tunnels() {
       held.end.note = missing;
     }
     wait_for_nodes_until_ = now() + RemoteCommand::grace_after_restart;  // for those that are late
-    record_end(index, std::move(held.end));
+    end_after_services(index, std::move(held.end));
   }
 }
 

@@ -60,6 +60,7 @@ class Jobs final : public system_service::NodeJobs {
     ResolveVar resolve_var{};
     std::function<Result<void>(const JobRecord& job)> report_failure{};  ///< repeated until it succeeds
     std::function<ClusterViewPtr()> fleet{};  ///< the view from which `known_nodes` makes its rows
+    std::function<Placements&()> placements{};
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);

@@ -43,14 +43,16 @@ class JobsFeature final : public Feature, public JobSubmitter {
                [&node](const JobRecord& job) {
                  return node.report_failure ? node.report_failure(failure_of(job)) : Result<void>();
                },
-               [&node] { return node.peers.machines(); }},
+               [&node] { return node.peers.machines(); },
+               [&node]() -> Placements& { return *node.placements; }},
               node.facts.node_id, node.home + "/jobs"),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),
                  std::bind_front(&resolve_job_where, std::cref(node)),
                  [&node](const auto& done) { node.refresh_labels ? node.refresh_labels(done) : done(true); },
                  std::bind_front(&RestartChecks::forecast, &detached_.checks()),
-                 std::bind_front(&Runbooks::expand, &runbooks_)}),
+                 std::bind_front(&Runbooks::expand, &runbooks_),
+                 [&node](const auto& done) { node.placements->survey(done); }}),
         runbooks_(node, jobs_) {
     node.jobs = this;
     node.add_routes(job_routes(jobs_, intake_));
@@ -138,6 +140,7 @@ AuditRecord job_end_record(const JobRecord& job) {
   Value outcome{
       {"nodes", job.nodes.size()}, {"ok", document["success_count"]}, {"failed", std::move(failed)}};
   if (unknown.size() > 0) outcome.set("unknown", std::move(unknown));
+  if (const Value* warned = document.find("warning_count")) outcome.set("warnings", *warned);
   if (not_run.size() > 0) outcome.set("not_run", std::move(not_run));
   if (!job.spec.runbook.name.empty()) outcome.set("runbook", job.spec.runbook.name);
   AuditRecord record;

@@ -25,6 +25,7 @@ struct CommandEnd {
   bool is_busy = false;         ///< it has no room for the command now
   bool is_locked = false;       ///< it is busy with something that a restart would interrupt
   Value call{};                 ///< for JobNode::call
+  std::vector<std::string> warnings{};
 };
 
 class RemoteCommandListener {

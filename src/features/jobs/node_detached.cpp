@@ -78,8 +78,9 @@ Reboot::Machine NodeDetached::machine() {
           .stop_patch =
               [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); },
           .kernel_warning = [this] { return node_.kernel_warning(); },
-          .drain_after_moves = [this] { node_.placements->drain_after_moves(); },
-          .moves = [this] { return node_.placements->moves(); }};
+          .drain_after_moves = [this](const auto& options) { node_.placements->drain_after_moves(options); },
+          .moves = [this] { return node_.placements->moves(); },
+          .drain_status = [this] { return node_.placements->drain_status(); }};
 }
 
 /// Whoever sees the end of the patch also sees the new facts.

@@ -47,7 +47,8 @@ Value Reboot::Record::to_value() const {
                {"credential", credential},
                {"patch", patch},
                {"restart", restart},
-               {"patch_read", patch_read}};
+               {"patch_read", patch_read},
+               {"warnings", warnings}};
 }
 
 Reboot::Record Reboot::Record::of(const Value& saved) {
@@ -68,7 +69,8 @@ Reboot::Record Reboot::Record::of(const Value& saved) {
           .credential = saved["credential"],
           .patch = saved["patch"],
           .restart = saved["restart"],
-          .patch_read = unsigned_in(saved["patch_read"])};
+          .patch_read = unsigned_in(saved["patch_read"]),
+          .warnings = saved["warnings"]};
 }
 
 Reboot::Reboot(const Clock& clock, Machine machine, const Value& saved)
@@ -191,7 +193,7 @@ void Reboot::wait_for(const std::string& obstacle) {
   if (clock_.now() >= wait_until_)
     return give_up(fmt::format("gave up after waiting {}: {}; allow more time, or use `jobs retry --force`",
                                rounded_text(time_for_reboot_), obstacle));
-  if (record_.phase == Phase::draining) machine_.set_drained(record_.was_drained || record_.holds_drain);
+  if (record_.phase == Phase::draining) undo_drain();
   record_.phase = Phase::preparing;
   waiting_since_ = clock_.now();
   if (std::exchange(obstacle_, obstacle) != obstacle && record_.output.size() < max_output)
@@ -205,15 +207,49 @@ void Reboot::prepare() {
     record_.limit_ms = elapsed_ms() + time_for_reboot_.count();
     obstacle_.clear();
     record_.was_drained = machine_.is_drained() && !record_.holds_drain;
-    machine_.drain_after_moves ? machine_.drain_after_moves() : machine_.set_drained(true);
-    waiting_since_ = clock_.now();
+    begin_drain();
     enter(Phase::draining, record_.was_drained ? "already drained" : "draining");
   });
+}
+
+void Reboot::begin_drain() {
+  waiting_since_ = clock_.now();
+  if (!machine_.drain_after_moves) return machine_.set_drained(true);
+  machine_.drain_after_moves({RestartOptions::of(record_.restart).policy, time_for_reboot_});
+}
+
+/// An operator's drain that still waits for its copies must not be cut short.
+void Reboot::undo_drain() {
+  if (!record_.was_drained || !machine_.is_drained())
+    machine_.set_drained(record_.was_drained || record_.holds_drain);
+}
+
+/// The wait for copies on other machines has a time limit of its own.
+bool Reboot::may_stop_services() {
+  const Placements::DrainStatus status = machine_.drain_status();
+  if (!status.refusal.empty()) {
+    record_.was_drained = false;
+    give_up(status.refusal);
+  } else if (!machine_.is_drained()) {  // an operator has resumed the node
+    record_.was_drained = false;
+    begin_drain();
+  } else if (status.is_asking) {
+    record_.limit_ms = elapsed_ms() + time_for_reboot_.count();
+    waiting_since_ = clock_.now();
+    if (std::exchange(obstacle_, status.waits_for) != status.waits_for && !obstacle_.empty() &&
+        record_.output.size() < max_output)
+      enter(Phase::draining, "waiting: " + obstacle_);
+  } else {
+    if (!status.warnings.empty() && !record_.was_drained) record_.warnings = string_array(status.warnings);
+    return true;
+  }
+  return false;
 }
 
 void Reboot::drain() {
   if (is_cancelled_ || elapsed_ms() >= record_.limit_ms)
     return give_up("not rebooted: the time limit was reached while the node was draining; raise --timeout");
+  if (!may_stop_services()) return;
   std::string copies;
   for (const Placements::Move& move : machine_.moves()) {
     if (move.is_needed) waiting_since_ = clock_.now();
@@ -316,6 +352,7 @@ void Reboot::end(Value ended, const std::string& line) {
     if (const std::string warning = machine_.kernel_warning(); !warning.empty())
       record_.output += "warning: " + warning + '\n';
   }
+  if (!record_.warnings.is_null()) ended.set("warnings", record_.warnings);
   record_.ended = std::move(ended.set("duration_ms", elapsed_ms()));
   if (!record_.patch.is_null()) unread_until_ = clock_.now() + time_to_read_report;
   enter(Phase::ended, line);
@@ -323,7 +360,7 @@ void Reboot::end(Value ended, const std::string& line) {
 
 /// Before systemd was asked to reboot.
 void Reboot::give_up(const std::string& why) {
-  if (record_.phase != Phase::preparing) machine_.set_drained(record_.was_drained || record_.holds_drain);
+  if (record_.phase != Phase::preparing) undo_drain();
   if (!record_.patch.is_null())
     return end(Value{{"status", is_cancelled_ ? "cancelled" : "failed"},
                      {"error", "patched, but not rebooted: " + (is_cancelled_ ? "cancelled" : why)}});

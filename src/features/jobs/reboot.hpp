@@ -53,8 +53,10 @@ class Reboot {
     std::function<void(const std::string& job, std::uint64_t after, Reply done)> read_patch{};
     std::function<void(const std::string& job)> stop_patch{};
     std::function<std::string()> kernel_warning = [] { return std::string(); };
-    std::function<void()> drain_after_moves{};  ///< as in Placements; null: the node has no copies
+    /// As in Placements; null: the node has no copies.
+    std::function<void(const Placements::DrainOptions&)> drain_after_moves{};
     std::function<std::vector<Placements::Move>()> moves = [] { return std::vector<Placements::Move>(); };
+    std::function<Placements::DrainStatus()> drain_status = [] { return Placements::DrainStatus(); };
   };
 
   /// `saved`: the last record that was saved, or null.
@@ -90,6 +92,7 @@ class Reboot {
     Value ended{}, credential{};
     Value patch{}, restart{};      ///< as in the order
     std::uint64_t patch_read = 0;  ///< the offset in the program's output
+    Value warnings{};              ///< about the outages that the reboot causes
 
     [[nodiscard]] Value to_value() const;
     [[nodiscard]] static Record of(const Value& saved);
@@ -104,6 +107,9 @@ class Reboot {
   void prepare();
   void check_restart(std::function<void(const std::string& warning)> then);
   void wait_for(const std::string& obstacle);
+  void begin_drain();
+  void undo_drain();
+  [[nodiscard]] bool may_stop_services();
   void drain();
   void request_reboot();
   void await_boot();

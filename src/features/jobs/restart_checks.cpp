@@ -74,7 +74,7 @@ void RestartChecks::forecast_own(const Value& question, NodeDone done) {
 
 void RestartChecks::forecast(const JobRecord& plan, Warnings done) {
   const JobTraits traits = traits_of(plan.spec);
-  Value question = RestartOptions{plan.spec.is_forced, plan.spec.waits_for_jobs}.to_value();
+  Value question = RestartOptions::of(plan.spec).to_value();
   question.set("reboot", traits.reboots).set("if_needed", traits.reboots_if_needed_now);
   std::vector<std::string> nodes;
   for (const JobNode& node : plan.nodes)

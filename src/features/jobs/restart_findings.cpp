@@ -11,6 +11,30 @@
 #include "model/value_text.hpp"
 
 namespace p2p {
+namespace {
+
+OutagePolicy outage_policy(bool keeps_available, bool ignores_services) {
+  if (keeps_available) return OutagePolicy::refuse;
+  return ignores_services ? OutagePolicy::ignore : OutagePolicy::avoid;
+}
+
+}  // namespace
+
+Value RestartOptions::to_value() const {
+  Value options{{"force", is_forced}, {"wait_jobs", waits_for_jobs}};
+  if (policy == OutagePolicy::refuse) options.set("keep_available", true);
+  if (policy == OutagePolicy::ignore) options.set("ignore_services", true);
+  return options;
+}
+
+RestartOptions RestartOptions::of(const Value& options) {
+  const auto has = [&](const char* member) { return options[member] == Value(true); };
+  return {has("force"), has("wait_jobs"), outage_policy(has("keep_available"), has("ignore_services"))};
+}
+
+RestartOptions RestartOptions::of(const JobSpec& spec) {
+  return {spec.is_forced, spec.waits_for_jobs, outage_policy(spec.keeps_available, spec.ignores_services)};
+}
 
 std::string RestartVerdict::forecast() const {
   return (kind == Kind::wait ? "would wait: " : kind == Kind::refuse ? "would be refused: " : "") + text;

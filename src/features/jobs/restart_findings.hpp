@@ -8,8 +8,11 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "fleet/reservation.hpp"
 
 namespace p2p {
+
+struct JobSpec;
 
 /// The protocol level from which a machine checks itself before a restart, and can be patched.
 inline constexpr std::int64_t patch_level = 10;
@@ -17,11 +20,11 @@ inline constexpr std::int64_t patch_level = 10;
 /// The parameter `restart` of system.start_command.
 struct RestartOptions {
   bool is_forced = false, waits_for_jobs = false;
+  OutagePolicy policy = OutagePolicy::avoid;
 
-  [[nodiscard]] Value to_value() const { return {{"force", is_forced}, {"wait_jobs", waits_for_jobs}}; }
-  [[nodiscard]] static RestartOptions of(const Value& options) {
-    return {options["force"] == Value(true), options["wait_jobs"] == Value(true)};
-  }
+  [[nodiscard]] Value to_value() const;
+  [[nodiscard]] static RestartOptions of(const Value& options);
+  [[nodiscard]] static RestartOptions of(const JobSpec& spec);
 };
 
 struct RestartVerdict {

@@ -23,6 +23,7 @@ ClusterVars::ClusterVars(NodeContext& node, MachineVars& own)
       table_(node.peers, node.leadership, node.log, node.state, var_table_spec, "vars") {
   node.resolve_var = std::bind_front(&ClusterVars::resolve, this);
   node.secrets_of = std::bind_front(&ClusterVars::secrets_of, this);
+  node.count_missing_vars = std::bind_front(&ClusterVars::count_missing, this);
   node.peers.handle(own_vars_route, [this](const PeerCall& call, NodeDone reply) {
     // In local mode no certificate proves a node's name, and every node reads the file.
     reply(node_.leadership.is_networked() ? serve(call.from.subject, call.body)
@@ -126,6 +127,18 @@ Result<ResolvedVar> ClusterVars::resolve(const std::string& machine, const std::
   const auto chosen = choose_var(own, machine, name, {});
   if (!chosen) return fail(chosen.error());
   return ResolvedVar{name, (*chosen)->value, (*chosen)->is_secret};
+}
+
+std::size_t ClusterVars::count_missing(const std::string& machine, const std::string& service) const {
+  const ClusterViewPtr view = node_.peers.machines();
+  const ClusterMember* const member = view->find(machine);
+  std::set<std::string_view> all, present;
+  for (const VarEntry& entry : table_.snapshot().entries) {
+    if (entry.is_removed || !entry.is_for(service)) continue;
+    all.insert(entry.name);
+    if (member != nullptr && entry.selection.selects({machine, member->labels})) present.insert(entry.name);
+  }
+  return all.size() - present.size();
 }
 
 /// A coordinator holds all of them. A new machine can take the name of one that has been removed.

@@ -33,6 +33,7 @@ class ClusterVars {
 
   [[nodiscard]] std::vector<RuleMachine> machines() const;
   [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name);
+  [[nodiscard]] std::size_t count_missing(const std::string& machine, const std::string& service) const;
   [[nodiscard]] std::vector<std::string> secrets_of(const RuleMachine& machine) const;
   void note_lost(const std::string& machine, const Value& stamps);
   [[nodiscard]] bool is_lost(const std::string& name, const std::string& machine,

@@ -28,7 +28,8 @@ struct KnownCopy {
     starting,  ///< it should become ready without help
     unheard,   ///< its node's report is awaited
     silent,    ///< its node is alive, but does not report
-    unready
+    unready,
+    off  ///< its machine is
   };
   std::string node;
   State state = State::ready;
@@ -37,7 +38,7 @@ struct KnownCopy {
   bool is_unchecked = false;  ///< its node's release does not report its health
 
   [[nodiscard]] bool serves() const noexcept { return state == State::ready && !is_drained; }
-  [[nodiscard]] bool may_serve() const noexcept { return state != State::unready && !is_drained; }
+  [[nodiscard]] bool may_serve() const noexcept { return state < State::unready && !is_drained; }
 };
 
 struct ServiceCopies {

@@ -237,6 +237,8 @@ constexpr RoleRow role_table[] = {
     {"POST", "/notify/receivers/{receiver}/test", "----y-"},
     {"POST", "/notify/mute", "----y-"},
     {"POST", "/notify/unmute", "----y-"},
+    {"POST", "/peer/reservations", "-----y"},
+    {"POST", "/peer/reservations/relayed", "-----y"},
     {"GET", "/peer/runbooks", "-----y"},
     {"POST", "/peer/runbooks", "-----y"},
     {"GET", "/peer/schedules", "-----y"},

@@ -22,6 +22,7 @@ class PatchKind final : public JobKind {
             .coordinator_level = patch_level,
             .worker_level = patch_level,
             .time_to_return = patch.reboot ? patch.reboot_timeout : RemoteCommand::grace_for_detached,
+            .time_for_services = patch.reboot_timeout,
             .away_notice = "waiting for the machine to return"};
   }
 
@@ -43,7 +44,7 @@ class PatchKind final : public JobKind {
     PatchJob& patch = std::get<PatchJob>(spec.work);
     if (patch.preview) {
       patch = {.security = patch.security, .preview = true};
-      spec.is_forced = spec.waits_for_jobs = false;
+      spec.is_forced = spec.waits_for_jobs = spec.keeps_available = spec.ignores_services = false;
     } else {
       spec.batch = spec.batch.value_or(Amount{.number = 10, .percent = true});
       spec.max_failures = spec.max_failures.value_or(Amount{0});

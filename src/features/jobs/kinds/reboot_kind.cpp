@@ -16,6 +16,7 @@ class RebootKind final : public JobKind {
             .reboots_if_needed_now = of(spec).if_needed.value_or(false),
             .completes_batches = true,
             .time_to_return = spec.timeout.value_or(default_timeout),
+            .time_for_services = spec.timeout.value_or(default_timeout),
             .away_notice = "waiting for the machine to return from its reboot",
             .lost_error =
                 "the machine did not return within the time limit after its reboot; check it on its console"};

@@ -208,7 +208,8 @@ class UpgradeKind final : public JobKind {
             .has_rivals = upgrade.action == "install" || upgrade.action == "finish",
             .keeps_latest = upgrade.action == "install",
             .time_to_return = RemoteCommand::grace_for_detached,
-            .time_for_locks = upgrade.timeout};
+            .time_for_locks = upgrade.timeout,
+            .time_for_services = upgrade.timeout + upgrade.healthy_for};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {

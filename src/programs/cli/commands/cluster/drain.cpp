@@ -48,7 +48,14 @@ Result<std::unique_ptr<NodeSession>> open_confirmed(const Invocation& args, CliC
   return session;
 }
 
-std::string drain_path(const std::string& name) { return "/admin/nodes/" + percent_encoded(name) + "/drain"; }
+/// Earlier releases refuse the parameters that they do not know.
+std::string drain_path(const Invocation& args, std::chrono::milliseconds wait) {
+  std::string query = wait.count() > 0 ? fmt::format("&wait={}ms", wait.count()) : "";
+  if (args.has("keep-available")) query += "&keep_available=1";
+  if (args.has("dry-run")) query += "&dry_run=1";
+  if (!query.empty()) query.front() = '?';
+  return "/admin/nodes/" + percent_encoded(args.text("NODE")) + "/drain" + query;
+}
 
 /// How long the contacted node may wait for another node to drain: at most 30 s (the API's limit), and 2 s
 /// less than this command has left, so that the response arrives in time.
@@ -64,20 +71,34 @@ Array copies_in(const Value& row, const char* state) {
   return copies;
 }
 
+bool is_drain_unfinished(const Value& row) {
+  return row["waits_for"].is_string() || !copies_in(row, "moving").empty();
+}
+
+std::string drain_progress(const Value& row) {
+  if (const Value& obstacle = row["waits_for"]; obstacle.is_string())
+    return obstacle == Value("") ? "" : "waiting: " + cell_text(obstacle) + '\n';
+  std::string text;
+  for (const Value& copy : copies_in(row, "moving"))
+    text += "moving the copy of " + cell_text(copy["service"]) + '\n';
+  return text;
+}
+
 /// Drains the node, and waits while its copies move. A resume ends the waiting request, and with it this loop.
-Result<Value> drain_and_move(CliContext& cli, NodeSession& session, const std::string& name,
-                             const std::string& query) {
+Result<Value> drain_and_move(const Invocation& args, CliContext& cli, NodeSession& session,
+                             std::chrono::milliseconds first_wait) {
   P2PClient& client = session.client();
-  Result<Value> row = client.post(drain_path(name) + query, Value::object());
-  if (!row || copies_in(*row, "moving").empty()) return row;
-  for (const Value& copy : copies_in(*row, "moving"))
-    cli.terminal.note("moving the copy of " + cell_text(copy["service"]) + '\n');
-  while (row && !copies_in(*row, "moving").empty()) {
+  const std::string name = args.text("NODE");
+  Result<Value> row = client.post(drain_path(args, first_wait), Value::object());
+  if (!row || !is_drain_unfinished(*row)) return row;
+  for (std::string shown; row && is_drain_unfinished(*row);) {
+    if (const std::string progress = drain_progress(*row); std::exchange(shown, progress) != progress)
+      cli.terminal.note(progress);
     if (!session.has_limit()) client.set_timeout(session.timeout());
     const auto wait = max_remote_wait(client);
     if (wait.count() == 0)
       return fail(Errc::timeout, name + " is still moving its copies; to wait longer, run the command again");
-    row = client.post(fmt::format("{}?wait={}ms", drain_path(name), wait.count()), Value::object());
+    row = client.post(drain_path(args, wait), Value::object());
   }
   if (row && (*row)["state"] != Value("draining"))
     return fail(Errc::conflict, name + " was resumed while its copies were moving");
@@ -87,7 +108,8 @@ Result<Value> drain_and_move(CliContext& cli, NodeSession& session, const std::s
 /// Drains the node once and then only polls its state, so that a node which is resumed or restarted meanwhile
 /// is not drained again. Only the node itself knows how many calls it runs: when another node is contacted,
 /// that one waits for the drain.
-Result<Value> drain_and_wait(CliContext& cli, NodeSession& session, const std::string& name) {
+Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSession& session) {
+  const std::string name = args.text("NODE");
   P2PClient& client = session.client();
   constexpr std::chrono::milliseconds between_looks{200};
   const std::string node = "/cluster/nodes/" + percent_encoded(name);
@@ -95,8 +117,7 @@ Result<Value> drain_and_wait(CliContext& cli, NodeSession& session, const std::s
   if (!known) return known;
   const bool is_contacted_node = (*known)["self"] == Value(true);
   const auto wait = is_contacted_node ? std::chrono::milliseconds(0) : max_remote_wait(client);
-  const std::string query = wait.count() > 0 ? fmt::format("?wait={}ms", wait.count()) : std::string();
-  Result<Value> row = drain_and_move(cli, session, name, query);
+  Result<Value> row = drain_and_move(args, cli, session, wait);
   const Value first = row.value_or(Value());
   if (row && is_contacted_node && calls_of(*row) > 0)
     cli.terminal.note(calls_text(calls_of(*row)) + ", waiting\n");
@@ -111,7 +132,8 @@ Result<Value> drain_and_wait(CliContext& cli, NodeSession& session, const std::s
                                    ':' + cell_text((*row)["port"])}});
     if (!client.wait(between_looks)) return fail(interrupted_error());
     row = client.get(node);
-    if (row && first["copies"].is_array()) row->set("copies", first["copies"]);
+    for (const char* member : {"copies", "warnings"})
+      if (row && first[member].is_array()) row->set(member, first[member]);
   }
   if (row && (*row)["state"] != Value("draining"))
     return fail(Errc::conflict, name +
@@ -120,13 +142,35 @@ Result<Value> drain_and_wait(CliContext& cli, NodeSession& session, const std::s
   return row;
 }
 
+void print_drain_warnings(CliContext& cli, const Value& row) {
+  for (std::size_t i = 0; i < row["warnings"].size(); ++i)
+    cli.terminal.err("warning: " + cell_text(row["warnings"][i]) + '\n');
+}
+
+Result<int> preview_drain(const Invocation& args, CliContext& cli) {
+  const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
+  if (!session) return fail(session.error());
+  const Result<Value> row = (*session)->client().post(drain_path(args, {}), Value::object());
+  if (!row) return fail(with_node_hint((*session)->client(), args.text("NODE"), row.error()));
+  print_drain_warnings(cli, *row);
+  std::string text;
+  for (const Value& loss : (*row)["service_losses"].as_array())
+    if (loss["remaining"] != Value(0)) text += cell_text(loss["text"]) + '\n';
+  return print_node_operation(cli, *row, text + "dry run: nothing was changed");
+}
+
 Result<int> drain_node(const Invocation& args, CliContext& cli) {
+  if (args.has("dry-run")) return preview_drain(args, cli);
   const Result<std::unique_ptr<NodeSession>> session = open_confirmed(args, cli);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
   const std::string name = args.text("NODE");
   const Result<Value> row =
-      args.has("wait") ? drain_and_wait(cli, **session, name) : drain_and_move(cli, **session, name, {});
+      args.has("wait") ? drain_and_wait(args, cli, **session) : drain_and_move(args, cli, **session, {});
+  if (!row && row.error().detail()["reason"] == Value("keep_available")) {
+    cli.terminal.err("error: " + cell_text(row.error().message()) + '\n');
+    return exit_partial;
+  }
   if (!row) return fail(with_node_hint(client, name, row.error()));
   std::string moved;
   for (const Value& copy : copies_in(*row, "moved"))
@@ -137,6 +181,7 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
     cli.terminal.err(fmt::format(
         "warning: the copy of {} cannot move: {}; it gets no calls until it moves or you resume {}\n",
         cell_text(copy["service"]), cell_text(copy["reason"]), name));
+  print_drain_warnings(cli, *row);
   return stuck.empty() ? 0 : exit_partial;
 }
 
@@ -198,12 +243,16 @@ Command drain_command() {
           .purpose = "stop sending new calls to a node and let running calls finish",
           .run = &drain_node,
           .arguments = {acted_node},
-          .options = {{.names = "--wait", .purpose = "wait until the node's running calls have finished"}},
+          .options = {{.names = "--wait", .purpose = "wait until the node's running calls have finished"},
+                      {.names = "--keep-available",
+                       .purpose = "refuse if a deployed service would have no ready copy"},
+                      {.names = "--dry-run", .purpose = "only show which services would lose a ready copy"}},
           .option_sets = request_options | confirmation_options,
-          .examples = {"p2p_admin drain web-1 --wait --timeout 5m"},
+          .examples = {"p2p_admin drain web-1 --wait --timeout 5m", "p2p_admin drain web-1 --keep-available"},
           .description =
               "The node stays drained until you run `resume` or restart it. Services that were deployed with "
-              "--copies N move to other nodes first. Exits with status 7 if a copy cannot move."};
+              "--copies N move to other nodes first. Exits with status 7 if a copy cannot move, or if "
+              "--keep-available refuses."};
 }
 
 Command resume_command() {

@@ -1,0 +1,44 @@
+#include "deploy/kept_options.hpp"
+
+#include "base/json.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr const char* kept_options_file = "deployment-options.json";
+
+Result<Value> read_kept_options(const StateDir& state) {
+  const Result<Secret> text = state.read(kept_options_file);
+  if (!text && text.error().code() == Errc::not_found) return Value::object();
+  return text ? json::parse(text->reveal()) : fail(text.error());
+}
+
+}  // namespace
+
+Result<void> keep_options(const StateDir& state, const DeploymentTable& table) {
+  if (table.may_lack_options) return {};
+  Value options = Value::object();
+  for (const Deployment& deployment : table.deployments)
+    if (deployment.copies && deployment.copies->replace_unhealthy.count() > 0)
+      options.set(deployment.service,
+                  Value{{"replace_unhealthy_ms", deployment.copies->replace_unhealthy.count()}});
+  if (read_kept_options(state).value_or(Value()) == options) return {};
+  return state.write(kept_options_file, json::dump(options));
+}
+
+Result<bool> restore_options(const StateDir& state, DeploymentTable& table) {
+  if (!std::exchange(table.may_lack_options, false)) return false;
+  const Result<Value> options = read_kept_options(state);
+  if (!options)
+    return fail(options.error().code(), std::string(kept_options_file) + ": " + options.error().message());
+  bool has_changed = false;
+  for (Deployment& deployment : table.deployments) {
+    const Value& time = (*options)[deployment.service]["replace_unhealthy_ms"];
+    if (!deployment.copies || time.kind() != Value::Kind::integer) continue;
+    deployment.copies->replace_unhealthy = std::chrono::milliseconds(time.as_int());
+    has_changed = true;
+  }
+  return has_changed;
+}
+
+}  // namespace p2p

@@ -1,0 +1,55 @@
+// Reservations: the writer's list of the machines that planned work is taking down. A claim is checked and recorded in one
+// step, so two claims cannot each count on the other's copy. Work that waits holds no reservation, which rules out deadlocks.
+//
+// Nothing is saved: jobs repeat their claims every second, and a new writer waits for that.
+//
+// Pure. Threads: the caller's.
+#pragma once
+
+#include "deploy/fleet.hpp"
+#include "fleet/availability.hpp"
+#include "fleet/reservation.hpp"
+
+namespace p2p {
+
+class Reservations {
+ public:
+  /// The first outlasts the takeover of a job. The second ends when reports and gossip show the drain.
+  static constexpr std::chrono::seconds job_claim_time{30}, drain_claim_time{10};
+
+  enum class Authority {
+    writer,
+    new_writer,  ///< it may not have heard of all claims yet
+    none         ///< the node that asks decides by itself
+  };
+
+  /// `from`: the node that asks.
+  [[nodiscard]] Clearances decide(const std::string& from, const ReservationRequest& request,
+                                  Availability copies, Authority authority, Instant now);
+  /// Sets FleetNode::claim.
+  void mark(FleetNodes& fleet, Instant now);
+
+ private:
+  struct Entry {
+    std::string job;      // empty: a drain
+    std::string machine;  // the claim's own node
+    bool is_down = false, is_one_batch = false;
+    Instant until{};
+  };
+
+  void expire(Instant now);
+  void record(const ReservationRequest& request, const MachineClaim& claim, bool was_down, Instant now);
+  void drop_safe_services(const ReservationRequest& request, Availability& copies) const;
+  [[nodiscard]] Disruption disruption_of(const ReservationRequest& request, const MachineClaim& claim,
+                                         const Availability& copies) const;
+  void judge(const ReservationRequest& request, const MachineClaim& claim, const Availability& copies,
+             Clearance& clearance) const;
+  [[nodiscard]] Entry work_behind(const ReservationRequest& request, const MachineClaim& claim) const;
+  [[nodiscard]] std::string awaited_work(const std::string& node, const Entry& own) const;
+  [[nodiscard]] Clearance prospect(const ServiceCopies& service, const MachineClaim& claim,
+                                   const Entry& own) const;
+
+  std::multimap<std::string, Entry> entries_;  // by node
+};
+
+}  // namespace p2p

@@ -1,0 +1,123 @@
+#include "deploy/reservations.hpp"
+
+#include <gmock/gmock.h>
+
+#include "deploy/copy_placer.hpp"
+
+namespace p2p {
+namespace {
+
+/// The service shop has a copy on a and on b.
+class ReservedMachines : public testing::Test {
+ protected:
+  using enum Clearance::Verdict;
+  using enum MachineClaim::Kind;
+
+  /// Through the form in which nodes exchange them.
+  Clearances send(const std::string& from, const ReservationRequest& request) {
+    const Clearances decided = reservations_.decide(
+        from, ReservationRequest::read(request.to_value()).value(), copies_, authority_, now_);
+    return read_clearances(clearances_value(decided)).value();
+  }
+  Clearance claim(const std::string& job, const MachineClaim& machine, bool keeps_available = false) {
+    return send(machine.node, {job, {machine}, keeps_available}).at(machine.node);
+  }
+  ServiceCopies& shop() { return copies_.services.at(0); }
+
+  Availability copies_{{{.service = "shop", .copies = {{"a"}, {"b"}}}}};
+  Reservations reservations_;
+  Reservations::Authority authority_ = Reservations::Authority::writer;
+  Instant now_{};
+};
+
+TEST_F(ReservedMachines, the_second_job_or_drain_waits_until_the_first_has_released_its_machine) {
+  EXPECT_EQ(claim("one", {"a", restart}).verdict, granted);
+  EXPECT_EQ(claim("", {"b"}).verdict, wait);
+  EXPECT_EQ(claim("two", {"b", restart}).obstacle,
+            "shop: no ready copy remains without a, b (job one is restarting a)");
+  send("ctl", {"one"});
+  const Clearance later = claim("two", {"b", restart});
+  EXPECT_EQ(later.verdict, granted);
+  EXPECT_THAT(later.warnings, testing::IsEmpty());
+}
+
+TEST_F(ReservedMachines, the_claims_of_a_lost_job_lapse) {
+  claim("one", {"a", restart});
+  now_ += Reservations::job_claim_time;
+  EXPECT_EQ(claim("two", {"b", restart}).verdict, granted);
+}
+
+TEST_F(ReservedMachines, of_two_rebooting_machines_the_one_that_asks_first_goes_first) {
+  EXPECT_EQ(claim("one", {"a", reboot}).verdict, granted);
+  EXPECT_EQ(claim("two", {"b", reboot}).verdict, granted);
+  EXPECT_EQ(claim("", {"b"}).verdict, granted);
+  now_ += Reservations::drain_claim_time;
+  claim("two", {"b", reboot, {}, true});
+  EXPECT_EQ(claim("", {"a"}).verdict, wait);
+}
+
+TEST_F(ReservedMachines, a_single_batch_goes_together_with_a_warning) {
+  const Clearances all = send("ctl", {"one", {{"a", restart}, {"b", restart}}, false, true});
+  EXPECT_EQ(all.at("b").verdict, granted);
+  EXPECT_THAT(all.at("b").warnings, testing::ElementsAre("shop: no ready copy remains without a, b"));
+}
+
+TEST_F(ReservedMachines, a_starting_copy_is_awaited_and_a_broken_one_is_not) {
+  shop().copies[1] = {"b", KnownCopy::State::starting, "it is starting"};
+  EXPECT_EQ(claim("", {"a"}).verdict, wait);
+  shop().copies[1] = {"b", KnownCopy::State::unready, "it is unhealthy"};
+  EXPECT_EQ(claim("", {"a"}, true).verdict, blocked);
+  EXPECT_EQ(claim("", {"b"}, true).verdict, granted);
+  EXPECT_EQ(claim("", {"a"}).warnings.size(), 1U);
+}
+
+TEST_F(ReservedMachines, a_hub_counts_with_its_machines_and_the_only_writer_with_its_leases) {
+  EXPECT_EQ(claim("one", {"hub", reboot, {"a", "b"}}, true).verdict, blocked);
+  shop() = {.service = "shop", .copies = {{"a"}}, .is_exclusive = true};
+  EXPECT_EQ(claim("one", {"ctl", reboot}, true).verdict, granted);
+  copies_.only_writer = "ctl";
+  EXPECT_THAT(claim("one", {"ctl", reboot}, true).obstacle, testing::HasSubstr("shop: is exclusive"));
+}
+
+TEST_F(ReservedMachines, a_new_writer_waits_and_without_one_work_continues_with_a_warning) {
+  authority_ = Reservations::Authority::new_writer;
+  EXPECT_EQ(claim("one", {"a", restart}).verdict, pending);
+  authority_ = Reservations::Authority::none;
+  EXPECT_EQ(claim("one", {"a", restart}, true).verdict, blocked);
+  EXPECT_THAT(claim("one", {"a", restart}).warnings, testing::ElementsAre(testing::HasSubstr("no writer")));
+}
+
+TEST_F(ReservedMachines, every_wait_is_bounded) {
+  constexpr std::chrono::minutes limit{10};
+  ClearanceWait avoiding(OutagePolicy::avoid, limit, now_), refusing(OutagePolicy::refuse, limit, now_);
+  EXPECT_FALSE(avoiding.insists(now_ + limit / 2));
+  EXPECT_FALSE(avoiding.refusal({wait}, now_ + limit));
+  EXPECT_TRUE(avoiding.insists(now_ + limit));
+  EXPECT_FALSE(refusing.refusal({wait}, now_ + limit / 2));
+  EXPECT_TRUE(refusing.refusal({blocked}, now_ + limit / 2 + ClearanceWait::longest_blocked));
+  EXPECT_TRUE(refusing.refusal({wait}, now_ + limit));
+  EXPECT_FALSE(refusing.insists(now_ + limit));
+}
+
+TEST(CopyPlacer, a_writer_that_reaches_none_of_several_nodes_moves_nothing_and_counts_afresh) {
+  FleetNodes fleet;
+  for (const std::string id : {"a", "b", "ctl"})
+    fleet.push_back({.id = id,
+                     .row = Value{{"node_id", id},
+                                  {"status", id == "ctl" ? "alive" : "dead"},
+                                  {"metadata", Value{{"protocol_level", readiness_level}}}}});
+  const DeploymentTable table{
+      .deployments = {
+          {.service = "shop", .package = "1", .select = selector_of_ids({"a"}), .copies = Copies{1}}}};
+  CopyPlacer placer("ctl", [](const auto&...) { return true; });
+  const auto moves_at = [&](int second) {
+    return !placer.advance(table, fleet, Instant(std::chrono::seconds(second))).empty();
+  };
+  EXPECT_FALSE(moves_at(1) || moves_at(100));
+  fleet[1].row.set("status", "alive");
+  EXPECT_FALSE(moves_at(101) || moves_at(130));
+  EXPECT_TRUE(moves_at(131));
+}
+
+}  // namespace
+}  // namespace p2p
