@@ -64,6 +64,11 @@ MEMBERS = """
         return {"nodes": nodes, "users": {way: answer["user"] for way, answer in one.items()}}
 
     @method()
+    async def both(self, selector: str, options: dict, node: str = "") -> list:
+        twins = self.proxy.twin.all(selector, **options)
+        return [answer.node_id for answer in await (twins[node] if node else twins).who()]
+
+    @method()
     async def explain(self) -> dict:
         return await self.proxy.twin.coordinator.who.explain()
 
@@ -355,6 +360,17 @@ class Calls(unittest.TestCase):
         users = answer["users"]
         self.assertEqual({users[way] for way in ("name", "coordinator", "id", "role")}, {"client"})
         self.assertEqual(users["own"], f"service:snake@{first}")
+
+    def test_a_broadcast_calls_only_nodes_that_match_all_selectors(self):
+        first, other = self.first.id, self.other.id
+        for selector in (other, other + "*", "!" + first, "worker", "role:worker"):
+            for select in ({"nodes": ["*"]}, {"role": ["worker", "coordinator"]}, {"among": [first, other]}, {}, None):
+                self.assertEqual(self.first.call("snake/both", {"selector": selector, "options": {"select": select}}), [other])
+            for more in ({"options": {"select": {"nodes": [first]}}}, {"options": {"select": {"among": [first]}}},
+                         {"options": {"target_role": "coordinator"}}, {"options": {}, "node": first}):
+                self.assertEqual(self.first.rpc("snake/both", {"selector": selector, **more}).code, "node_not_found", more)
+        untagged = {"selector": "tag:disk=ssd", "options": {"select": {"nodes": ["*"]}}}
+        self.assertEqual(self.first.rpc("snake/both", untagged).code, "node_not_found")
 
     def test_its_methods_may_be_named_like_members_of_the_base_class(self):
         self.assertEqual(self.first.call("snake/status"), "a word of BaseService")

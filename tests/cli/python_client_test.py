@@ -143,6 +143,14 @@ class Calls(Case):
         self.assertIn(system.worker.ping()["node_id"], ("web-1", "web-2"))
         self.assertEqual([each.result["node_id"] for each in system.all("tag:name=web-1").ping()], ["web-1"])
 
+    def test_the_proxy_calls_only_machines_that_match_all_selectors(self):
+        system = self.cluster.proxy.system
+        for both in (system.all("web-*", node=["ctl", "web-1"]), system.all("web-*", tag="name=web-1"),
+                     system.all("tag:name", tag="name=web-1"), system.all("web-1").all("web-*")):
+            self.assertEqual([each.node for each in both.ping()], ["web-1"])
+        with self.assertRaises(p2p.NodeNotFound):
+            system.all("role:worker", role="coordinator").ping()
+
     def test_a_broadcast_has_a_result_for_a_machine_that_is_off(self):
         results = self.cluster.broadcast("system.ping")
         self.assertEqual({each.node: each.ok for each in results}, {"ctl": True, "web-1": True, "web-2": True, "db-1": False})

@@ -16,6 +16,7 @@ from collections.abc import Callable
 from typing import Any, Generic, TypeVar
 
 from . import calls
+from .selection import SELECTOR_NAMES, common_selectors
 from .session import Session
 from .waiting import Steps
 
@@ -24,9 +25,10 @@ R = TypeVar("R")
 
 class Proxy(Generic[R]):
     def __init__(self, session: Session, drive: Callable[[Steps[Any]], R], names: tuple[str, ...] = (),
-                 options: dict[str, Any] | None = None, is_broadcast: bool = False) -> None:
+                 options: dict[str, Any] | None = None, selectors: tuple[dict[str, Any], ...] = ()) -> None:
         self._session, self._drive, self._names = session, drive, names
-        self._options, self._is_broadcast = options or {}, is_broadcast
+        self._options = options or {}
+        self._selectors = selectors  # not empty for a broadcast
 
     def __getattr__(self, name: str) -> Proxy[R]:
         if name.startswith("_"):
@@ -36,10 +38,10 @@ class Proxy(Generic[R]):
     def __getitem__(self, name: str) -> Proxy[R]:
         if not isinstance(name, str):  # or iterating over a proxy would never end
             raise TypeError("expected the name of a service, a node or a method")
-        return Proxy(self._session, self._drive, (*self._names, name), self._options, self._is_broadcast)
+        return Proxy(self._session, self._drive, (*self._names, name), self._options, self._selectors)
 
-    def _with(self, is_broadcast: bool = False, **options: Any) -> Proxy[R]:
-        return Proxy(self._session, self._drive, self._names, self._options | options, self._is_broadcast or is_broadcast)
+    def _with(self, *selectors: dict[str, Any], **options: Any) -> Proxy[R]:
+        return Proxy(self._session, self._drive, self._names, self._options | options, self._selectors + selectors)
 
     def timeout(self, seconds: float) -> Proxy[R]:
         return self._with(timeout=seconds)
@@ -48,17 +50,25 @@ class Proxy(Generic[R]):
         return self._with(idempotent=True)
 
     def all(self, selector: str | None = None, **options: Any) -> Proxy[R]:
-        """`selector` is a glob such as "web-*", "role:worker" or "tag:disk=ssd". The options are those of `broadcast`."""
+        """`selector` is a glob such as "web-*", "role:worker" or "tag:disk=ssd". The options are those of `broadcast`.
+
+        A machine must match `selector` and all selectors among the options.
+        """
+        selectors = [{name: options.pop(name) for name in list(options) if name in SELECTOR_NAMES}]
         if selector is not None:
             kind, _, value = selector.partition(":")
-            options |= {kind: value} if kind in ("role", "tag") else {"node": selector}
-        return self._with(True, **options)
+            selectors.append({kind: value} if kind in ("role", "tag") else {"node": selector})
+        return self._with(*selectors, **options)
+
+    async def _broadcast(self, method: str, params: dict[str, Any]) -> Any:
+        options: dict[str, Any] = {**self._options, **await common_selectors(self._session, self._selectors)}
+        return await calls.broadcast(self._session, method, params, **options)
 
     def __call__(self, /, **params: Any) -> R:
-        if not 2 <= len(self._names) <= (2 if self._is_broadcast else 3):
+        if not 2 <= len(self._names) <= (2 if self._selectors else 3):
             raise TypeError(f"{'.'.join(self._names)}: expected SERVICE.METHOD, SERVICE.NODE.METHOD or SERVICE.all().METHOD")
         method = f"{self._names[0]}/{self._names[-1]}"
-        if self._is_broadcast:
-            return self._drive(calls.broadcast(self._session, method, params, **self._options))
+        if self._selectors:
+            return self._drive(self._broadcast(method, params))
         target = self._names[1] if len(self._names) == 3 else None
         return self._drive(calls.call(self._session, method, params, target=target, **self._options))

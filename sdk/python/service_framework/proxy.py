@@ -86,10 +86,15 @@ class ServiceMethodProxy(_Names):
         """Selects every live node that runs the service, or those that match `web-*`, `role:worker`, `tag:disk=ssd`.
 
         The options are those of a broadcast over HTTP: `first=1`, `quorum="majority"`, `batch="25%"`, ...
+        With `select={...}`, a node must match that and the selector.
         """
         if not isinstance(selector, (str, type(None))):  # an empty list must not select all nodes
             raise TypeError(f'all(): the selector must be a string such as "web-*", not {type(selector).__name__}')
-        return self._with(options=options, **({"target": selector} if selector else {}))
+        earlier = self._wishes.get("options", {})
+        if "select" in earlier and "select" in options:
+            raise TypeError("all(): select was already given; put all conditions into one")
+        wishes = {**self._wishes, "options": {**earlier, **options}}
+        return self._with(**(_with_target(wishes, selector) if selector else wishes))
 
 
 class MethodCaller(ServiceMethodProxy):
@@ -131,10 +136,18 @@ class MethodCaller(ServiceMethodProxy):
         service, *target, method = self._names
         params: Params = {"service": service, "method": method, "args": arguments, **self._wishes}
         if target:
-            params["target"] = ".".join(target)
+            params = _with_target(params, ".".join(target))
         if (parent := current.get().parent) is not None:
             params["parent"] = parent
         return params
+
+
+def _with_target(params: Params, target: str) -> Params:
+    """The earlier selector of a broadcast still applies."""
+    if "target" in params:
+        within = [*params["options"].get("within", ()), params["target"]]
+        params = {**params, "options": {**params["options"], "within": within}}
+    return {**params, "target": target}
 
 
 async def _ask_all(node: Node, params: Params) -> list[NodeAnswer]:

@@ -92,6 +92,17 @@ Result<void> read_members(Target& target, Value& object, const std::array<Key<Ta
   return {};
 }
 
+/// `select.role` and `target_role` both name roles, and a node must match both.
+Result<void> narrow_roles(NodeSelector& select, std::string_view key, const Value& value) {
+  Result<std::vector<std::string>> roles = parse_texts(key, value);
+  if (!roles || select.roles.empty()) return assign(select.roles, std::move(roles));
+  if (roles->empty()) return {};
+  std::erase_if(select.roles, [&](const std::string& role) { return std::ranges::count(*roles, role) == 0; });
+  if (!select.roles.empty()) return {};
+  return fail(Errc::node_not_found, "target_role and select.role name different roles, so no node matches",
+              Value{{"reason", "no_match"}});
+}
+
 const std::array selector_keys = std::to_array<Key<NodeSelector>>({
     {"nodes",
      [](NodeSelector& to, auto key, Value& value) {
@@ -100,7 +111,7 @@ const std::array selector_keys = std::to_array<Key<NodeSelector>>({
        return read;
      }},
     {"role",
-     [](NodeSelector& to, auto key, Value& value) { return assign(to.roles, parse_texts(key, value)); }},
+     [](NodeSelector& to, auto key, Value& value) { return narrow_roles(to, key, value); }},
     {"tags",
      [](NodeSelector& to, auto key, Value& value) { return assign(to.tags, parse_texts(key, value)); }},
     {"service",
@@ -150,7 +161,7 @@ const std::array option_keys = std::to_array<Key<Options>>({
      }},
     {"select", [](Options& to, auto, Value& value) { return read_members(to.select, value, selector_keys); }},
     {"target_role",
-     [](Options& to, auto key, Value& value) { return assign(to.select.roles, parse_texts(key, value)); }},
+     [](Options& to, auto key, Value& value) { return narrow_roles(to.select, key, value); }},
     {"include_self", [](Options& to, auto key, Value& value) { return assign(to.include_self, parse_flag(key, value)); }},
     {"include_left", [](Options& to, auto key, Value& value) { return assign(to.include_left, parse_flag(key, value)); }},
     {"skip_off", [](Options& to, auto key, Value& value) { return assign(to.skip_off, parse_flag(key, value)); }},

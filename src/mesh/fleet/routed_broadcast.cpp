@@ -1,6 +1,46 @@
 #include "fleet/routed_broadcast.hpp"
 
+#include <algorithm>
+
+#include <p2p/broadcast.hpp>
+
 namespace p2p {
+namespace {
+
+/// Limits `select` to the nodes that also match `text`, which is the selector of a broadcast or the target of a call.
+Result<void> narrow_selection(NodeSelector& select, std::string text, const Value& rows) {
+  if (text.empty() || text == "auto") return {};
+  if (text.contains('=') && !text.starts_with("tag:")) text.insert(0, "tag:");
+  const Result<NodeSelector> read = read_selector(detail::selection({}, text));
+  if (!read) return fail(read.error());
+  const NodeSelector other = read->resolved(rows);
+  std::set<std::string, std::less<>> among;
+  for (const Value& row : rows.as_array()) {
+    const std::string& id = row["node_id"].as_string();
+    const bool matches = text == "local" ? row["self"] == Value(true) : other.matches(row);
+    if (matches && (!select.among || select.among->contains(id))) among.insert(id);
+  }
+  select.among = std::move(among);
+  return {};
+}
+
+/// Services have one more option than HTTP: `within`, further selectors that each node must match.
+Result<BroadcastOptions> read_options_of_service(Value body, const Value& rows) {
+  constexpr std::size_t max_selectors = 16;
+  const Value within = std::as_const(body)["within"];
+  std::erase_if(body.make_object(), [](const Member& member) { return member.first == "within"; });
+  Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
+  if (!options || within.is_null()) return options;
+  const Result<std::vector<std::string>> selectors = read_selector_values("within", within);
+  if (!selectors) return fail(selectors.error());
+  if (selectors->size() > max_selectors)
+    return fail(Errc::invalid_params, "within: expected at most 16 selectors");
+  for (const std::string& text : *selectors)
+    if (auto valid = narrow_selection(options->select, text, rows); !valid) return fail(valid.error());
+  return options;
+}
+
+}  // namespace
 
 RoutedBroadcast::RoutedBroadcast(Sources sources, CallRunner& caller, CallRecord& record,
                                  RemoteCallRequest request)
@@ -31,11 +71,11 @@ Result<void> RoutedBroadcast::start() {
   request_.broadcast_options.set("method", path_);
   if (!request_.call.params.is_null())
     request_.broadcast_options.set("params", std::move(request_.call.params));
-  Result<BroadcastOptions> options = BroadcastOptions::read(std::move(request_.broadcast_options));
+  const Value rows = sources_.nodes();
+  Result<BroadcastOptions> options = read_options_of_service(std::move(request_.broadcast_options), rows);
   if (!options) return fail(std::move(options.error()));
   const CatalogueViewPtr offers = sources_.catalogue();
   if (auto allowed = may_broadcast(*request_.call.caller, offers->describe(path_)); !allowed) return allowed;
-  const Value rows = sources_.nodes();
   ChosenNodes chosen = choose_nodes(*options, rows, request_.call.options.trace);
   if (chosen.ids.empty())
     return fail(

@@ -35,6 +35,20 @@ detail::CallOptions options_in(const Value& params) {
   return options;
 }
 
+/// The options of a broadcast. If they select nodes themselves, `target` narrows that selection.
+Value with_selection(const Value& given, std::string_view service, const std::string& target) {
+  Value options = given.is_object() ? given : Value::object();
+  if (options.find("select") == nullptr) {
+    options.set("select", detail::selection(service, target));
+  } else if (!target.empty()) {
+    Value within = given["within"].is_null() ? Value::array() : given["within"];
+    if (!within.is_array()) within = Array{within};
+    within.push_back(target);
+    options.set("within", std::move(within));
+  }
+  return options;
+}
+
 }  // namespace
 
 struct NestedCall::CallAwaiter {
@@ -82,9 +96,7 @@ NestedCall::NestedCall(CallRunner& home, detail::Runtime& runtime, const Context
   done = &NestedCall::on_complete;
   pending_.wants_items = !is_broadcast && params["stream"] == Value(true);
   wants_outcome_ = params["outcome"] == Value(true);
-  if (is_broadcast) broadcast_options_ = params["options"].is_object() ? params["options"] : Value::object();
-  if (is_broadcast && broadcast_options_.find("select") == nullptr)
-    broadcast_options_.set("select", detail::selection(service_, target_));
+  if (is_broadcast) broadcast_options_ = with_selection(params["options"], service_, target_);
   if (!is_broadcast && params["explain"] == Value(true)) broadcast_options_ = Value{{"explain", true}};
   if (!broadcast_options_.is_null()) pending_.broadcast_options = &broadcast_options_;
   outer_.context.deadline_ns = std::numeric_limits<std::int64_t>::max();

@@ -17,6 +17,7 @@ from .session import Session
 Selector = str | Iterable[str] | Mapping[str, str]
 _MEMBERS = {"node": "nodes", "role": "role", "label": "labels", "where": "where", "tag": "tags", "service": "service",
             "status": "status"}
+SELECTOR_NAMES = frozenset(_MEMBERS)
 _PAGE_ROWS, _MAX_PAGES = 1000, 10_000
 _MAX_RANGE = 4096
 
@@ -160,6 +161,21 @@ def _range_members(term: str) -> list[str]:
 
 async def _matches_any(session: Session, name: str, term: str) -> bool:
     return bool(rows(await session.get(path_of("cluster", "nodes", query=[(name, term), ("limit", 1)])), "nodes"))
+
+
+async def common_selectors(session: Session, groups: Iterable[Mapping[str, Selector]]) -> dict[str, Selector]:
+    """Selectors for the machines that match all groups. A request has each kind only once, so repeated kinds become names."""
+    pairs = [pair for group in groups for pair in group.items()]
+    if len(dict(pairs)) == len(pairs):
+        return dict(pairs)
+    matches = []
+    for name, selector in pairs:
+        selection = Selection({name: selector})
+        await check_selection(session, selection)
+        matches.append({node.id for node in await selected_nodes(session, selection)})
+    if not (names := set.intersection(*matches)):
+        raise NodeNotFound("no node matches", "list the nodes with: p2p_admin nodes")
+    return {"node": sorted(names)}
 
 
 async def check_selection(session: Session, selection: Selection) -> None:
