@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json.hpp"
+#include "bridge/deployed_services.hpp"
 #include "bridge/routed_remote_call.hpp"
 #include "model/rights.hpp"
 #include "registry/node_call.hpp"
@@ -160,7 +161,21 @@ std::string_view CallRouter::target_node_id(std::string_view text) const {
 }
 
 Error CallRouter::correct_missing_name(Error error, const MethodPath& path) const {
-  return p2p::correct_missing_name(std::move(error), *parts_.catalogue(), path);
+  return p2p::correct_missing_name(for_missing_copy(std::move(error), path), *parts_.catalogue(), path);
+}
+
+Error CallRouter::for_missing_copy(Error error, const MethodPath& path) const {
+  if (error.code() != Errc::service_not_found) return error;
+  const CatalogueViewPtr view = parts_.catalogue();
+  // This node's own catalogue lags behind its registry.
+  const auto is_of_others = [](const auto& offer) {
+    return !std::ranges::all_of(*offer.nodes, &CatalogueView::Node::self);
+  };
+  const auto offers = view->services().find(path.service);
+  if (offers == view->services().end() || std::ranges::none_of(offers->second, is_of_others))
+    return is_deployed(path.service) ? no_copy_error(path.service, error) : error;
+  if (view->is_offered_by_others(path.text())) error.with("sent", false);
+  return error;
 }
 
 std::int64_t CallRouter::timeout_ns(const MethodPath& path) const {

@@ -3,7 +3,8 @@
 //
 // A call is retried at most once, on another node, and only when that is safe: the method has certainly not
 // run, or it is idempotent. It is not retried when the caller has named the node, or when the retry budget is
-// used up. The method's own errors are retried only if its service is interchangeable.
+// used up; a call whose copy has just gone needs no budget. The method's own errors are retried only if its service
+// is interchangeable.
 //
 // Threads:  the functions of RemoteRouter: any loop; the rest: the home loop.
 // Lifetime: outlives every call runner.
@@ -43,6 +44,7 @@ class CallRouter final : public RemoteRouter {
     LocalNode self;
     /// Whether other nodes accept the admin role and users' rules in this node's calls.
     bool is_fully_trusted = true;
+    std::function<bool(std::string_view service)> is_deployed{};  ///< any thread
   };
   CallRouter(Parts parts, const std::array<std::uint64_t, 2>& seed)
       : parts_(std::move(parts)), span_ids_(seed) {}
@@ -59,12 +61,18 @@ class CallRouter final : public RemoteRouter {
   [[nodiscard]] std::shared_ptr<OutstandingCall> make_call(CallRunner& caller, CallRecord& record,
                                                            RemoteCallRequest request) override;
 
+  /// Adjusts this node's service_not_found: it becomes `unavailable` if the service is deployed and no other node has
+  /// a copy. If one has, it says that the method has not run, so that the calling node tries there. Any loop.
+  [[nodiscard]] Error for_missing_copy(Error error, const MethodPath& path) const;
   [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, bool is_local);
   [[nodiscard]] NodeMethods& node_methods() noexcept { return node_methods_; }
 
  private:
   friend class RoutedRemoteCall;
 
+  [[nodiscard]] bool is_deployed(std::string_view service) const {
+    return parts_.is_deployed && parts_.is_deployed(service);
+  }
   /// The statistics entry for calls of this method.
   [[nodiscard]] CallStats::MethodId stats_of(const std::string& path, const MethodPath& names);
 

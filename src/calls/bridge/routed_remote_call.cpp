@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json.hpp"
+#include "bridge/deployed_services.hpp"
 #include "model/may_have_run.hpp"
 #include "model/rights.hpp"
 #include "model/service_health.hpp"
@@ -20,6 +21,12 @@ bool has_not_run(const Error& error) { return may_have_run(error) == false; }
 
 /// Whether the error is of the node or the connection, and not of the method.
 bool is_node_failure(const Error& error) { return may_have_run(error).has_value(); }
+
+/// Whether the call was refused because the copy has been stopped or removed, or is about to be.
+bool has_copy_gone(const Error& error) {
+  return has_not_run(error) && (error.code() == Errc::service_not_found || error.code() == Errc::draining ||
+                                is_no_copy_error(error));
+}
 
 bool has_interchangeable_copy(CallRunner& runner, const MethodPath& path) {
   const ServiceEntry* const service = runner.snapshot().find(path.service);
@@ -168,7 +175,7 @@ Error RoutedRemoteCall::error_of_this_node(Error elsewhere) {
   if (rpc.find_public(path) != nullptr)
     return {Errc::unavailable, path_ + " has only just started; try again",
             Value{{"retry_after", 1}, {"sent", false}}};
-  Error here = rpc.check(path, Value::object()).error();
+  Error here = router_.for_missing_copy(rpc.check(path, Value::object()).error(), path);
   const bool only_others_have_the_service = router_.correct_missing_name(here, path).code() != here.code();
   return only_others_have_the_service ? std::move(elsewhere) : std::move(here);
 }
@@ -183,7 +190,12 @@ void RoutedRemoteCall::finish_without_node(Error why) {
   if (why.code() == Errc::node_not_found && (offered || !offered_elsewhere)) {
     Value params = params_.empty() ? Value::object() : json::parse(params_).value_or(Value::object());
     if (auto checked = router_.parts_.rpc.check(path, std::move(params)); !checked)
-      why = std::move(checked.error());
+      why = router_.for_missing_copy(std::move(checked.error()), path);
+  } else if (why.code() == Errc::method_not_found && router_.is_deployed(path.service)) {
+    // The catalogue still lists a node for a moment after it has gone.
+    const bool has_just_gone = offered_elsewhere && target_.kind == Target::Kind::any;
+    if (has_just_gone || !router_.parts_.catalogue()->services().contains(path.service))
+      why = no_copy_error(path.service, why);
   }
   finish_failed(std::move(why));
 }
@@ -222,11 +234,14 @@ bool RoutedRemoteCall::was_deadline_shortened() const {
 
 /// Failures of the own copy open no breaker: it would refuse calls that need no other node.
 void RoutedRemoteCall::report_outcome(const Error* error) {
-  const bool is_of_node = error != nullptr && !is_here() && is_node_failure(*error) &&
+  // Callers can invent methods of a service that has no copy, and each would be remembered.
+  const bool is_unknown = error != nullptr && is_no_copy_error(*error) && target_.kind == Target::Kind::node;
+  const bool is_of_node = error != nullptr && !is_here() && !is_unknown && is_node_failure(*error) &&
                           (error->code() != Errc::timeout || !was_deadline_shortened());
-  const bool had_choice = error == nullptr || (target_.kind != Target::Kind::node &&
-                                               router_.parts_.placement.choose(target_, request_.call.path,
-                                                                               choice_limits(node_)));
+  const bool had_choice =
+      error == nullptr ||
+      (target_.kind != Target::Kind::node && !is_no_copy_error(*error) &&
+       router_.parts_.placement.choose(target_, request_.call.path, choice_limits(node_)));
   router_.parts_.placement.call_ended(
       node_, request_.call.path, {elapsed(), error, is_of_node, reported_failure_, caller_id(), had_choice});
 }
@@ -286,7 +301,8 @@ bool RoutedRemoteCall::may_succeed_on_other_copy(const Error& error) const {
 
 bool RoutedRemoteCall::retry_on_other_node(const Error& error) {
   const bool free_choice = target_.kind != Target::Kind::node;
-  const bool is_retry = !failed_node_.empty() || request_.call.options.is_retry;
+  const bool adds_load = !has_copy_gone(error);
+  const bool is_retry = !failed_node_.empty() || (adds_load && request_.call.options.is_retry);
   if (!free_choice || is_retry || items_came_) return false;
   const bool is_error_of_method = !may_run_twice(error);
   if (is_error_of_method && !may_succeed_on_other_copy(error)) return false;
@@ -296,7 +312,7 @@ bool RoutedRemoteCall::retry_on_other_node(const Error& error) {
   limits.needs_working_copy = is_error_of_method;  // the error of a broken copy would hide this one
   if (!router_.parts_.placement.choose(target_, request_.call.path, limits))
     return false;  // there is no other node
-  if (!router_.budget_.try_take(now)) return false;
+  if (adds_load && !router_.budget_.try_take(now)) return false;
   failed_node_ = node_;
   first_may_have_run_ = !has_not_run(error);
   retry_timer_ = home_.post_at(now + retry_delay, [this] {
@@ -316,7 +332,13 @@ void RoutedRemoteCall::remote_ended(Result<Value> result, std::int64_t age_ns) {
   else
     record_stats(result ? std::nullopt : std::optional(result.error().code()));
   if (result) return finish(std::move(result));
-  if (!retry_on_other_node(result.error())) finish_failed(std::move(result.error().with("node_id", node_)));
+  Error& error = result.error();
+  if (retry_on_other_node(error)) return;
+  const std::string_view service = request_.call.path.service;
+  if (error.code() == Errc::service_not_found && has_not_run(error) && target_.kind != Target::Kind::node &&
+      router_.is_deployed(service))
+    error = no_copy_error(service, error);
+  finish_failed(std::move(error.with("node_id", node_)));
 }
 
 void RoutedRemoteCall::remote_item(Value item) {

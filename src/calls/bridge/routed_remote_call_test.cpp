@@ -176,6 +176,19 @@ TEST_F(RoutedRemoteCallTest, the_retry_budget_limits_retries) {
   node_.runner.fail_all();
 }
 
+TEST_F(RoutedRemoteCallTest, all_calls_that_reach_a_copy_that_has_gone_go_to_another) {
+  std::array<FakeCall, 2 * RetryBudget::min_retries> receivers;
+  for (FakeCall& receiver : receivers) {
+    call(receiver);
+    respond(fail(
+        cluster_.router.for_missing_copy({Errc::service_not_found, "no service shop"}, {"shop", "get"})));
+    pause();
+    ASSERT_EQ(remote_.sent.back().node, "web-2");
+    respond(Value(1));
+    EXPECT_EQ(receiver.response, "ok 1");
+  }
+}
+
 TEST_F(RoutedRemoteCallTest, a_call_waits_up_to_a_second_for_a_catalogue_that_is_being_fetched) {
   cluster_.offer(false);
   placement_.nodes.clear();

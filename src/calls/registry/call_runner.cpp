@@ -466,18 +466,20 @@ std::coroutine_handle<> CallRunner::look_up(CallRecord& record, Instant wait_unt
   detail::PendingCall& call = *record.pending;
   const RegistrySnapshot& snapshot = view_.get();
   const ServiceEntry* entry = snapshot.find(call.service);
-  if (entry == nullptr) [[unlikely]] {
-    if (outstanding_.may_be_offered_remotely(call)) return send_to_node(record);
-    Error missing = no_such_service(snapshot, call.service);
+  const auto fail_missing = [&](Error missing) {
     if (const RemoteRouter* router = remote_router(); router != nullptr)
       missing = router->correct_missing_name(std::move(missing), {call.service, call.method});
     return fail_pending(record, std::move(missing));
+  };
+  if (entry == nullptr) [[unlikely]] {
+    if (outstanding_.may_be_offered_remotely(call)) return send_to_node(record);
+    return fail_missing(no_such_service(snapshot, call.service));
   }
   if (entry->generation == nullptr) [[unlikely]] {
     if (const MethodEntry* held = held_method(record, *entry)) return invoke(record, *held);
     if (entry->holds_calls()) return wait_for_service(record, *entry, wait_until);
     if (outstanding_.may_be_offered_remotely(call)) return send_to_node(record);
-    return fail_pending(record, not_running(*entry));
+    return fail_missing(not_running(*entry));
   }
   const MethodEntry* method = entry->generation->find(call.method);
   if (method == nullptr) [[unlikely]] {

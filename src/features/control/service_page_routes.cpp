@@ -5,6 +5,7 @@
 // the page around it (web/p2p.js). A form gets its `submit` event, but `form-action` lets it send nothing.
 #include "base/digest.hpp"
 #include "base/pool_job.hpp"
+#include "bridge/deployed_services.hpp"
 #include "control/control.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/services_folder.hpp"
@@ -55,12 +56,23 @@ void read_page(ServicePages& pages, std::string_view service, std::string_view p
                 "the service " + std::string(service.substr(0, 64)) + " has no web page on this node"));
 }
 
+/// A deployed service may have a page, even while no copy runs.
+Error missing_page_error(ApiContext& api, std::string_view service, const Error& error) {
+  const RemoteRouter* const router = api.runner.remote_router();
+  if (error.code() != Errc::not_found || router == nullptr ||
+      api.node.catalogue()->services().contains(service))
+    return error;
+  const Error missing = router->correct_missing_name({Errc::service_not_found, ""}, {service, {}});
+  return is_no_copy_error(missing) ? missing : error;
+}
+
 void service_page(ServicePages& pages, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const std::string_view path = request.path_params[1];
   read_page(pages, request.path_params[0], path, false,
-            [&api, &exchange, copy = copy_request(request),
+            [&api, &exchange, copy = copy_request(request), service = std::string(request.path_params[0]),
              name = std::string(page_file_name(path))](const Result<std::string>& file) {
-              if (!file) return respond_error(api, **copy, exchange, file.error());
+              if (!file)
+                return respond_error(api, **copy, exchange, missing_page_error(api, service, file.error()));
               const std::string etag = '"' + hex(as_text(sha256(*file)).substr(0, 8)) + '"';
               respond_file(api, **copy, exchange, {.name = name, .etag = etag, .gzipped = {}, .text = *file},
                            sandbox_headers);

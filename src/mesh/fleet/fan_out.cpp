@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "bridge/deployed_services.hpp"
 #include "model/error_table.hpp"
 #include "model/failure_rule.hpp"
 #include "model/may_have_run.hpp"
@@ -87,7 +88,7 @@ std::string_view outcome_of(const Error& error) {
     case Errc::method_not_found:
     case Errc::service_not_found: return "no_such_method";
     case Errc::cancelled: return "cancelled";
-    default: return "method_failed";
+    default: return is_no_copy_error(error) ? "no_such_method" : "method_failed";
   }
 }
 

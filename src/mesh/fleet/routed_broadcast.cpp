@@ -4,6 +4,8 @@
 
 #include <p2p/broadcast.hpp>
 
+#include "bridge/deployed_services.hpp"
+
 namespace p2p {
 namespace {
 
@@ -77,6 +79,12 @@ Result<void> RoutedBroadcast::start() {
   const CatalogueViewPtr offers = sources_.catalogue();
   if (auto allowed = may_broadcast(*request_.call.caller, offers->describe(path_)); !allowed) return allowed;
   ChosenNodes chosen = choose_nodes(*options, rows, request_.call.options.trace);
+  if (chosen.ids.empty() && options->select.services.size() == 1) {
+    const std::string& service = options->select.services.front();
+    Error missing =
+        caller_.remote_router()->correct_missing_name({Errc::service_not_found, ""}, {service, {}});
+    if (is_no_copy_error(missing) && !offers->services().contains(service)) return fail(std::move(missing));
+  }
   if (chosen.ids.empty())
     return fail(
         or_awaited(Error(Errc::node_not_found, "no node matches the selection for the broadcast of " + path_),

@@ -361,6 +361,7 @@ void NodeCluster::on_cluster_changed(const ClusterViewPtr& view,
 void NodeCluster::on_members_changed(const ClusterViewPtr& view,
                                      const std::vector<gossip::MemberEvent>& events) {
   peer_client_.cluster_changed(hooks_.fleet ? hooks_.fleet() : view);
+  if (hooks_.before_change) hooks_.before_change();
   fetcher_.cluster_changed(view);
   report_moved(*view, events);
   last_view_ = view;

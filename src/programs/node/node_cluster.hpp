@@ -53,7 +53,8 @@ class NodeCluster final : private GossipListener {
     std::function<void(const ClusterViewPtr&, const std::vector<gossip::MemberEvent>&)> changed = {};
     /// The view with the machines of the inventory, so that a request to one that is off is not "no such node".
     std::function<ClusterViewPtr()> fleet = {};
-    std::vector<std::string> seeds = {};  ///< where a coordinator joins; a worker uses join.coordinators
+    std::function<void()> before_change = {};  ///< catalogue() may be about to lose services
+    std::vector<std::string> seeds = {};       ///< where a coordinator joins; a worker uses join.coordinators
     std::function<void(RelayedConnection)> relayed = {};  ///< a hub has brought a connection
   };
 

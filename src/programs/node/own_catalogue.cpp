@@ -219,8 +219,10 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
     return before->second;
   for (const MethodEntry* method : generation->methods())
     if (method->is_public) offer.methods.push_back(offered(*method, called));
-  Result<CatalogueDocumentPtr> document =
-      read_catalogue(with_events(write_catalogue({std::move(offer)}), events));
+  std::string text = with_events(write_catalogue({std::move(offer)}), events);
+  const std::string folder = details_.folder ? details_.folder(name) : std::string();
+  if (!folder.empty() && folder != called) text = with_folder(std::move(text), folder);
+  Result<CatalogueDocumentPtr> document = read_catalogue(text);
   if (document)
     service.document = *std::move(document);
   else if (document.error().code() == Errc::too_large)

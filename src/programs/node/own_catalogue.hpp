@@ -54,6 +54,7 @@ class OwnCatalogue {
     std::function<Value(std::string_view service)> events = {};  ///< {event: method}
     /// Whether a first health check is about to end. Waiting for it, `debounce` at most, saves a second announcement.
     std::function<bool()> awaits_check = {};
+    std::function<std::string(std::string_view service)> folder = {};
   };
   using CountNodes = std::function<std::size_t()>;
   using Text = std::shared_ptr<const std::string>;

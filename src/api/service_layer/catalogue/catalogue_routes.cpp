@@ -147,6 +147,8 @@ MethodPath path_of(const Request& request) { return {request.path_params[0], req
 
 Error missing_method(const ApiContext& api, const Request& request, Error error, const CatalogueView& view) {
   const MethodPath path = path_of(request);
+  if (const RemoteRouter* router = api.runner.remote_router())
+    error = router->correct_missing_name(std::move(error), path);
   return or_awaited(add_offering_nodes(std::move(error), view, path), view.awaited, path.text(),
                     api.clock.now());
 }

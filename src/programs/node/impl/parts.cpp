@@ -208,6 +208,10 @@ void P2PAdminSystem::Parts::make_catalogue() {
   details.unhealthy_reason = [this](std::string_view service) { return health->announced_reason(service); };
   details.awaits_check = [this] { return health->awaits_first_result(); };
   details.events = [this](std::string_view service) { return subscriptions_of(services->find(service)); };
+  details.folder = [this](std::string_view service) {
+    const ServiceSlot* slot = services->find(service);
+    return slot == nullptr ? std::string() : slot->folder;
+  };
   details.timeout_ms = [this](const MethodEntry& method) { return runner->timeout_of(method) / 1'000'000; };
   own_catalogue.emplace(
       methods, loop, log, std::move(details), [this] { return cluster->catalogue()->nodes().size(); },
@@ -220,6 +224,8 @@ void P2PAdminSystem::Parts::make_catalogue() {
   rpc->set_not_found_handler([this](const CallRequest& request, Error error) {
     const bool may_read_cluster = request.caller != nullptr && request.caller->has_scope("read:cluster");
     if (!folder->first_scan_done()) return not_scanned(request.path.text());
+    error = router->for_missing_copy(std::move(error), request.path);
+    if (is_no_copy_error(error)) return error;
     return may_read_cluster ? add_offering_nodes(std::move(error), *cluster->catalogue(), request.path)
                             : error;
   });

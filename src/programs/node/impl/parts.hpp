@@ -21,6 +21,7 @@
 #include "auth/authenticator.hpp"
 #include "auth/request_rates.hpp"
 #include "bridge/call_router.hpp"
+#include "bridge/deployed_services.hpp"
 #include "bridge/service_bridge.hpp"
 #include "cache/invalidation_sender.hpp"
 #include "cache/two_level_cache.hpp"
@@ -127,6 +128,7 @@ struct P2PAdminSystem::Parts {
   std::optional<RPCMethods> rpc;
   std::optional<PeerLinks> links;
   std::optional<LoadBalancer> load_balancer;
+  std::optional<DeployedServices> deployed;
   std::optional<CallRouter> router;
   std::optional<Peers> peers;
   std::optional<Leadership> leadership;
@@ -184,6 +186,8 @@ struct P2PAdminSystem::Parts {
   void cluster_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events);
   void make_catalogue();
   void make_links();
+  void load_deployed_names();
+  void update_deployed_names();
   void prepare_links();
   [[nodiscard]] Result<std::string> prove_identity(const Request& request) const;
   void open_link(ApiContext& http, const Request& request, HttpExchange& exchange);

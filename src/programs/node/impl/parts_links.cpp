@@ -75,6 +75,7 @@ Result<void> P2PAdminSystem::Parts::make_cluster(const Config& config, const Clu
                                    request.instance);
   };
   hooks.changed = std::bind_front(&Parts::cluster_changed, this);
+  hooks.before_change = [this] { update_deployed_names(); };
   hooks.fleet = [this] { return peers->machines(); };
   hooks.moved = [this](const std::string& id) { links->address_changed(id); };
   hooks.verify = std::bind_front(&PeerIdentity::check_proof, &access->identity());
@@ -142,6 +143,11 @@ void P2PAdminSystem::Parts::make_links() {
                                   [this] { return node->known_nodes(); }};
     return std::make_shared<RoutedBroadcast>(std::move(from), caller, record, std::move(request));
   };
+  load_deployed_names();
+  const auto is_deployed = [this](std::string_view service) {
+    if (loop.on_loop()) update_deployed_names();  // the other loops use those of the last second
+    return deployed->contains(service);
+  };
   router.emplace(CallRouter::Parts{loop,
                                    *load_balancer,
                                    *links,
@@ -151,7 +157,8 @@ void P2PAdminSystem::Parts::make_links() {
                                    remote_calls.loop(0),
                                    traces.front(),
                                    {self, facts.role, &tags},
-                                   !is_networked || facts.role == "coordinator"},
+                                   !is_networked || facts.role == "coordinator",
+                                   is_deployed},
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
   context->node_methods = &router->node_methods();
@@ -225,6 +232,24 @@ PeerHealth P2PAdminSystem::Parts::peer_health(const ClusterView& view, std::stri
                     member->status == MemberStatus::left || member->tag("inst") != inst;
   if (gone) return PeerHealth::gone;
   return member->degraded_reasons().starts_with("loop") ? PeerHealth::stalled : PeerHealth::healthy;
+}
+
+void P2PAdminSystem::Parts::load_deployed_names() {
+  const std::string file = node_folder(listen.port) + "/service-names.json";
+  const Result<Secret> saved = state->read(file);
+  deployed.emplace(saved ? saved->reveal() : std::string_view(), [this, file](const std::string& text) {
+    if (const auto written = state->write(file, text); !written)
+      log.warn("Cluster", "service-names.json: the names of deployed services could not be saved: {}",
+               written.error().message());
+  });
+}
+
+void P2PAdminSystem::Parts::update_deployed_names() {
+  if (stopping || cluster == nullptr || !deployed) return;
+  std::vector<std::string> folders;
+  for (const auto& feature : features)
+    std::ranges::move(feature->expected_services(), std::back_inserter(folders));
+  deployed->update(std::move(folders), cluster->catalogue());
 }
 
 }  // namespace p2p

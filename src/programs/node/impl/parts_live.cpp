@@ -230,6 +230,7 @@ void P2PAdminSystem::Parts::tick() {
   health->update();
   live.tick();
   for (const auto& feature : features) feature->tick();
+  update_deployed_names();
   prepare_links();
   services->explain_waits(*node->catalogue());
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
