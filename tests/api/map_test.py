@@ -20,6 +20,13 @@ class Run : public BaseService {
   }
   SERVICE_METHOD(grind_once, (grain, spoilt_at = ""), public = true, role = "viewer", failed_if = "spoilt");
   Task<Flour> grind_once(std::int64_t grain, std::string spoilt_at) { return grind(grain, std::move(spoilt_at)); }
+  SERVICE_METHOD(sift, (jammed_at), public = true, role = "viewer");
+  Task<> sift(std::string jammed_at) {
+    if (jammed_at == node_id()) throw Error(Errc::method_failed, "jammed");
+    co_await sleep(5_ms);
+  }
+  SERVICE_METHOD(sift_too, (jammed_at), public = true, role = "viewer");
+  Task<> sift_too(std::string jammed_at) { return sift(std::move(jammed_at)); }
 
   struct Ground { std::int64_t index; std::string node, error; Value result; };
   SERVICE_METHOD(share, (method, items, ordered = true), public = true, role = "viewer", timeout = 120);
@@ -114,6 +121,24 @@ class Map(ClusterCase):
         first = self.first.call("mill/first", {"count": 200}, timeout=120)
         self.assertEqual(first["sum"], sum(range(200)))
         self.assertLess(first["taken"], 200 + 80, "an endless stream is read only as far as there is room")
+
+    def test_a_broken_copy_is_avoided_until_it_works_again(self):
+        ways = (("mill", "sift"), ("miller", "sift_too"))
+
+        def runs(method):
+            return sum(node.get(f"/methods/mill/{method}").json["statistics"]["calls"] for node in self.nodes)
+
+        def share_of(node, service, method):
+            return [one["node"] for one in self.share(service, [""] * 20, method)].count(node.id)
+
+        for broken, size in ((self.second, 120), (self.first, 3)):  # one long mapping, then many short ones
+            for service, method in ways:
+                before = runs(method)
+                answers = [one for _ in range(120 // size) for one in self.share(service, [broken.id] * size, method)]
+                self.assertIn(sum(bool(one["error"]) for one in answers), range(1, 13), (service, broken.id))
+                self.assertEqual(runs(method) - before, 120, "no item has run twice")
+            for way in ways:
+                until(lambda: share_of(broken, *way) >= 8, f"{way} uses {broken.id} again", 60)
 
     def test_a_lost_node_loses_no_item(self):
         for service in ("mill", "miller"):

@@ -19,6 +19,15 @@ constexpr Duration pause = 1_s;  // without items for a node that took none
 constexpr int patience = 10;     // look-ups without any node until the mapping fails
 constexpr std::size_t most_unread =
     64;  // results that wait to be read or for one before them, beside items that run
+constexpr std::size_t most_unreported = 256;  // calls in one report to the node
+
+/// Tells the node how calls have ended, so that its explanation leaves out broken copies.
+struct ReportCall : ExplainCall {
+  ReportCall(BaseService& caller, const detail::CallNames& names, Value report)
+      : ExplainCall(caller, detail::CallNames(names)) {
+    pending_.arguments = std::move(report);
+  }
+};
 
 /// A method that refuses an item itself throws one of these codes, without `sent`.
 bool has_not_run(const Error& error) {
@@ -106,11 +115,33 @@ struct SharedWork::State {
   }
 
   Task<> look_up() {
-    const Value found = co_await ExplainCall(service, CallNames(names));
+    Value calls{{"ended", std::exchange(unreported, Value::array())},
+                {"more", !feeder || !feeder->task.done()}};
+    const Value found = co_await ReportCall(service, names, std::move(calls));
+    is_expected = found["expected"] == Value(true);
+    update_trials(found);
     nodes.clear();
     for (const Value& row : found["candidates"].as_array()) nodes.push_back(row["node_id"].as_string());
     is_idempotent = is_idempotent || found["idempotent"] == Value(true);
     notify();
+  }
+
+  Task<> report() {
+    try {
+      if (unreported.size() > 0) co_await look_up();
+    } catch (const Error&) {
+      co_return;  // it must not cost a result; `watch` throws an error that lasts
+    }
+  }
+
+  void update_trials(const Value& found) {
+    if (!found["trials"].is_array()) return;
+    for (const Value& node : found["trials"].as_array()) trials.insert(node.as_string());
+    std::erase_if(trials, [&](const std::string& node) {
+      return std::ranges::none_of(found["excluded"].as_array(), [&](const Value& row) {
+        return row["node_id"] == Value(node) && row["reason"] == Value("failing");
+      });
+    });
   }
 
   /// The node with the fewest items; empty when none has room.
@@ -131,6 +162,9 @@ struct SharedWork::State {
       ++unread;
       std::string node = free_node();
       for (; node.empty(); node = free_node()) co_await Change(*this);  // the item may have taken long
+      const auto trial =
+          std::ranges::find_if(trials, [&](const std::string& one) { return running[one] == 0; });
+      if (trial != trials.end()) node = trials.extract(trial).value();
       ++running[node];
       start_item(work(index, std::move(*item), std::move(node)));
     }
@@ -170,13 +204,19 @@ struct SharedWork::State {
     ItemAnswer answer{.index = index, .node_id = node, .result = {}, .error = {}};
     Call call(service, CallNames{names.service, names.method, node}, std::move(arguments), options);
     std::expected<Value, Error> result = co_await call.outcome();
+    std::string outcome = call.reported_failure() ? "failed" : "ok";
     if (result) {
       answer.success = !call.reported_failure();
       answer.result = *std::move(result);
       if (!answer.success) answer.error.emplace(Errc::method_failed, path() + " reported a failure");
     } else {
+      outcome = errc_name(result.error().code());
       answer.error = std::move(result.error());
     }
+    unreported.push_back(Value{{"node_id", node}, {"outcome", outcome}});
+    // A failure or a trial is reported before its node has room again, since that decides whether it gets more.
+    if (!answer.success || std::ranges::count(nodes, node) == 0 || unreported.size() >= most_unreported)
+      co_await report();
     --running[node];
     notify();
     co_return answer;
@@ -201,6 +241,9 @@ struct SharedWork::State {
   std::vector<std::string> nodes;
   std::map<std::string, std::size_t> running;  // items by node
   std::set<std::string> paused;
+  std::set<std::string> trials;               // skipped nodes that get one item
+  Value unreported = Value::array();          // calls that have ended
+  bool is_expected = false;                   // there is no node, but one may follow
   std::map<std::size_t, ItemAnswer> answers;  // not yet read
   std::size_t unread = 0, position = 0;       // items whose result was not read; results read
   std::vector<Waiting*> waiting;
@@ -224,6 +267,9 @@ Task<std::optional<ItemAnswer>> SharedWork::next() {
     state.context.waiting = nullptr;
     state.context.listener = nullptr;
     co_await state.look_up();
+    if (state.is_expected)
+      throw Error(Errc::unavailable, "no copy can run " + state.path() + " at the moment; try again",
+                  Value{{"retry_after", 1}, {"sent", false}});
     if (state.nodes.empty()) throw Error(Errc::method_not_found, "no node offers " + state.path());
     state.feeder.emplace(state, state.feed()).start();
     state.watcher.emplace(state, state.watch()).start();
@@ -240,6 +286,7 @@ Task<std::optional<ItemAnswer>> SharedWork::next() {
     }
     if (state.watcher->task.done()) state.watcher->task.handle().promise().take();  // throws
     if (state.feeder->task.done() && state.unread == 0) {
+      co_await state.report();
       state.feeder->task.handle().promise().take();  // throws what the items have thrown
       co_return std::nullopt;
     }

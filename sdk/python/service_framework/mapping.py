@@ -10,7 +10,8 @@ A dict has the arguments by name; anything else is the only argument. Options:
     ordered=True    results in the order of the items; with False each as soon as it is there
 
 Nodes that join get items, and those that leave no more. An item that fails is given to other nodes, three in all, if the
-method is idempotent, if the call says `.idempotent()`, or if it has not run.
+method is idempotent, if the call says `.idempotent()`, or if it has not run. The node is told how the calls have ended, and
+leaves out broken copies as it does for other calls.
 
 Errors: those of an item are in its ItemAnswer. RpcError is raised when no node offers the method.
 Lifetime: the end of the iteration cancels what still runs. After a `break` that is when Python closes the generator; with
@@ -21,6 +22,7 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import contextlib
 import dataclasses
 from typing import Any, AsyncIterator, Awaitable, Callable, Collection, Coroutine
 
@@ -31,6 +33,8 @@ LOOK_UP_AFTER = 1.0  # seconds until the nodes are looked up again
 PAUSE = 1.0  # seconds without items for a node that took none
 PATIENCE = 10.0  # seconds without any node before the mapping fails
 MOST_UNREAD = 64  # results that wait for the reader or for one before them, beside the items that run
+MOST_UNREPORTED = 256  # calls in one report to the node
+ERROR_NAMES = {code.value: code.name for code in Errc}
 # Another node would respond the same.
 FINAL = (Errc.invalid_request, Errc.invalid_params, Errc.unauthenticated, Errc.forbidden, Errc.too_large)
 NOT_RUN = (Errc.overloaded, Errc.draining)
@@ -52,7 +56,7 @@ class Mapping:
         self,
         name: str,
         call: Callable[[str, Any], Awaitable[dict[str, Any]]],
-        explain: Callable[[], Awaitable[dict[str, Any]]],
+        explain: Callable[..., Awaitable[dict[str, Any]]],
         per_node: int,
         idempotent: bool,
     ) -> None:
@@ -63,6 +67,9 @@ class Mapping:
         self._per_node = per_node
         self._idempotent = idempotent
         self._nodes: list[str] = []
+        self._trials: list[str] = []  # skipped nodes that get one item
+        self._ended: list[dict[str, str]] = []  # calls that were not yet reported
+        self._has_more = True  # items
         self._running: collections.Counter[str] = collections.Counter()  # items by node
         self._paused: dict[str, float] = {}  # until then, by node
         self._answers: dict[int, ItemAnswer] = {}  # not yet read
@@ -72,7 +79,9 @@ class Mapping:
         self._changed = asyncio.Event()
 
     async def results(self, items: Any, ordered: bool) -> AsyncIterator[ItemAnswer]:
-        await self._look_up()
+        if (await self._look_up()).get("expected"):
+            message = f"no copy can run {self._name} at the moment; try again"
+            raise RpcError(Errc.unavailable, message, {"retry_after": 1, "sent": False})
         if not self._nodes:
             raise RpcError(Errc.method_not_found, f"no node offers {self._name}")
         self._feeder = self._start(self._feed(items))
@@ -89,6 +98,7 @@ class Mapping:
                 elif self._fault:
                     raise self._fault
                 elif self._feeder.done() and not self._unread:
+                    await self._report()
                     self._feeder.result()  # raises what `items` has raised
                     return
                 else:
@@ -107,10 +117,14 @@ class Mapping:
             try:
                 item = await source.__anext__()
             except StopAsyncIteration:
+                self._has_more = False
                 return
             self._unread += 1
             while not (node := self._free_node()):  # it may have taken long
                 await self._change()
+            if trial := next((each for each in self._trials if not self._running[each]), None):
+                self._trials.remove(trial)
+                node = trial
             self._running[node] += 1
             self._start(self._work(index, item, node))
             index += 1
@@ -143,19 +157,28 @@ class Mapping:
     # ---- one item
 
     async def _run(self, index: int, item: Any, node: str) -> ItemAnswer:
+        """A failure or a trial is reported before its node has room again, since that decides whether it gets more."""
         try:
-            answer = await self._call(node, item)
-        except RpcError as error:
-            return ItemAnswer(index, node, False, None, error)
-        except (TypeError, ValueError) as error:  # the item cannot be sent
-            return ItemAnswer(index, node, False, None, RpcError(Errc.invalid_params, str(error)))
+            answer, outcome = await self._answer(index, item, node)
+            self._ended.append({"node_id": node, "outcome": outcome})
+            if not answer.success or node not in self._nodes or len(self._ended) >= MOST_UNREPORTED:
+                await self._report()
+            return answer
         finally:
             self._running[node] -= 1
             self._notify()
+
+    async def _answer(self, index: int, item: Any, node: str) -> tuple[ItemAnswer, str]:
+        try:
+            answer = await self._call(node, item)
+        except RpcError as error:
+            return ItemAnswer(index, node, False, None, error), ERROR_NAMES.get(error.code, "failed")
+        except (TypeError, ValueError) as error:  # the item cannot be sent
+            return ItemAnswer(index, node, False, None, RpcError(Errc.invalid_params, str(error))), "invalid_params"
         if answer["outcome"] == "ok":
-            return ItemAnswer(index, node, True, answer["result"], None)
+            return ItemAnswer(index, node, True, answer["result"], None), "ok"
         failure = RpcError(Errc.method_failed, f"{self._name} reported a failure")
-        return ItemAnswer(index, node, False, answer["result"], failure)
+        return ItemAnswer(index, node, False, answer["result"], failure), "failed"
 
     def _may_repeat(self, answer: ItemAnswer) -> bool:
         if answer.error is None or answer.error.code in FINAL:
@@ -164,11 +187,20 @@ class Mapping:
 
     # ---- nodes
 
-    async def _look_up(self) -> None:
-        found = await self._explain()
+    async def _report(self) -> None:
+        if self._ended:
+            with contextlib.suppress(RpcError):  # it must not cost a result; `_watch` raises an error that lasts
+                await self._look_up()
+
+    async def _look_up(self) -> dict[str, Any]:
+        ended, self._ended = self._ended, []
+        found = await self._explain(ended=ended, more=self._has_more)
+        failing = [row["node_id"] for row in found.get("excluded", ()) if row["reason"] == "failing"]
+        self._trials = [node for node in failing if node in self._trials or node in found.get("trials", ())]
         self._nodes = [row["node_id"] for row in found["candidates"]]
         self._idempotent = self._idempotent or found.get("idempotent", False)
         self._notify()
+        return found
 
     def _free_node(self, tried: Collection[str] = ()) -> str | None:
         """The one with the fewest items."""

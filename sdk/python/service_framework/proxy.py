@@ -130,7 +130,7 @@ class MethodCaller(ServiceMethodProxy):
             return await self._node.request("call", there._params(arguments))
 
         idempotent = self._wishes.get("idempotent", False)
-        return Mapping(f"{service}/{method}", call, self.explain, per_node, idempotent).results(items, ordered)
+        return Mapping(f"{service}/{method}", call, self._with(explain=True), per_node, idempotent).results(items, ordered)
 
     def _params(self, arguments: Any) -> Params:
         service, *target, method = self._names

@@ -25,7 +25,7 @@ class Cluster:
             self.running -= 1
         return {"result": result, "outcome": "failed" if result == "bad" else "ok"}
 
-    async def explain(self):
+    async def explain(self, **report):
         return {"candidates": [{"node_id": node} for node in self.nodes]}
 
     def map(self, items, ordered=True, per_node=2, idempotent=False):

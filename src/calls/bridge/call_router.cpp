@@ -5,11 +5,30 @@
 #include "base/json.hpp"
 #include "bridge/deployed_services.hpp"
 #include "bridge/routed_remote_call.hpp"
+#include "model/error_table.hpp"
 #include "model/rights.hpp"
+#include "model/service_health.hpp"
 #include "registry/node_call.hpp"
 
 namespace p2p {
 namespace {
+
+Result<MappingReport> read_mapping_report(const Value& params) {
+  constexpr std::size_t max_ended = 1000;
+  const Value& ended = params["ended"];
+  if (!ended.is_array() || ended.size() > max_ended)
+    return fail(Errc::invalid_params, "ended: expected a list of at most 1000 calls");
+  MappingReport report{.has_more = params["more"] == Value(true)};
+  for (const Value& call : ended.as_array()) {
+    if (!call["node_id"].is_string() || !call["outcome"].is_string())
+      return fail(Errc::invalid_params, "ended: expected node_id and outcome for each call");
+    const std::string& outcome = call["outcome"].as_string();
+    const std::optional<Errc> error = errc_of_name(outcome);
+    report.ended.push_back(
+        {call["node_id"].as_string(), outcome == "ok", error && counts_against_copy(*error)});
+  }
+  return report;
+}
 
 /// Tells a service which node would get a call (`proxy["x"]["m"].explain()`).
 class RoutedExplain final : public RoutedCall {
@@ -21,6 +40,7 @@ class RoutedExplain final : public RoutedCall {
         service_(request.call.path.service),
         method_(request.call.path.method),
         target_(request.call.target),
+        params_(json::dump(request.call.params)),
         runs_here_(caller.has_method(request.call.path)) {
     const OfferedMethod* method = view.describe(path());
     is_idempotent_ = method != nullptr && method->policy.idempotent;
@@ -38,15 +58,19 @@ class RoutedExplain final : public RoutedCall {
       const MethodPath path{service_, method_};
       const Result<Target> target = Target::parse(target_);
       if (!target) return finish(fail(target.error()));
-      Value document = as_value(router_.explain(*target, path, runs_here_), path, target_);
-      document.set("idempotent", is_idempotent_);
+      const Value report = json::parse(params_).value_or(Value());
+      Result<Value> document =
+          report["ended"].is_null()
+              ? Result<Value>(as_value(router_.explain(*target, path, runs_here_), path, target_))
+              : router_.advise_mapping(*target, path, runs_here_, report);
+      if (document) document->set("idempotent", is_idempotent_);
       finish(std::move(document));
     });
   }
   void stop(Stop) override { finish(Value()); }
 
   CallRouter& router_;
-  const std::string service_, method_, target_;
+  const std::string service_, method_, target_, params_;
   const bool runs_here_;  // whether the caller's own node runs the method
   bool is_idempotent_ = false;
 };
@@ -153,6 +177,25 @@ Explanation CallRouter::explain(const Target& target, const MethodPath& path, bo
                            (parts_.is_fully_trusted || own->role != Role::admin) &&
                            own->generation->has_failed_recently(parts_.home.clock().coarse_now());
   return parts_.placement.explain(target, path, is_balanced ? OwnCopy::preferred : OwnCopy::always);
+}
+
+Result<Value> CallRouter::advise_mapping(const Target& target, const MethodPath& path, bool is_local,
+                                         const Value& report) {
+  const Result<MappingReport> read = read_mapping_report(report);
+  if (!read) return fail(read.error());
+  const MappingAdvice advice = parts_.advise_mapping(target, path, is_local, *read);
+  Value document = as_value(advice.nodes, path, {});
+  document.set("trials", Array(advice.trials.begin(), advice.trials.end()));
+  if (!advice.nodes.candidates.empty()) return document;
+  const CatalogueViewPtr view = parts_.catalogue();
+  const auto has_copy = [](const Explanation::Excluded& node) {
+    return node.reason != "kind" && node.reason != "dead" && node.reason != "no_such_method";
+  };
+  document.set("expected", std::ranges::any_of(advice.nodes.excluded, has_copy) ||
+                               (target.kind == Target::Kind::any && view->describe(path.text()) != nullptr) ||
+                               (!view->services().contains(path.service) && is_deployed(path.service)) ||
+                               !view->awaited.reason(path.text(), parts_.home.clock().now()).empty());
+  return document;
 }
 
 std::string_view CallRouter::target_node_id(std::string_view text) const {

@@ -17,6 +17,7 @@
 
 #include "base/executor.hpp"
 #include "bridge/catalogue_view.hpp"
+#include "bridge/mapping_report.hpp"
 #include "bridge/node_methods.hpp"
 #include "bridge/placement.hpp"
 #include "bridge/remote_caller.hpp"
@@ -45,6 +46,8 @@ class CallRouter final : public RemoteRouter {
     /// Whether other nodes accept the admin role and users' rules in this node's calls.
     bool is_fully_trusted = true;
     std::function<bool(std::string_view service)> is_deployed{};  ///< any thread
+    std::function<MappingAdvice(const Target&, const MethodPath&, bool is_local, const MappingReport&)>
+        advise_mapping{};
   };
   CallRouter(Parts parts, const std::array<std::uint64_t, 2>& seed)
       : parts_(std::move(parts)), span_ids_(seed) {}
@@ -65,6 +68,9 @@ class CallRouter final : public RemoteRouter {
   /// a copy. If one has, it says that the method has not run, so that the calling node tries there. Any loop.
   [[nodiscard]] Error for_missing_copy(Error error, const MethodPath& path) const;
   [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, bool is_local);
+  /// The explanation for `map`, which sends `report`.
+  [[nodiscard]] Result<Value> advise_mapping(const Target& target, const MethodPath& path, bool is_local,
+                                             const Value& report);
   [[nodiscard]] NodeMethods& node_methods() noexcept { return node_methods_; }
 
  private:

@@ -30,6 +30,7 @@
 
 #include "base/clock.hpp"
 #include "bridge/catalogue_view.hpp"
+#include "bridge/mapping_report.hpp"
 #include "bridge/placement.hpp"
 #include "cluster/cluster_view.hpp"
 #include "cluster/success_rate.hpp"
@@ -56,6 +57,10 @@ class LoadBalancer final : public Placement {
   void call_started(std::string_view node) override;
   void call_ended(std::string_view node, const MethodPath& path, const EndedCall& outcome) override;
   [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, OwnCopy own) override;
+
+  /// Counts the calls of a mapping, and says which copies get its next items. This node's copy is one like any other.
+  [[nodiscard]] MappingAdvice advise_mapping(const Target& target, const MethodPath& path, bool is_local,
+                                             const MappingReport& report);
 
   /// That node has loaded the service again, so its failures no longer count.
   void forget_failures(std::string_view node, std::string_view service);
@@ -104,6 +109,7 @@ class LoadBalancer final : public Placement {
   };
 
   void refresh();
+  void record_mapping(const MethodPath& path, const MappingReport& report, bool had_choice);
   void add_candidate(Explanation& all, const ClusterMember& member) const;
   [[nodiscard]] const CandidateNodes& candidates_for(const Target& target, const MethodPath& path);
   [[nodiscard]] CandidateNodes find_candidates(const Target& target, const std::string& path);

@@ -25,6 +25,8 @@ class SuccessRate {
   void ended_undecided(Instant now) noexcept;
   /// Call it for each call that the copy could get. True: this call is its trial.
   [[nodiscard]] bool take_trial(double best, Instant now) noexcept;
+  /// Calls for which `take_trial` was not asked.
+  void count_calls(std::uint64_t calls) noexcept { calls_since_ += calls; }
 
   [[nodiscard]] double value() const noexcept { return value_; }
   [[nodiscard]] static bool is_skipped(double rate, double best) noexcept { return 3 * rate < 2 * best; }

@@ -158,7 +158,8 @@ void P2PAdminSystem::Parts::make_links() {
                                    traces.front(),
                                    {self, facts.role, &tags},
                                    !is_networked || facts.role == "coordinator",
-                                   is_deployed},
+                                   is_deployed,
+                                   std::bind_front(&LoadBalancer::advise_mapping, &*load_balancer)},
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
   context->node_methods = &router->node_methods();
