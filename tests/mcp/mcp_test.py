@@ -491,6 +491,8 @@ class Jobs(ClusterCase):
             plan = self.works("plan_job", **{kind: work})
             self.assertEqual((plan["kind"], plan["batches"]), (kind, [[self.node.id]]))
         self.works("plan_job", reboot={}, force=True)
+        for option in ("keep_available", "ignore_services"):
+            self.assertTrue(self.works("plan_job", reboot={}, **{option: True})[option])
         self.works("plan_job", patch={"reboot": True}, wait_jobs=True)
         self.fails("dry_run: unknown", "plan_job", command=touch, dry_run=False)
         self.fails("runs nothing", "plan_job", upgrade={"packages": ["a" * 64], "check": True})

@@ -38,6 +38,8 @@ class Placements {
 
   /// Whether any service is deployed.
   [[nodiscard]] virtual bool has_services() const { return false; }
+  /// Asks nobody. A copy whose node has not reported since `fresh_from` is `unheard`.
+  [[nodiscard]] virtual Availability availability(Instant /*fresh_from*/) const { return {}; }
   /// Asks the nodes about their copies, which takes a few seconds if one does not respond. Without services, `done` runs
   /// inside the call.
   virtual void survey(std::move_only_function<void(const Availability&)> done) { done({}); }

@@ -362,14 +362,18 @@ void AccessControl::add_rule(const User& user, Rule rule, Done done) {
          });
 }
 
-void AccessControl::remove_rule(const std::string& id, Done done) {
-  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
-  Value result = Value::object();
+Result<Value> AccessControl::find_rule(const std::string& id) const {
   const AccessTablePtr table = parts_.table.snapshot();
   for (const User& user : table->users)
     if (const auto rule = std::ranges::find(user.rules, id, &Rule::id); rule != user.rules.end())
-      result.set("rule", describe_rule(user, *rule, *parts_.peers.machines()));
-  revoke([&id](AccessTable& next) { return next.remove_rule(id); }, std::move(result), std::move(done));
+      return Value{{"rule", describe_rule(user, *rule, *parts_.peers.machines())}};
+  return fail(Errc::not_found, "no rule " + id);
+}
+
+void AccessControl::remove_rule(const std::string& id, Done done) {
+  if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
+  revoke([&id](AccessTable& next) { return next.remove_rule(id); }, find_rule(id).value_or(Value::object()),
+         std::move(done));
 }
 
 /// Only access tokens are revoked by the beginning of their id.

@@ -65,6 +65,8 @@ class AccessControl {
   [[nodiscard]] AccessTablePtr table() const { return parts_.table.snapshot(); }
   /// Gives `rule`, which has been checked, its id.
   void add_rule(const User& user, Rule rule, Done done);
+  /// {"rule"}, as in the result of `remove_rule`.
+  [[nodiscard]] Result<Value> find_rule(const std::string& id) const;
   /// Also ends the work that the rule has allowed.
   void remove_rule(const std::string& id, Done done);
   /// Ends tokens before they expire.

@@ -4,6 +4,7 @@
 #include "access/change_outcome.hpp"
 #include "access/login_guard.hpp"
 #include "feature/job_spec.hpp"
+#include "feature/service_impact.hpp"
 #include "fleet/hub_loss.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_start.hpp"
@@ -65,33 +66,58 @@ void add_user(AccessControl* control, ApiContext& api, const Request& request, H
          });
 }
 
+Result<Value> preview_user_removal(const AccessControl& access, const std::string& name) {
+  if (access.table()->find_user(name) == nullptr) return fail(Errc::not_found, "no user " + name);
+  return with_confirmations({{"name", name}}, {});
+}
+
 void remove_user(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
                  HttpExchange& exchange) {
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
   const std::string name(request.path_params[0].substr(0, 64));
-  run_recorded(control, api, request, exchange, "user.remove", name,
-               [&](AccessControl& access, NodeDone done) {
-                 access.remove_user(name, request.http.local_peer != nullptr,
-                                    [schedules = node.jobs->schedules_of(name),
-                                     done = std::move(done)](Result<Value> removed) mutable {
-                                      if (removed && !schedules.empty())
-                                        removed->set("schedules", Array(schedules.begin(), schedules.end()));
-                                      done(std::move(removed));
-                                    });
-               });
+  const auto revokes = [name](const ServiceCopies& service) {
+    return service.credential && service.credential->subject == name;
+  };
+  const auto remove = [&node, control, name, is_dry_run = options->is_dry_run,
+                       is_local = request.http.local_peer != nullptr](const ServiceImpact&, NodeDone done) {
+    if (is_dry_run) return done(preview_user_removal(*control, name));
+    control->remove_user(
+        name, is_local,
+        [schedules = node.jobs->schedules_of(name), done = std::move(done)](Result<Value> removed) mutable {
+          if (removed && !schedules.empty())
+            removed->set("schedules", Array(schedules.begin(), schedules.end()));
+          done(std::move(removed));
+        });
+  };
+  const Start start = [&](AccessControl&, NodeDone done) {
+    assess_impact(node, {.change = {.revokes = revokes}, .options = *options}, std::move(done), remove);
+  };
+  if (options->is_dry_run && control != nullptr) return start(*control, responder(api, request, exchange));
+  run_recorded(control, api, request, exchange, "user.remove", name, start);
 }
 
 void revoke_tokens(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
   change(control, api, request, exchange, "token.revoke", "subject", &AccessControl::revoke_tokens);
 }
 
-void remove_node(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+void remove_node(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+                 HttpExchange& exchange) {
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
   const std::string id(request.path_params[0].substr(0, 64));
   run_recorded(control, api, request, exchange, "node.remove", id, [&](AccessControl& access, NodeDone done) {
     const HubLoss loss = HubLoss::of({id}, *access.table(), *api.node.peers().machines());
-    access.remove_node(id, [loss, done = std::move(done)](Result<Value> removed) mutable {
-      if (removed) loss.add_to(*removed);
-      done(std::move(removed));
-    });
+    ImpactQuestion question{.change = {.stopped = {id}}, .options = *options, .is_urgent = true};
+    question.change.stopped.insert(loss.stranded.begin(), loss.stranded.end());
+    assess_impact(node, std::move(question), std::move(done),
+                  [&access, id, loss](const ServiceImpact&, NodeDone changed) {
+                    access.remove_node(id,
+                                       [loss, changed = std::move(changed)](Result<Value> removed) mutable {
+                                         if (removed) loss.add_to(*removed);
+                                         changed(std::move(removed));
+                                       });
+                  });
   });
 }
 
@@ -137,7 +163,7 @@ std::vector<Route> access_routes(const NodeContext& node, AccessControl* control
                .example = R"({"name": "alice", "role": "operator"})", .response = "UserCredential",
                .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "DELETE", .pattern = "/admin/users/{name}", .handler = std::bind_front(&remove_user, std::cref(node), control),
-       .policy = policies::manage_access, .needs_writer = true,
+       .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true,
        .doc = {.id = "deleteUser", .tag = "Access",
                .summary = "Remove a user and revoke their tokens on all nodes",
                .parameters = {{"name", "user_name"}}, .response = "AccessChange",
@@ -152,8 +178,8 @@ std::vector<Route> access_routes(const NodeContext& node, AccessControl* control
                  "subject": {"type": "string"}}})",
                .example = R"({"subject": "alice"})", .response = "AccessChange",
                .errors = {Errc::invalid_params, Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
-      {.verb = "POST", .pattern = "/admin/nodes/{id}/remove", .handler = bound(&remove_node, control),
-       .policy = policies::manage_nodes, .needs_writer = true, .accepts_idempotency_key = true,
+      {.verb = "POST", .pattern = "/admin/nodes/{id}/remove", .handler = std::bind_front(&remove_node, std::cref(node), control),
+       .policy = policies::manage_nodes, .query = {"keep_available"}, .needs_writer = true, .accepts_idempotency_key = true,
        .doc = {.id = "removeNode", .tag = "Access", .summary = "Revoke the certificate of a node",
                .description = "The node can rejoin only with a new join token.", .response = "AccessChange",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},

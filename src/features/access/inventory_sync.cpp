@@ -461,7 +461,7 @@ LabelNotary InventorySync::notary() const {
               }};
 }
 
-Result<Array> InventorySync::change_labels(const LabelChange& change) {
+Result<Array> InventorySync::change_labels(const LabelChange& change, bool is_dry_run) {
   observe();
   Inventory next = inventory_;
   Array rows;
@@ -486,10 +486,12 @@ Result<Array> InventorySync::change_labels(const LabelChange& change) {
                                   "certificate, and could use these labels; to revoke both "
                                   "machines: p2p_admin forget {0} --remove",
                                   name));
+    if (is_dry_run) continue;
     // Also without a change: a machine that is off may hold labels that a restore has lost.
     if (auto set = next.set_labels(name, std::move(labels), parts_.clock.wall()); !set)
       return fail(set.error());
   }
+  if (is_dry_run) return rows;
   if (auto saved = commit(std::move(next)); !saved) return fail(saved.error());
   announce_when_due();
   return rows;

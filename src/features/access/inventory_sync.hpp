@@ -126,7 +126,7 @@ class InventorySync {
   [[nodiscard]] Result<void> drop(const std::string& name, Machine::State state);
   /// Returns {"node_id", "labels", "changed", "warning"?} for each machine. node_not_found; invalid_params for too many
   /// labels.
-  [[nodiscard]] Result<Array> change_labels(const LabelChange& change);
+  [[nodiscard]] Result<Array> change_labels(const LabelChange& change, bool is_dry_run = false);
   /// Signs all labels again, with the current CA.
   [[nodiscard]] Result<void> sign_labels_again();
   /// The response to the request of a worker.

@@ -11,6 +11,7 @@
 
 #include "access/change_outcome.hpp"
 #include "access/rule_texts.hpp"
+#include "feature/service_impact.hpp"
 #include "fleet/fan_out.hpp"
 #include "model/protocol_level.hpp"
 #include "service_layer/audit_start.hpp"
@@ -117,6 +118,34 @@ void add_secret_changes(const NodeContext& node, const ClusterView& earlier, Val
   if (!lost.empty()) row.set("secrets_to_replace", std::move(lost));
 }
 
+void apply_labels(NodeContext& node, InventorySync& inventory, const LabelChange& change, bool is_dry_run,
+                  NodeDone done) {
+  if (auto allowed = node.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  const ClusterViewPtr earlier = node.peers.machines();
+  Result<Array> rows = inventory.change_labels(change, is_dry_run);
+  if (!rows) return done(fail(std::move(rows.error())));
+  for (Value& row : *rows) add_secret_changes(node, *earlier, row);
+  if (!is_dry_run) return confirm_labels(node, inventory, *std::move(rows), std::move(done));
+  for (Value& row : *rows) row.set("confirmed", false);
+  done(Value{{"nodes", *std::move(rows)}});
+}
+
+void assess_labels(NodeContext& node, InventorySync& inventory, const LabelChange& change,
+                   const ImpactOptions& options, NodeDone done) {
+  const Result<Array> rows = inventory.change_labels(change, /*is_dry_run=*/true);
+  if (!rows) return done(fail(rows.error()));
+  // A label can carry rights and secrets.
+  ImpactQuestion question{.options = options, .is_urgent = true};
+  const ClusterViewPtr machines = node.peers.machines();
+  for (const Value& row : *rows)
+    if (const ClusterMember* const machine = machines->find(row["node_id"].as_string()))
+      question.change.relabelled[machine->id] = node.view.row_of(*machine).set("labels", row["labels"]);
+  assess_impact(node, std::move(question), std::move(done),
+                [&node, &inventory, change, options](const ServiceImpact&, NodeDone changed) {
+                  apply_labels(node, inventory, change, options.is_dry_run, std::move(changed));
+                });
+}
+
 void change_labels(NodeContext& node, InventorySync* inventory, ApiContext& api, const Request& request,
                    HttpExchange& exchange) {
   if (inventory == nullptr) return respond_error(api, request, exchange, no_labels());
@@ -125,6 +154,10 @@ void change_labels(NodeContext& node, InventorySync* inventory, ApiContext& api,
   const Result<Value> body = read_body(api, request);
   const Result<LabelChange> change = body ? read_label_change(*body) : fail(body.error());
   if (!change) return respond_error(api, request, exchange, change.error());
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
+  if (options->is_dry_run)
+    return assess_labels(node, *inventory, *change, *options, responder(api, request, exchange));
   const std::string object = change->nodes.size() == 1 ? change->nodes.begin()->substr(0, 64)
                                                        : fmt::format("{} nodes", change->nodes.size());
   if (!is_start_recorded(api, request, exchange, "node.label", object)) return;
@@ -134,11 +167,7 @@ void change_labels(NodeContext& node, InventorySync* inventory, ApiContext& api,
                    respond = responder(api, request, exchange)](Result<Value> result) {
     node.audit.record_outcome(event, with_change_outcome(std::move(result)), respond);
   };
-  const ClusterViewPtr earlier = node.peers.machines();
-  Result<Array> rows = inventory->change_labels(*change);
-  if (!rows) return done(fail(std::move(rows.error())));
-  for (Value& row : *rows) add_secret_changes(node, *earlier, row);
-  confirm_labels(node, *inventory, *std::move(rows), std::move(done));
+  assess_labels(node, *inventory, *change, *options, std::move(done));
 }
 
 }  // namespace
@@ -152,7 +181,7 @@ void add_label_routes(NodeContext& node, InventorySync* inventory) {
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/admin/labels", .handler = std::bind_front(&change_labels, std::ref(node), inventory),
-       .policy = policies::manage_nodes, .needs_writer = true,
+       .policy = policies::manage_nodes, .query = {"dry_run", "keep_available"}, .needs_writer = true,
        .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
                .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
                               "them. `GET /cluster/nodes` shows the labels.",
@@ -161,7 +190,9 @@ void add_label_routes(NodeContext& node, InventorySync* inventory) {
                  "set": {"type": "object", "additionalProperties": {"type": "string"}},
                  "remove": {"type": "array", "items": {"type": "string"}, "description": "Keys"}}})",
                .example = R"({"nodes": ["web-3"], "set": {"env": "prod"}, "remove": ["team"]})",
-               .response = R"({"type": "object", "required": ["nodes"], "properties": {"nodes": {"type": "array",
+               .response = R"({"type": "object", "required": ["nodes"], "properties": {"dry_run": {"type": "boolean"},
+                 "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
+                 "nodes": {"type": "array",
                  "items": {"type": "object", "required": ["node_id", "labels", "changed", "confirmed"], "properties": {
                  "node_id": {"type": "string"}, "labels": {"type": "object", "additionalProperties": {"type": "string"}},
                  "changed": {"type": "boolean"},
@@ -170,7 +201,7 @@ void add_label_routes(NodeContext& node, InventorySync* inventory) {
                  "warning": {"type": "string", "description": "Why another machine could use these labels"},
                  "confirmed": {"type": "boolean", "description": "Whether the machine itself has stored its labels"},
                  "reason": {"type": "string", "description": "Why it has not confirmed"}}}}}})",
-               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::unavailable, Errc::audit_unavailable}}},
+               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
   });
   // clang-format on
 }

@@ -5,6 +5,7 @@
 
 #include "access/access.hpp"
 #include "access/rule_texts.hpp"
+#include "feature/service_impact.hpp"
 #include "fleet/hub_loss.hpp"
 #include "service_layer/api_context.hpp"
 
@@ -25,6 +26,8 @@ std::string leaving_records_text(const std::string& id, bool has_copy) {
 
 void plan_removal(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
                   HttpExchange& exchange) {
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
   const Result<Value> body = read_body(api, request);
   if (!body) return respond_error(api, request, exchange, body.error());
   const Value& names = (*body)["nodes"];
@@ -33,13 +36,16 @@ void plan_removal(const NodeContext& node, AccessControl* control, ApiContext& a
     return respond_error(api, request, exchange,
                          Error(Errc::invalid_params, fmt::format("nodes: expected a list of at most {} names",
                                                                  Inventory::max_machines)));
+  std::set<std::string> nodes;
+  for (const Value& name : names.as_array()) nodes.insert(name.as_string());
+  ImpactQuestion question{.change = {.stopped = nodes}, .options = *options, .is_urgent = true};
   Value plan = Value::object(), records = Value::array();
   if (control != nullptr) {  // in local mode, all records stay on this machine
     const AccessTablePtr table = control->table();
     const ClusterViewPtr machines = api.node.peers().machines();
-    std::set<std::string> nodes;
-    for (const Value& name : names.as_array()) nodes.insert(name.as_string());
-    HubLoss::of(nodes, *table, *machines).add_to(plan);
+    const HubLoss loss = HubLoss::of(nodes, *table, *machines);
+    loss.add_to(plan);
+    question.change.stopped.insert(loss.stranded.begin(), loss.stranded.end());
     if (node.facts.role == "worker")
       plan.set("secrets_unknown", true);
     else if (Array secrets = secrets_on(node, {nodes.begin(), nodes.end()}); !secrets.empty())
@@ -50,7 +56,9 @@ void plan_removal(const NodeContext& node, AccessControl* control, ApiContext& a
                                 {"message", leaving_records_text(id, table->is_coordinator(id) &&
                                                                          table->coordinators().size() > 1)}});
   }
-  respond_json(api, request, exchange, plan.set("records", std::move(records)));
+  plan.set("records", std::move(records));
+  assess_impact(node, std::move(question), responder(api, request, exchange),
+                [plan = std::move(plan)](const ServiceImpact&, NodeDone done) { done(plan); });
 }
 
 }  // namespace
@@ -59,19 +67,20 @@ std::vector<Route> removal_routes(const NodeContext& node, AccessControl* contro
   // clang-format off
   return {
       {.verb = "POST", .pattern = "/admin/removal-plan", .handler = std::bind_front(&plan_removal, std::cref(node), control),
-       .policy = policies::manage_nodes,
-       .doc = {.id = "planRemoval", .tag = "Access", .summary = "Show which hubs and records would leave with some machines",
+       .policy = policies::manage_nodes, .query = {"keep_available"},
+       .doc = {.id = "planRemoval", .tag = "Access", .summary = "Show which services, hubs and records would leave with some machines",
                .description = "Changes nothing.",
                .body = R"({"type": "object", "required": ["nodes"],
                  "properties": {"nodes": {"type": "array", "items": {"type": "string"}}}})",
                .example = R"({"nodes": ["dmz1"]})",
                .response = R"({"type": "object", "required": ["records"], "properties": {
                  "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
+                 "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
                  "secrets_unknown": {"type": "boolean"},
                  "secrets_to_replace": {"type": "array", "items": {"type": "string"}},
                  "records": {"type": "array", "items": {"type": "object",
                  "properties": {"node_id": {"type": "string"}, "message": {"type": "string"}}}}}})",
-               .errors = {Errc::invalid_params}}},
+               .errors = {Errc::invalid_params, Errc::conflict}}},
   };
   // clang-format on
 }

@@ -11,6 +11,7 @@
 #include "access/rule_texts.hpp"
 #include "bridge/node_selector.hpp"
 #include "feature/job_spec.hpp"
+#include "feature/service_impact.hpp"
 #include "fleet/broadcast.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_start.hpp"
@@ -169,12 +170,34 @@ void add_rule(const NodeContext& node, AccessControl* control, ApiContext& api, 
                     });
 }
 
-void remove_rule(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
+/// Whether no other rule remains of those that have allowed the deployment.
+bool depends_on_rule(const AccessTablePtr& table, const std::string& id, const ServiceCopies& service) {
+  if (!service.credential) return false;
+  const std::vector<std::string>& used = service.credential->rules;
+  const User* const user = table->find_user(service.credential->subject);
+  const auto remains = [&](const Rule& rule) {
+    return rule.id != id && std::ranges::count(used, rule.id) > 0;
+  };
+  return user != nullptr && std::ranges::count(used, id) > 0 && std::ranges::none_of(user->rules, remains);
+}
+
+void remove_rule(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+                 HttpExchange& exchange) {
   if (control == nullptr) return respond_error(api, request, exchange, no_users());
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
   const std::string id(request.path_params[0].substr(0, 64));
+  const ImpactQuestion question{
+      .change = {.revokes = std::bind_front(&depends_on_rule, control->table(), id)}, .options = *options};
+  if (options->is_dry_run)
+    return assess_impact(
+        node, question, responder(api, request, exchange),
+        [control, id](const ServiceImpact&, NodeDone done) { done(control->find_rule(id)); });
   if (!is_start_recorded(api, request, exchange, "rule.remove", id)) return;
-  control->remove_rule(
-      id, recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.remove", id)));
+  assess_impact(
+      node, question,
+      recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.remove", id)),
+      [control, id](const ServiceImpact&, NodeDone done) { control->remove_rule(id, std::move(done)); });
 }
 
 // ---------------------------------------------------------------- can
@@ -274,7 +297,8 @@ constexpr std::string_view rule_list_schema = R"({"type": "object", "required": 
     "warnings": {"type": "array", "items": {"type": "string"}}}}}}})";
 constexpr std::string_view rule_change_schema = R"({"type": "object", "required": ["rule"], "properties": {
   "rule": {"type": "object", "description": "As in the list of rules"}, "added": {"type": "boolean"},
-  "expiry_changed": {"type": "boolean"},
+  "expiry_changed": {"type": "boolean"}, "dry_run": {"type": "boolean"},
+  "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
   "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})";
 
 }  // namespace
@@ -302,8 +326,8 @@ std::vector<Route> rule_routes(const NodeContext& node, AccessControl* control) 
                .response = rule_change_schema,
                .errors = {Errc::invalid_params, Errc::not_found, Errc::conflict, Errc::unavailable,
                           Errc::audit_unavailable}}},
-      {.verb = "DELETE", .pattern = "/admin/rules/{id}", .handler = bound(&remove_rule, control),
-       .policy = policies::manage_access, .needs_writer = true,
+      {.verb = "DELETE", .pattern = "/admin/rules/{id}", .handler = std::bind_front(&remove_rule, std::cref(node), control),
+       .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true,
        .doc = {.id = "removeRule", .tag = "Access", .summary = "Remove a rule and stop the running calls, jobs and sessions that it allowed",
                .parameters = {{"id", "rule_id"}}, .response = rule_change_schema,
                .errors = {Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},

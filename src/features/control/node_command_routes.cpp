@@ -1,6 +1,7 @@
 // The commands on a node of the cluster: drain it, resume it, forget it; and /peer/drain, by which another
 // node forwards them. The response is sent when the audit record is on disk.
 #include "control/control.hpp"
+#include "feature/service_impact.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/audit_start.hpp"
 
@@ -43,15 +44,11 @@ void run_for_user(NodeCommands& commands, ApiContext& api, const Request& reques
 void drain(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
-  NodeCommandRequest command_request{.command = NodeCommand::drain};
-  for (const auto& [name, flag] : {std::pair{"keep_available", &command_request.keeps_available},
-                                   {"dry_run", &command_request.is_dry_run}}) {
-    const std::string_view given = query->get(name);
-    *flag = given == "1" || given == "true";
-    if (query->has(name) && !*flag && given != "0" && given != "false")
-      return respond_error(api, request, exchange,
-                           Error(Errc::invalid_request, std::string(name) + ": expected 1 or 0"));
-  }
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
+  NodeCommandRequest command_request{.command = NodeCommand::drain,
+                                     .keeps_available = options->keeps_available,
+                                     .is_dry_run = options->is_dry_run};
   if (query->has("wait")) {
     const auto wait = read_duration(query->get("wait"));
     if (!wait || std::chrono::nanoseconds(*wait) > longest_wait)

@@ -2,8 +2,10 @@
 // nodes that match. Other nodes get them through /peer/service, signed by this node, and record them as well.
 // The response is sent when the audit record is on disk.
 #include <algorithm>
+#include <array>
 
 #include "control/control.hpp"
+#include "feature/service_impact.hpp"
 #include "hosting/service_actions.hpp"
 #include "service_layer/lists/node_filter.hpp"
 
@@ -15,6 +17,7 @@ constexpr PeerRoute command_route{.verb = "POST",
                                   .pattern = "/peer/service",
                                   .scope = "admin:services",
                                   .timeout = std::chrono::minutes(4)};  // the service may be compiled there
+constexpr std::array<std::string_view, 2> impact_parameters{"dry_run", "keep_available"};
 
 std::string audit_action_of(ServiceAction action) { return "service." + std::string(action_name(action)); }
 
@@ -36,7 +39,7 @@ void run_here(NodeContext& node, ServiceAction action, const AuditEvent& event, 
 
 /// Responds with a row for each node, like a broadcast.
 void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& event,
-                  std::vector<std::string> nodes, const Responder& respond) {
+                  std::vector<std::string> nodes, NodeDone respond) {
   const std::string& self = node.facts.node_id;
   const bool is_forwarded = std::ranges::any_of(nodes, [&](const std::string& id) { return id != self; });
   if (auto allowed = node.leadership.check_may_order(); !allowed && is_forwarded)
@@ -50,13 +53,43 @@ void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& eve
     node.peers.request(command_route, {.node = id, .body = order, .purpose = "service " + event.object},
                        std::move(done));
   };
-  fan_out(node.loop, std::move(nodes), Peers::request_rules, run, [respond](std::vector<FanOutRow> rows) {
-    Value results = Value::array();
-    for (FanOutRow& row : rows) results.push_back(row.take_value());
-    respond(Value{{"results", std::move(results)},
-                  {"success_count", std::ranges::count_if(rows, &FanOutRow::ok)},
-                  {"total_count", rows.size()}});
-  });
+  fan_out(node.loop, std::move(nodes), Peers::request_rules, run,
+          [respond = std::move(respond)](std::vector<FanOutRow> rows) mutable {
+            Value results = Value::array();
+            for (FanOutRow& row : rows) results.push_back(row.take_value());
+            respond(Value{{"results", std::move(results)},
+                          {"success_count", std::ranges::count_if(rows, &FanOutRow::ok)},
+                          {"total_count", rows.size()}});
+          });
+}
+
+using RunCommand = std::function<void(NodeDone)>;
+
+void disable_service(NodeContext& node, const AuditEvent& event, const std::vector<std::string>& ids,
+                     const ImpactOptions& options, const RunCommand& run, const Responder& respond) {
+  ImpactQuestion question{
+      .change = {.stopped = {ids.begin(), ids.end()}, .service = event.object},
+      .options = options,
+      .remark = "a disabled copy is not replaced; start it again with `p2p_admin service enable`"};
+  const auto record_refusal = [&node, event, options, respond](Result<Value> result) {
+    if (result || options.is_dry_run || result.error().detail()["reason"] != Value("keep_available"))
+      return respond(std::move(result));
+    node.audit.record_outcome(event, std::move(result), respond);
+  };
+  assess_impact(node, std::move(question), record_refusal,
+                [options, run](const ServiceImpact&, NodeDone done) {
+                  if (options.is_dry_run) return done(Value::object());
+                  run(std::move(done));
+                });
+}
+
+std::vector<std::string> filtered_node_ids(const NodeContext& node, NodeFilter& filter) {
+  filter.resolve(node.view);
+  std::vector<std::string> ids;
+  const Value rows = node.view.known_nodes();
+  for (const Value& row : rows.as_array())
+    if (filter.matches(row)) ids.push_back(row["node_id"].as_string());
+  return ids;
 }
 
 template <ServiceAction Action>
@@ -69,13 +102,16 @@ void run_command(NodeContext& node, ApiContext& api, const Request& request, Htt
   if (!filter) return respond_error(api, request, exchange, filter.error());
   const AuditEvent event =
       make_audit_event(request, audit_action_of(Action), std::string(request.path_params[0].substr(0, 128)));
-  if (request.http.query.empty()) return run_here(node, Action, event, responder(api, request, exchange));
-  filter->resolve(api.node);
-  std::vector<std::string> ids;
-  const Value rows = api.node.known_nodes();
-  for (const Value& row : rows.as_array())
-    if (filter->matches(row)) ids.push_back(row["node_id"].as_string());
-  run_on_nodes(node, Action, event, std::move(ids), responder(api, request, exchange));
+  const bool is_here = query->canonical_text(impact_parameters).empty();
+  const std::vector<std::string> ids =
+      is_here ? std::vector{node.facts.node_id} : filtered_node_ids(node, *filter);
+  const RunCommand run = [&node, event, is_here, ids](NodeDone done) {
+    if (is_here) return run_here(node, Action, event, std::move(done));
+    run_on_nodes(node, Action, event, ids, std::move(done));
+  };
+  if (Action != ServiceAction::disable) return run(responder(api, request, exchange));
+  if (const auto options = ImpactOptions::read(api, request, exchange))
+    disable_service(node, event, ids, *options, run, responder(api, request, exchange));
 }
 
 void run_for_peer(NodeContext& node, const PeerCall& call, NodeDone reply) {
@@ -96,6 +132,8 @@ void run_for_peer(NodeContext& node, const PeerCall& call, NodeDone reply) {
 void add_service_command_routes(NodeContext& node) {
   node.peers.handle(command_route, std::bind_front(&run_for_peer, std::ref(node)));
   const std::vector<std::string_view> command_query{"node", "role", "tag", "service", "status"};
+  std::vector<std::string_view> disable_query = command_query;
+  disable_query.insert(disable_query.end(), impact_parameters.begin(), impact_parameters.end());
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/admin/services/{name}/reload",
@@ -118,7 +156,7 @@ void add_service_command_routes(NodeContext& node) {
                .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/services/{name}/disable",
        .handler = bound(&run_command<ServiceAction::disable>, node), .policy = policies::control_services,
-       .query = command_query, .accepts_idempotency_key = true,
+       .query = disable_query, .accepts_idempotency_key = true,
        .doc = {.id = "disableService", .tag = "Administration",
                .summary = "Stop a service until it is enabled", .response = "ServiceCommandResult",
                .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},

@@ -56,6 +56,9 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
     for (const FleetNode& node : fleet) {
       if (holds_copy(deployment, node)) {
         service.copies.push_back(known_copy(deployment, node, fresh_from));
+        if (const ServiceReport* const report = node.report(deployment.service);
+            report != nullptr && !report->name.empty())
+          service.names.insert(report->name);
       } else if (service.can_move && deployment.candidates().matches(node.row) &&
                  may_place(deployment, node.id)) {
         if (can_take_copy(node))

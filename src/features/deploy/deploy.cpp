@@ -49,6 +49,7 @@ ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return loaded;
+  if (slot->service != name) loaded.name = slot->service;
   const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
                     slot->order == ServiceSlot::Order::run;
   const bool is_stopped = slot->order == ServiceSlot::Order::disable;

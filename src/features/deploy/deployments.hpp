@@ -69,6 +69,7 @@ class Deployments final : public Placements {
     keeper_.set_store_problem(folder, why);
   }
   [[nodiscard]] bool has_services() const override;
+  [[nodiscard]] Availability availability(Instant fresh_from) const override;
   void survey(std::move_only_function<void(const Availability&)> done) override;
   void reserve(const ReservationRequest& request, std::function<void(const Clearances&)> done) override {
     link_.send(request, std::move(done));
@@ -123,7 +124,6 @@ class Deployments final : public Placements {
   void poll(const std::set<std::string>& nodes, Job done);
   void restore_dropped_options();
 
-  [[nodiscard]] Availability availability(Instant fresh_from) const;
   void decide_claims(const std::string& from, const ReservationRequest& request, ReservationLink::Done done);
   Drain& begin_drain(const DrainOptions& options);
   void set_drained(bool is_drained);

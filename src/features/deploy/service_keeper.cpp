@@ -222,6 +222,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   if (report.state == ServiceState::starting && report.error.empty()) report.error = loaded.waits;
   if (report.state == ServiceState::running && service.healthy_since != Instant{})
     report.healthy_for = std::chrono::duration_cast<std::chrono::milliseconds>(now - service.healthy_since);
+  report.name = loaded.name;
   add_readiness(service, loaded, report);
   return report;
 }

@@ -48,6 +48,7 @@ class ServiceKeeper {
     bool is_leaving = false;  ///< it finishes its calls, because another node is to run it
     CopyFacts facts{};
     std::string detail{};  ///< about what keeps it from being ready
+    std::string name{};    ///< as in ServiceReport
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {

@@ -77,6 +77,7 @@ Value ServiceReport::to_value() const {
   if (is_up) value.set("up", true);
   if (stated_readiness)
     value.set("readiness", readiness_words.at(static_cast<std::size_t>(*stated_readiness)).name);
+  if (!name.empty()) value.set("name", name);
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
   return value;
 }
@@ -97,7 +98,8 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .attempt = value["attempt"].get<std::string>().substr(0, 64),
         .is_up = value["up"].get<bool>(),
         .stated_readiness = readiness_in(value["readiness"]),
-        .readiness_detail = value["readiness_detail"].get<std::string>().substr(0, 500)};
+        .readiness_detail = value["readiness_detail"].get<std::string>().substr(0, 500),
+        .name = value["name"].get<std::string>().substr(0, 128)};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

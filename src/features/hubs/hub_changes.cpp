@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "fleet/hub_loss.hpp"
 #include "hubs/hub_plan.hpp"
@@ -101,10 +102,21 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
   addition->done(std::move(result));
 }
 
-void Hubs::remove(const std::string& id, bool is_forced, NodeDone done) {
+void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& options, NodeDone done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
-  if (auto spare = check_hub_removal(*parts_.table(), *node_.peers.machines(), id); !spare && !is_forced)
+  const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
+  assess_impact(node_,
+                {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}}, .options = options},
+                std::move(done), std::bind_front(&Hubs::remove_now, this, id, is_forced));
+}
+
+void Hubs::remove_now(const std::string& id, bool is_forced, const ServiceImpact& impact, NodeDone done) {
+  if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
+  if (auto spare = check_hub_removal(*parts_.table(), *node_.peers.machines(), id); !spare && !is_forced) {
+    if (!impact.warnings.empty())
+      spare.error().with("cause", fmt::to_string(fmt::join(impact.warnings, "; ")));
     return done(fail(spare.error()));
+  }
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
   parts_.change_table([&id](AccessTable& table) { return table.remove_hub(id); },
                       [id, loss, done = std::move(done)](Result<Value> changed) mutable {

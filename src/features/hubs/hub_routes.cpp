@@ -30,9 +30,11 @@ void add_hub(Hubs& hubs, ApiContext& api, const Request& request, HttpExchange& 
 }
 
 void remove_hub(Hubs& hubs, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
   change_hub(api, request, exchange, "hub.remove",
-             [&hubs](const std::string& id, const Value& body, NodeDone done) {
-               hubs.remove(id, body["force"] == Value(true), std::move(done));
+             [&](const std::string& id, const Value& body, NodeDone done) {
+               hubs.remove(id, body["force"] == Value(true), *options, std::move(done));
              });
 }
 
@@ -75,11 +77,12 @@ void add_hub_routes(NodeContext& node, Hubs& hubs) {
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .handler = bound(&remove_hub, hubs),
-       .policy = policies::manage_nodes, .needs_writer = true,
+       .policy = policies::manage_nodes, .query = {"keep_available"}, .needs_writer = true,
        .doc = {.id = "removeHub", .tag = "Cluster", .summary = "Let a node stop being a hub",
                .body = R"({"type": "object", "properties": {"force": {"type": "boolean", "default": false,
                  "description": "Also if machines lose their only hub."}}})",
                .response = R"({"type": "object", "required": ["removed"], "properties": {"removed": {"type": "string"},
+                 "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
                  "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
                  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})",
                .errors = {Errc::not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},

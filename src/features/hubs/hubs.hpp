@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "feature/service_impact.hpp"
 #include "hubs/hubs_feature.hpp"
 
 namespace p2p {
@@ -30,7 +31,7 @@ class Hubs final : public Feature {
   /// `request`: "address", "port", "users". A node that cannot listen does not become a hub.
   void add(const std::string& id, const Value& request, NodeDone done);
   /// Unless `is_forced`, conflict when machines would lose their only hub.
-  void remove(const std::string& id, bool is_forced, NodeDone done);
+  void remove(const std::string& id, bool is_forced, const ImpactOptions& options, NodeDone done);
   void report_listening(NodeDone done);
 
   void tick() override { follow_table(); }
@@ -51,6 +52,7 @@ class Hubs final : public Feature {
 
   void follow_table();
   [[nodiscard]] Result<void> check_may_change() const;
+  void remove_now(const std::string& id, bool is_forced, const ServiceImpact& impact, NodeDone done);
   void check_listening(const AdditionPtr& addition);
   void wait_for_tunnel(const AdditionPtr& addition);
   void undo(const AdditionPtr& addition, const Error& cause);

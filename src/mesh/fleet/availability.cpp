@@ -79,7 +79,9 @@ Value ServiceLoss::to_value() const {
 std::vector<ServiceLoss> losses_of(const Availability& now, const Disruption& change) {
   std::vector<ServiceLoss> losses;
   for (const ServiceCopies& service : now.services) {
-    if (!change.service.empty() && change.service != service.service) continue;
+    if (!change.service.empty() && change.service != service.service &&
+        !service.names.contains(change.service))
+      continue;
     if (std::optional<ServiceLoss> loss = loss_of_service(service, change))
       losses.push_back(*std::move(loss));
   }

@@ -49,6 +49,7 @@ struct ServiceCopies {
   std::vector<std::string> spares{}, absent_spares{};
   std::optional<NodeSelector> among{};      ///< if the writer places the copies
   std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where they go
+  std::set<std::string> names{};            ///< by which its copies are called, if not by that of the folder
 };
 
 /// The deployed services at one moment.
@@ -61,7 +62,7 @@ struct Availability {
 struct Disruption {
   std::set<std::string> drained{};  ///< nodes that stop serving after their copies have had a chance to move
   std::set<std::string> stopped{};  ///< nodes that stop serving at once
-  std::string service{};            ///< only this folder is affected; empty: all
+  std::string service{};            ///< only the one with this folder or name is affected; empty: all
   bool stops_writer = false;        ///< no coordinator will renew leases
   std::map<std::string, Value> relabelled{};  ///< by node: its row of /cluster/nodes after the change
   /// Whether the change takes away the right with which a user has deployed a service.

@@ -1,5 +1,6 @@
 // The tools for jobs. The routes under /jobs make every decision; these tools wait for a job, and word its result.
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -51,6 +52,19 @@ Verdict job_headline(const Value& job) {
           job["status"] != Value("done")};
 }
 
+/// Warnings make no error, because an assistant would repeat a job that has succeeded.
+std::string job_warnings_text(const Value& job) {
+  constexpr std::size_t max_quoted = 5;
+  std::set<std::string> all;
+  for (const Value& warning : items_of(job["warnings"])) all.insert(warning.get<std::string>());
+  for (const Value& row : items_of(job["nodes"]))
+    for (const Value& warning : items_of(row["warnings"])) all.insert(warning.get<std::string>());
+  std::string text;
+  for (const std::string& warning : all | std::views::take(max_quoted)) text += " Warning: " + warning + '.';
+  if (all.size() > max_quoted) text += " The others are in `warnings` of the job and its machines.";
+  return text;
+}
+
 /// For plans too.
 Verdict judge_job(const Value& job) {
   Verdict verdict = job_headline(job);
@@ -60,6 +74,7 @@ Verdict judge_job(const Value& job) {
   report_machines(verdict, "Outcome unknown, so it may have run", machines_with_outcome(job, "unknown"));
   report_machines(verdict, "Not retried, although an earlier attempt failed or has an unknown outcome",
                   machines_not_retried(job));
+  verdict.summary += job_warnings_text(job);
   if (job["lacking"].size() > 0)
     verdict.summary += " The machines in `lacking` lack a fact and were left out.";
   if (job["where_warnings"].size() > 0) verdict.summary += " A condition may mislead; read `where_warnings`.";
@@ -79,6 +94,9 @@ Verdict judge_cancel(const Value& job) {
 Verdict judge_job_list(const Value& list) {
   Verdict verdict{
       fmt::format("Listed {} of {} matching jobs.", list["jobs"].size(), list["total"].get<std::int64_t>())};
+  if (std::ranges::any_of(items_of(list["jobs"]),
+                          [](const Value& job) { return !job["warning_count"].is_null(); }))
+    verdict.summary += " The jobs with a `warning_count` have warnings; follow_job shows them.";
   report_machines(
       verdict, "Jobs may be missing, because these nodes could not be read",
       machines_where(list["nodes"], [](const Value& row) { return row["outcome"] != Value("ok"); }));

@@ -171,6 +171,10 @@ Result<JobSpec> Runbook::expand(const JobSpec& request) const {
   spec->allows_outage = spec->allows_outage || request.allows_outage;
   spec->is_forced = spec->is_forced || request.is_forced;
   if (request.is_forced) spec->waits_for_jobs = false;
+  if (request.keeps_available || request.ignores_services) {
+    spec->keeps_available = request.keeps_available;
+    spec->ignores_services = request.ignores_services;
+  }
   if (auto fits = complete_job_spec(*spec); !fits) return fail(fits.error());
   return spec;
 }

@@ -5,11 +5,13 @@
 #include <re2/re2.h>
 
 #include "base/json.hpp"
+#include "fleet/availability.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "jobs/job_output_rows.hpp"
 #include "jobs/job_plan.hpp"
 #include "jobs/job_request.hpp"
 #include "jobs/runbooks/runbooks.hpp"
+#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
 
@@ -57,6 +59,16 @@ void add_param_doubts(const Runbook& runbook, const CommandJob& command, std::ve
   for (const std::string& name : used) doubts.push_back("no parameter sets $" + shortened(name, 80));
 }
 
+void add_release_doubts(const Runbook& runbook, const Value& rows, std::vector<std::string>& doubts) {
+  for (const char* member : {"keep_available", "ignore_services"}) {
+    if (runbook.job.find(member) == nullptr) continue;
+    for (const Value& row : rows.as_array())
+      if (row["role"] == Value("coordinator") && protocol_level_of(row) < readiness_level)
+        doubts.push_back(fmt::format("the coordinator {} cannot run it, because its release lacks {}",
+                                     text_in(row["node_id"]), member));
+  }
+}
+
 /// `rows`: those of all machines.
 std::vector<std::string> runbook_doubts(const NodeContext& node, const Runbook& runbook, const Value& rows) {
   std::vector<std::string> doubts;
@@ -72,6 +84,7 @@ std::vector<std::string> runbook_doubts(const NodeContext& node, const Runbook& 
     if (each.members.empty())
       doubts.push_back(fmt::format("--{} {} names no known machine", each.kind, each.term));
   if (machines.empty()) doubts.emplace_back("it selects no machine now, so a run would fail");
+  add_release_doubts(runbook, rows, doubts);
   const auto* const command = std::get_if<CommandJob>(&spec.work);
   if (command == nullptr) return doubts;
   add_param_doubts(runbook, *command, doubts);

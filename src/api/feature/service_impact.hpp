@@ -1,0 +1,43 @@
+// ServiceImpact: what an administrator's change costs the deployed services, as its response reports it.
+//
+//   assess_impact(node, {.change = {.stopped = {id}}, .options = *options}, std::move(done),
+//                 [](const ServiceImpact&, NodeDone changed) { make_the_change(std::move(changed)); });
+//
+// Threads: the main loop.
+#pragma once
+
+#include "feature/feature.hpp"
+#include "fleet/availability.hpp"
+
+namespace p2p {
+
+struct ImpactOptions {
+  bool is_dry_run = false, keeps_available = false;
+  CallerPtr by{};
+
+  /// From the query parameters `dry_run` and `keep_available`. If one is invalid, it responds and returns nothing.
+  [[nodiscard]] static std::optional<ImpactOptions> read(ApiContext& api, const Request& request,
+                                                         HttpExchange& exchange);
+};
+
+struct ServiceImpact {
+  std::vector<ServiceLoss> losses{};
+  std::vector<std::string> warnings{};
+};
+
+struct ImpactQuestion {
+  Disruption change{};
+  ImpactOptions options{};
+  /// The change revokes access, so it uses what is known about machines that are slow to respond, unless the user has asked
+  /// for `keep_available`.
+  bool is_urgent = false;
+  std::string remark{};  ///< a warning for each service that has a copy, ready or not, among the stopped ones
+};
+
+/// Runs `proceed`, also for a dry run, and adds `service_losses`, `warnings` and `dry_run` to its result. With
+/// `keep_available`, a change that leaves no ready copy alone is a conflict instead. If the change stops no copy, no machine
+/// is asked, and `proceed` runs inside this call.
+void assess_impact(const NodeContext& node, ImpactQuestion question, NodeDone done,
+                   std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed);
+
+}  // namespace p2p
