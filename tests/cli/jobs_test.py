@@ -94,6 +94,42 @@ class Jobs(Fleet):
         with StubNode(answer) as node:
             self.assertIn("0 of 1 ok, 1 unknown", self.cli("broadcast", "shop.order", "-y", "--coord", node.at).out)
 
+    def test_the_options_for_services_are_not_dropped_for_an_older_node(self):
+        def answer(method, path, body):
+            if "keep_available" in path:
+                return 400, {"code": "invalid_request", "detail": "unknown query parameter keep_available"}
+            if method == "GET":
+                return 200, {"nodes": [{"node_id": "a", "status": "alive", "labels": {}}], "hubs": []}
+            self.assertTrue({"keep_available", "ignore_services"} & json.loads(body).keys(), path)
+            return 400, {"code": "invalid_request", "detail": "unknown member keep_available"}
+
+        restarts = ("reboot -y", "patch --reboot -y", "upgrade rollback -y", "jobs retry abc-a")
+        with StubNode(answer) as node:
+            for flag, commands in (("--ignore-services", restarts),
+                                   ("--keep-available", (*restarts, "label a x=y", "forget a --remove", "hub rm a",
+                                                         "service disable shop"))):
+                for command in commands:
+                    refused = self.cli(*command.split(), flag, "--coord", node.at)
+                    self.assertNotEqual(refused.code, 0, command)
+                    self.assertRegex(refused.err, "runs an earlier release, which lacks (it|one of the options)", command)
+
+    def test_a_job_with_warnings_is_never_a_plain_success(self):
+        outage = "shop: no ready copy remains without a"
+        job = {"job_id": "abc-a", "status": "done", "command": "reboot", "total_count": 1, "warning_count": 1,
+               "protocol_level": 11, "nodes": [{"node_id": "a", "status": "done", "outcome": "ok", "warnings": [outage]}]}
+
+        def answer(method, path, body):
+            if "/output" in path:
+                return 200, json.dumps({"job": job}).encode() + b"\n", {"Content-Type": "application/octet-stream"}
+            return 200, {"jobs": [job], "nodes": []} if path.startswith("/jobs?") else job | {"warnings": ["planned"]}
+
+        with StubNode(answer) as node:
+            for command in ("reboot -y", "reboot -y -q", "patch --reboot -y"):
+                self.assertRegex(self.works(*command.split(), "--coord", node.at).err,
+                                 f"(?s)warning: planned.*1 of 1 ok, 1 with warnings\n  a: warning: {outage}")
+            self.assertIn(outage, self.works("jobs", "show", "abc-a", "--coord", node.at).err)
+            self.assertIn("warnings on 1 machine", self.works("jobs", "--coord", node.at).out)
+
     def test_an_older_node_reboots_its_coordinators_one_at_a_time(self):
         def answer(method, path, body):
             if path != "/jobs":

@@ -53,6 +53,12 @@ class Jobs(unittest.TestCase):
         plan = self.cluster.plan(p2p.Reboot(if_needed=True), node="ctl,db-1")
         self.assertEqual((plan.title, sorted(plan.nodes), plan.batches), ("reboot if needed", ["ctl", "db-1"], [["ctl"]]))
 
+    def test_a_retry_inherits_keep_available_unless_it_ignores_services(self) -> None:
+        job = self.cluster.start(p2p.Reboot(keep_available=True), node="db-1")  # it is off
+        self.cluster.attach(job.id)
+        self.assertTrue(self.cluster.plan_retry(job.id).raw["keep_available"])
+        self.assertNotIn("keep_available", self.cluster.plan_retry(job.id, ignore_services=True).raw)
+
     def test_a_key_runs_a_command_once(self) -> None:
         for _ in range(2):
             result, = self.cluster.run(["tee", "-a", self.mark], stdin="x", key="once", node="web-1").check()

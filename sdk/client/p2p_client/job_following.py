@@ -139,6 +139,8 @@ async def follow(session: Session, job: Document, output: JobOutput, stdin: byte
         raise Conflict("nothing was rolled back, because no selected machine has these packages from an upgrade",
                        "name the new package that you want to undo, and check the machines' versions", detail={"job_id": job_id})
     results = output.results(end)
+    for text in dict.fromkeys(str(text) for row in rows(end, "nodes") for text in member(row, "warnings", list)):
+        selection.warn(f"job {job_id}: {text}")
     if incomplete := [result.node for result in results if not result.output_complete]:
         selection.warn(f"job {job_id}: the output of {names_text(incomplete)} is incomplete; `notices` and `error` say why")
     return Results(results, selection.warnings)

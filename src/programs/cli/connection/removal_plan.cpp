@@ -7,12 +7,14 @@
 
 namespace p2p {
 
-Result<Value> remove_machine(CliContext& cli, NodeSession& session, const std::string& name) {
+Result<Value> remove_machine(CliContext& cli, NodeSession& session, const std::string& name,
+                             ServiceWarnings& warnings) {
   constexpr int max_tries = 30;
+  const auto send = [&](const std::string& target) { return session.client().post(target, Value::object()); };
   for (int tries = 1;; ++tries) {
     session.client().set_timeout(session.timeout());
     Result<Value> removed =
-        session.client().post("/admin/nodes/" + percent_encoded(name) + "/remove", Value::object());
+        warnings.request(QueryBuilder("/admin/nodes/" + percent_encoded(name) + "/remove"), send);
     if (removed || removed.error().detail()["reason"] != Value("jobs_moving") || tries == max_tries)
       return removed;
     if (tries == 1) cli.terminal.note("moving waiting jobs and stores to the remaining coordinators\n");
@@ -41,12 +43,15 @@ void warn_of_secrets(CliContext& cli, const Value& response, const std::string& 
   }
 }
 
-Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes) {
+Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes,
+                                ServiceWarnings& warnings) {
   constexpr std::size_t max_shown = 5;
-  Result<Value> plan = session.client().post("/admin/removal-plan", Value{{"nodes", nodes}});
+  Result<Value> plan = warnings.request(QueryBuilder("/admin/removal-plan"), [&](const std::string& target) {
+    return session.client().post(target, Value{{"nodes", nodes}});
+  });
   if (!plan) {
     const Errc code = plan.error().code();
-    if (code != Errc::not_found && code != Errc::forbidden) return plan;
+    if (warnings.keeps_available() || (code != Errc::not_found && code != Errc::forbidden)) return plan;
     cli.terminal.err("warning: cannot check which hubs and audit records would leave the cluster: " +
                      (code == Errc::not_found ? session.address() + " runs an earlier release"
                                               : "that requires the admin role and the scope admin:nodes") +

@@ -1,16 +1,18 @@
 // Shows what the cluster loses with machines, before a command removes or replaces them.
 #pragma once
 
-#include "cli/connection/node_session.hpp"
+#include "cli/connection/service_warnings.hpp"
 
 namespace p2p {
 
 /// Prints the warnings of POST /admin/removal-plan, and returns its response. If the node cannot provide it, because of its
 /// release or the token's scopes, that is printed instead, and the result is null.
-[[nodiscard]] Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes);
+[[nodiscard]] Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Array& nodes,
+                                              ServiceWarnings& warnings);
 
 /// POST /admin/nodes/{id}/remove, repeated while waiting jobs move to the remaining coordinators.
-[[nodiscard]] Result<Value> remove_machine(CliContext& cli, NodeSession& session, const std::string& name);
+[[nodiscard]] Result<Value> remove_machine(CliContext& cli, NodeSession& session, const std::string& name,
+                                           ServiceWarnings& warnings);
 
 /// Whether machines depend on the hubs in the member `hub_loss` of a response.
 [[nodiscard]] bool strands_machines(const Value& response);

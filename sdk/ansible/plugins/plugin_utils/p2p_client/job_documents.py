@@ -15,6 +15,8 @@ class JobMachine:
     exit_code: int | None
     error: str | None
     waits_for: str | None  # why it is queued
+    warnings: list[str] = field(default_factory=list, hash=False)  # such as a service that had no ready copy
+    services: list[str] = field(default_factory=list, hash=False)  # that must be ready again after its restart
 
 
 @dataclass(frozen=True)
@@ -29,6 +31,8 @@ class Job:
     machines: list[JobMachine]  # in a list of jobs, only the machine that `node` names
     repeated: bool  # an earlier request with the same key has started it
     raw: Document = field(repr=False)
+    warnings: list[str] = field(default_factory=list)  # of its plan; only from `start` and `retry`
+    warning_count: int = 0  # the machines that have warnings
 
 
 @dataclass(frozen=True)
@@ -59,11 +63,12 @@ def package_row_of(row: Document) -> PackageRow:
 
 def job_of(job: Document) -> Job:
     machines = [JobMachine(member(row, "node_id", str), member(row, "status", str), optional(row, "outcome", str),
-                           optional(row, "return_code", int), optional(row, "error", str), optional(row, "waits_for", str))
+                           optional(row, "return_code", int), optional(row, "error", str), optional(row, "waits_for", str),
+                           member(row, "warnings", list), member(row, "services", list))
                 for row in (rows(job, "nodes") if "nodes" in job else ())]
     return Job(member(job, "job_id", str), optional(job, "kind", str), member(job, "title", str) or member(job, "command", str),
                member(job, "status", str), member(job, "by", str), member(job, "started_at", str), machines,
-               member(job, "repeated", bool), job)
+               member(job, "repeated", bool), job, member(job, "warnings", list), member(job, "warning_count", int))
 
 
 def plan_of(plan: Document, warnings: list[str]) -> Plan:

@@ -90,10 +90,13 @@ class _Restarting(JobSpec):
     allow_outage: bool = False
     force: bool = False  # restart a machine although its checks object
     wait_jobs: bool = False  # wait for the other jobs that the restart would end
+    keep_available: bool = False  # wait, and then fail, instead of stopping a service's last ready copy
+    ignore_services: bool = False  # do not wait for deployed services
 
     def members(self) -> Document:
         return super().members() | without_none(allow_outage=self.allow_outage or None, force=self.force or None,
-                                                wait_jobs=self.wait_jobs or None)
+                                                wait_jobs=self.wait_jobs or None, keep_available=self.keep_available or None,
+                                                ignore_services=self.ignore_services or None)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -146,9 +149,11 @@ class Runbook(JobSpec):
     """A saved job: Runbook("vacuum", {"table": "users"}). It has its own options, so the node refuses any others."""
     runbook: str
     params: Mapping[str, str] = field(default_factory=dict)
+    keep_available: bool = field(default=False, kw_only=True)  # the exception, for a runbook that reboots
 
     def members(self) -> Document:
-        return super().members() | {"runbook": self.runbook, "params": dict(self.params)}
+        return super().members() | without_none(runbook=self.runbook, params=dict(self.params),
+                                                keep_available=self.keep_available or None)
 
 
 @dataclass(frozen=True, kw_only=True)

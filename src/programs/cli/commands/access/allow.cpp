@@ -10,6 +10,7 @@
 #include "cli/commands/access/rule_arguments.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
+#include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/lists.hpp"
@@ -121,8 +122,9 @@ Result<int> list_rules(const Invocation& args, CliContext& cli, NodeSession& ses
 
 Result<int> remove_rule(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string id = args.text("ID");
-  if (auto agreed = confirm(args, cli, session, "allow rm " + id); !agreed) return fail(agreed.error());
-  const Result<Value> removed = session.client().remove("/admin/rules/" + percent_encoded(id));
+  const Result<Value> removed = ServiceWarnings(args, cli).confirm_and_request(
+      session, "allow rm " + id, QueryBuilder("/admin/rules/" + percent_encoded(id)),
+      [&](const std::string& target) { return session.client().remove(target); });
   if (!removed) return fail(removed.error());
   return report_change(
       cli, *removed,

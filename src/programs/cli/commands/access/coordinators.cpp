@@ -100,7 +100,8 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
   if (is_writer && quorum["state"] != Value("ok"))
     return fail(Errc::conflict, name + " is the writer, and only the standby can be removed",
                 Value{{"hint", "to replace the writer, stop it, and run: p2p_admin coordinators recover"}});
-  if (const Result<Value> plan = show_removal_plan(cli, session, Array{Value(name)}); !plan)
+  ServiceWarnings warnings(args, cli);
+  if (const Result<Value> plan = show_removal_plan(cli, session, Array{Value(name)}, warnings); !plan)
     return fail(plan.error());
   const char* const effect = rows.size() == 3 ? ", and the other two will be a writer and its standby" : "";
   if (auto agreed = confirm_risk(args, cli, name + " will be removed from the cluster" + effect); !agreed)
@@ -108,7 +109,7 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
   session.client().set_timeout(session.timeout());
   if (auto handed = is_writer ? hand_over_from(name, cli, session) : Result<void>(); !handed)
     return fail(handed.error());
-  const Result<Value> removed = remove_machine(cli, session, name);
+  const Result<Value> removed = remove_machine(cli, session, name, warnings);
   if (!removed) return fail(removed.error());
   const int status = report_change(cli, *removed, name + " is removed from the cluster");
   cli.terminal.note(
@@ -155,7 +156,9 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
   Array others;
   for (const Value& row : rows)
     if (row["node_id"] != Value(*survivor)) others.push_back(row["node_id"]);
-  if (const Result<Value> plan = show_removal_plan(cli, session, others); !plan) return fail(plan.error());
+  ServiceWarnings warnings(args, cli);
+  if (const Result<Value> plan = show_removal_plan(cli, session, others, warnings); !plan)
+    return fail(plan.error());
   const std::string effect = fmt::format(
       "{} will become the writer, {} will be removed from the cluster, and unused join and claim tokens will "
       "stop working",
@@ -192,6 +195,7 @@ Command coordinators_command() {
                      .purpose = "the name of the coordinator",
                      .required = true,
                      .value_kind = ValueKind::node}},
+      .options = {refuse_outage_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin coordinators rm hub2"},
       .description =

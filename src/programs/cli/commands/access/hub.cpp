@@ -98,7 +98,10 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
 }
 
 Result<int> end_hub(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Value> removed = post_to_hub(args, session, "/remove", Value{{"force", args.has("force")}});
+  const Result<Value> removed =
+      ServiceWarnings(args, cli).request(QueryBuilder("/remove"), [&](const std::string& action) {
+        return post_to_hub(args, session, action, Value{{"force", args.has("force")}});
+      });
   if (!removed) return fail(removed.error());
   warn_of_hub_loss(cli, *removed);
   return report_change(cli, *removed, cell_text((*removed)["removed"]) + " is no longer a hub");
@@ -143,7 +146,8 @@ Command hub_command() {
                                   .purpose = "the name of the hub",
                                   .required = true,
                                   .value_kind = ValueKind::node}},
-                   .options = {{.names = "--force", .purpose = "also if machines lose their only hub"}},
+                   .options = {{.names = "--force", .purpose = "also if machines lose their only hub"},
+                               refuse_outage_option},
                    .option_sets = request_options,
                    .examples = {"p2p_admin hub rm dmz1"}};
   return {.name = "hub",

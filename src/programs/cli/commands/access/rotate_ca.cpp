@@ -116,8 +116,9 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
   Array machines;
   for (const Value& row : rows)
     if (row["kind"] == Value("machine")) machines.push_back(row["name"]);
+  ServiceWarnings warnings(args, cli);
   if (!machines.empty())
-    if (const Result<Value> plan = show_removal_plan(cli, session, machines); !plan)
+    if (const Result<Value> plan = show_removal_plan(cli, session, machines, warnings); !plan)
       return fail(plan.error());
   const Result<void> agreed = rows.empty()
                                   ? confirm(args, cli, session, "keys rotate ca --finish")

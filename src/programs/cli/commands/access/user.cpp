@@ -8,6 +8,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/connection/hints.hpp"
+#include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/lists.hpp"
@@ -79,9 +80,10 @@ Result<int> list_users(const Invocation&, CliContext& cli, NodeSession& session)
 
 Result<int> remove_user(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string name = args.text("NAME");
-  if (auto agreed = confirm(args, cli, session, "user rm " + name); !agreed) return fail(agreed.error());
   P2PClient& client = session.client();
-  const Result<Value> removed = client.remove("/admin/users/" + percent_encoded(name));
+  const Result<Value> removed = ServiceWarnings(args, cli).confirm_and_request(
+      session, "user rm " + name, QueryBuilder("/admin/users/" + percent_encoded(name)),
+      [&](const std::string& target) { return client.remove(target); });
   if (!removed) return fail(with_user_hint(client, name, removed.error()));
   const int status = report_change(cli, *removed, name + " no longer has access");
   if (const Value& schedules = (*removed)["schedules"];

@@ -214,7 +214,8 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   const std::string name = args.text("NODE");
   P2PClient& client = (*session)->client();
-  const Result<Value> plan = show_removal_plan(cli, **session, Array{Value(name)});
+  ServiceWarnings warnings(args, cli);
+  const Result<Value> plan = show_removal_plan(cli, **session, Array{Value(name)}, warnings);
   if (!plan) return fail(plan.error());
   if (args.has("dry-run")) return finish_forget_preview(cli, client, name, *plan, args.has("remove"));
   const bool removes = args.has("remove");
@@ -227,7 +228,7 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
     return fail(agreed.error());
   client.set_timeout((*session)->timeout());
   const std::string node = "/admin/nodes/" + percent_encoded(name);
-  const Result<Value> row = removes ? remove_machine(cli, **session, name) : client.remove(node);
+  const Result<Value> row = removes ? remove_machine(cli, **session, name, warnings) : client.remove(node);
   if (!row) return fail(with_node_hint(client, name, row.error()));
   if (removes) return report_change(cli, *row, name + " was removed from the cluster");
   return print_node_operation(cli, *row, name + " was removed from the list of nodes");
@@ -273,6 +274,7 @@ Command forget_command() {
       .options = {{.names = "--remove",
                    .purpose = "also revoke the machine's certificate, so that it needs a new join token "
                               "to rejoin the cluster"},
+                  refuse_outage_option,
                   {.names = "--dry-run", .purpose = "only show what leaves the cluster with the machine"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"},

@@ -21,6 +21,7 @@
 #include "client/response_error.hpp"
 #include "deploy/new_settings.hpp"
 #include "deploy/package.hpp"
+#include "fleet/availability.hpp"
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
 
@@ -191,9 +192,12 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   if (!healthy) return fail(healthy.error());
   body.set("healthy_for_ms", healthy->count());
   if (args.has("copies")) body.set("copies", parse_amount(args.text("copies")));
-  const auto replace_after = args.duration("replace-after", std::chrono::seconds(30));
-  if (!replace_after) return fail(replace_after.error());
-  if (args.has("replace-after")) body.set("replace_after_ms", replace_after->count());
+  for (const auto& [key, member] :
+       {std::pair{"replace-after", "replace_after_ms"}, {"replace-unhealthy", "replace_unhealthy_ms"}}) {
+    const auto span = args.duration(key, {});
+    if (!span) return fail(span.error());
+    if (args.has(key)) body.set(member, span->count());
+  }
   if (args.has("no-rollback")) body.set("rollback", false);
   if (args.has("replace")) body.set("replace", true);
   if (args.has("canary")) body.set("canary", true);
@@ -246,6 +250,8 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
       std::ranges::count(listed_names(std::as_const(body)["settings"]), exclusive_setting) > 0;
   if (!plan && needs_copies && is_refused_as_unknown(client, plan.error(), copies_level))
     return fail(too_old_for("--copies"));
+  if (!plan && args.has("replace-unhealthy") && is_refused_as_unknown(client, plan.error(), readiness_level))
+    return fail(too_old_for("--replace-unhealthy"));
   if (!plan && args.has("same-nodes") && is_refused_as_unknown(client, plan.error(), same_nodes_level))
     return fail(too_old_for("--same-nodes"));
   if (!plan && body.find("settings") != nullptr &&
@@ -509,6 +515,9 @@ Command deploy_command() {
             "keep N copies on the selected nodes, or one on every node that matches now or later"},
            {"--replace-after", "DUR",
             "with --copies N: replace a copy whose node has been gone for this long", "30s"},
+           {"--replace-unhealthy", "DUR",
+            "with --copies N: move copies that have been unhealthy for this long, one at a time; 0 turns it "
+            "off"},
            {"--batch", "N|N%", "update this many nodes at a time", "25%"},
            {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
            {"--healthy-for", "DUR",

@@ -97,6 +97,9 @@ std::string plan_text(const Value& deployment) {
                        before_text(deployment));
   if (const Value& copies = deployment["copies"]; copies.is_object())
     text += "copies: " + cell_text(copies["wanted"]) + '\n';
+  if (const std::int64_t after = number_at(deployment["copies"], "replace_unhealthy_ms"); after > 0)
+    text +=
+        "unhealthy copies are replaced after " + text_of_duration(std::chrono::milliseconds(after)) + '\n';
   text += batches_text(deployment);
   const auto edited = nodes_where(
       deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });

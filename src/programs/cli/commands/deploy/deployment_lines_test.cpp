@@ -107,6 +107,16 @@ TEST(DeploymentLines, the_member_pending_counts_before_the_text_of_the_error) {
   EXPECT_FALSE(is_pending(Value{{"pending", false}, {"error", not_reachable}}));
 }
 
+TEST(DeploymentLines, the_list_says_why_a_running_copy_is_not_ready) {
+  const Value page = deployment("done", 1,
+                                Value::array({deployed_node("a", 1, "running", new_package),
+                                              deployed_node("b", 1, "running", new_package)
+                                                  .set("ready", false)
+                                                  .set("unready_reason", "it is unhealthy")}));
+  EXPECT_EQ(deployment_list_row(page)["runs_on"], Value("2 of 2 nodes, 1 not ready"));
+  EXPECT_EQ(deployment_notes(page), "web_check on b: not ready: it is unhealthy\n");
+}
+
 TEST(DeploymentLines, the_list_counts_only_nodes_on_which_the_service_runs) {
   Value page = deployment("running", 1,
                           Value::array({deployed_node("a", 1, "running", new_package),

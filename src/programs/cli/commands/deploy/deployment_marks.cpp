@@ -1,5 +1,6 @@
 #include "cli/commands/deploy/deployment_marks.hpp"
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -22,6 +23,11 @@ std::string rollout_word(const Value& deployment, bool has_failed_nodes, bool is
   if (status == "failed" && !has_failed_nodes) return is_everywhere ? "recovered" : "stopped";
   if (status == "done" && deployment["package"].is_null()) return "removing";
   return status == "done" && deployment["canaries"].size() > 0 ? "canary" : status;
+}
+
+bool is_running_unready(const Value& node) {
+  return node["ready"] == Value(false) && node["wanted"].is_string() && !is_pending(node) &&
+         (node["state"] == Value("running") || node["state"] == Value("rolled_back"));
 }
 
 std::string uncovered_note(const Value& deployment) {
@@ -48,6 +54,8 @@ std::string deployment_notes(const Value& deployment) {
       notes[cell_text(node["state"]) + ": " + first_line(cell_text(node["error"]))].push_back(id);
     else if (node["running"] != node["wanted"])
       notes[node["wanted"].is_null() ? "being removed" : cell_text(node["state"])].push_back(id);
+    if (is_running_unready(node) && node["unready_reason"] != node["error"])
+      notes["not ready: " + first_line(cell_text(node["unready_reason"]))].push_back(id);
   }
   const std::string service = cell_text(deployment["service"]);
   std::string text;
@@ -84,6 +92,8 @@ Value deployment_list_row(Value deployment) {
   if (const Value count = page["copies"]["wanted"]; count.kind() == Value::Kind::integer)
     deployment.set("runs_on", fmt::format("{} of {} {}", cell_text(page["copies"]["running"]), count.as_int(),
                                           count == Value(1) ? "copy" : "copies"));
+  if (const auto unready = std::ranges::count_if(page["nodes"].as_array(), &is_running_unready); unready > 0)
+    deployment.set("runs_on", fmt::format("{}, {} not ready", cell_text(page["runs_on"]), unready));
   return deployment;
 }
 

@@ -256,7 +256,10 @@ Value leave_job(const Invocation& args, CliContext& cli, const std::string& id, 
 
 /// `| head`: a short job can still give its exit status. That of a long one is not known, which is no success.
 int finish_without_reader(CliContext& cli, const std::string& id, const Value& job) {
-  if (job["status"] == Value("done")) return 0;
+  if (job["status"] == Value("done")) {
+    cli.terminal.err(job_warning_lines(job));
+    return 0;
+  }
   if (job.is_null() || job["status"] == Value("running"))
     cli.terminal.err(
         fmt::format("standard output was closed before the job ended; to see the job's result: p2p_admin "

@@ -298,7 +298,8 @@ bool JobOutput::has_failed_in_sandbox(const Value& job) {
 
 bool JobOutput::finish(Value job) {
   if (view_ == JobView::summary) {
-    if (job["status"] != Value("done")) cli_.terminal.err(job_summary_text(job));
+    if (job["status"] != Value("done") || !job_warning_lines(job).empty())
+      cli_.terminal.err(job_summary_text(job));
     return true;
   }
   for (auto& [node, output] : outputs_) end_lines(node, output);
@@ -310,7 +311,8 @@ bool JobOutput::finish(Value job) {
     is_complete = false;
   }
   const std::string summary = job_summary_text(job);
-  if (!job_failure_lines(job).empty() || !awaited_machines_text(job).empty())
+  if (!job_failure_lines(job).empty() || !job_warning_lines(job).empty() ||
+      !awaited_machines_text(job).empty())
     cli_.terminal.err(summary);
   else if (!is_machine_readable(cli_.output))
     cli_.terminal.note(summary);

@@ -85,10 +85,25 @@ std::string awaited_machines_text(const Value& job) {
                                                             job["wait_offline_ms"].get<std::int64_t>())));
 }
 
+std::string job_warning_lines(const Value& job) {
+  std::map<std::string, std::vector<std::string>> warned;  // the nodes for each text
+  const Value& nodes = job["nodes"];
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    for (std::size_t at = 0; at < nodes[i]["warnings"].size(); ++at)
+      warned[cell_text(nodes[i]["warnings"][at])].push_back(cell_text(nodes[i]["node_id"]));
+  std::string text;
+  for (const auto& [warning, names] : warned)
+    text += fmt::format("  {}: warning: {}\n", names_text(names, all_names), warning);
+  return text;
+}
+
 std::string job_summary_text(const Value& job) {
   std::map<std::string, std::size_t> counts;
   const Value& nodes = job["nodes"];
-  for (std::size_t i = 0; i < nodes.size(); ++i) ++counts[counted_as(nodes[i])];
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    ++counts[counted_as(nodes[i])];
+    if (nodes[i]["warnings"].size() > 0) ++counts["warned"];
+  }
   std::string text = fmt::format("{} of {} ok", counts["done"], nodes.size());
   for (const auto& [status, word] : {std::pair{"failed", "failed"},
                                      {"unknown", "unknown"},
@@ -97,9 +112,10 @@ std::string job_summary_text(const Value& job) {
                                      {"cancelled", "cancelled"},
                                      {"skipped", "not started"},
                                      {"running", "still running"},
-                                     {"waiting", "waiting"}})
+                                     {"waiting", "waiting"},
+                                     {"warned", "with warnings"}})
     if (const std::size_t count = counts[status]; count > 0) text += fmt::format(", {} {}", count, word);
-  return text + '\n' + job_failure_lines(job) + awaited_machines_text(job);
+  return text + '\n' + job_failure_lines(job) + job_warning_lines(job) + awaited_machines_text(job);
 }
 
 bool looks_like_sandbox_error(std::string_view output) {

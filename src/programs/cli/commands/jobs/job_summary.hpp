@@ -10,6 +10,8 @@ namespace p2p {
 
 /// "2 of 3 ok, 1 failed", and below it every node that has not succeeded and why; nodes with the same reason share a line.
 [[nodiscard]] std::string job_summary_text(const Value& job);
+/// The warnings of its machines, such as services that had no ready copy.
+[[nodiscard]] std::string job_warning_lines(const Value& job);
 /// A line about the machines that the job or plan waits for; empty when there are none.
 [[nodiscard]] std::string awaited_machines_text(const Value& job);
 /// Only the lines below the counts.

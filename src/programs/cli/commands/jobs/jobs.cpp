@@ -63,11 +63,19 @@ std::string waiting_note(const Value& job) {
                      cell_text(job["wait_offline_until"]));
 }
 
+std::string job_list_note(const Value& job) {
+  std::string waiting = waiting_note(job);
+  const auto warned = job["warning_count"].get<std::size_t>(0);
+  if (warned == 0) return waiting;
+  return fmt::format("{}{}warnings on {}; see `p2p_admin jobs show`", waiting, waiting.empty() ? "" : "; ",
+                     quantity(warned, "machine"));
+}
+
 constexpr ListLayout job_list{.member = "jobs",
                               .command = "jobs",
                               .columns = job_columns,
                               .summary = &job_list_summary,
-                              .row_note = &waiting_note,
+                              .row_note = &job_list_note,
                               .paged = false};
 
 constexpr Column job_node_columns[] = {
@@ -196,6 +204,7 @@ Result<int> show_job_results(const Invocation& args, CliContext& cli) {
                                  cell_text(job["status"]), cell_text(job["by"]), cell_text(job["started_at"]),
                                  cell_text(job[job["title"].is_null() ? "command" : "title"])));
   print_list(cli, job_node_list, Value(job).set("nodes", Value(std::move(nodes))));
+  if (!is_machine_readable(cli.output)) cli.terminal.err(job_warning_lines(job));
   return 0;
 }
 
@@ -290,8 +299,8 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   session.client().set_timeout(time_for_request);
   const Result<std::string> id = find_job_id(session.client(), args.text("ID"));
   if (!id) return fail(id.error());
-  Value options{{"unknown", args.has("unknown")}, {"allow_outage", args.has("allow-outage")}};
-  if (args.has("force")) options.set("force", true);
+  Value options{{"unknown", args.has("unknown")}};
+  add_restart_options(args, options);
   const Result<Value> plan = post_retry(session.client(), *id, Value(options).set("dry_run", true));
   if (!plan) return fail(plan.error());
   Value left = (*plan)["left_unknown"];
@@ -392,6 +401,8 @@ Command jobs_command() {
                        "send standard input to the command; required if the job was started with --stdin"},
                   force_restart_option,
                   allow_outage_option,
+                  keep_available_option,
+                  ignore_services_option,
                   plan_job_option,
                   group_option,
                   raw_option,

@@ -167,6 +167,12 @@ bool is_unknown_member(const Error& error) {
 }
 
 Result<Value> submit_to_older_node(P2PClient& client, const Value& body) {
+  for (const auto& [member, option] :
+       {std::pair{"keep_available", "--keep-available"}, {"ignore_services", "--ignore-services"}})
+    if (!body[member].is_null())
+      return fail(Errc::conflict,
+                  std::string(option) +
+                      ": the coordinator runs an earlier release, which lacks it; nothing was changed");
   for (const std::string kind : {"patch", "config", "runbook"})
     if (!body[kind].is_null())
       return fail(Errc::invalid_request,
@@ -202,7 +208,7 @@ Result<Value> retry_on_older_node(P2PClient& client, const std::string& id, cons
   request.set("retry_of", first).set("select", selection_of(open->again));
   Value body = request;
   std::erase_if(body.make_object(), [](const Member& member) { return member.first == "env"; });
-  for (const char* member : {"env", "dry_run"})
+  for (const char* member : {"env", "dry_run", "keep_available", "ignore_services"})
     if (!options[member].is_null()) body.set(member, options[member]);
   Result<Value> retry = Value{{"job_id", nullptr}, {"total_count", 0}, {"nodes", Value::array()}};
   if (!open->again.empty()) retry = submit_to_older_node(client, body);

@@ -34,8 +34,11 @@ Result<Value> with_targets(const Invocation& args, Value body) {
 void add_restart_options(const Invocation& args, Value& body) {
   // Also when it is false: a node without the restart rule refuses the member, and the order is then planned here.
   body.set("allow_outage", args.has("allow-outage"));
-  if (args.has("force")) body.set("force", true);
-  if (args.has("wait-jobs")) body.set("wait_jobs", true);
+  for (const auto& [key, member] : {std::pair{"force", "force"},
+                                    {"wait-jobs", "wait_jobs"},
+                                    {"keep-available", "keep_available"},
+                                    {"ignore-services", "ignore_services"}})
+    if (!args.values_of(key).empty()) body.set(member, true);
 }
 
 Result<int> confirm_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
@@ -71,6 +74,8 @@ Command reboot_command() {
            wait_jobs_option,
            force_restart_option,
            allow_outage_option,
+           keep_available_option,
+           ignore_services_option,
            plan_job_option,
            detach_job_option},
       .option_sets = fleet_change_options,
@@ -79,7 +84,7 @@ Command reboot_command() {
       .description =
           "Waits up to --timeout for package managers and shutdown locks, and refuses a machine whose node "
           "would not start again. Then it drains the node, reboots its machine through systemd, waits for a "
-          "new boot id and for the check, "
+          "new boot id, for the check and for the deployed services that were ready, "
           "and lets the node accept calls again. A machine that does not return, or fails the check, stops "
           "the "
           "job. Coordinators and hubs go one at a time, and the node that stores the job goes last. The "

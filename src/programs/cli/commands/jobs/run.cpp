@@ -277,6 +277,8 @@ Result<int> check_and_start(const Invocation& args, CliContext& cli, NodeSession
 
 Result<int> run_job(const Invocation& args, CliContext& cli) {
   if (args.has("runbook")) return run_runbook(args, cli);
+  if (args.has("keep-available"))
+    return fail(Errc::invalid_params, "--keep-available: only valid with --runbook");
   Result<Value> body = job_body(args, cli);
   if (!body) return fail(body.error());
   const bool has_warned = warn_of_ignored_input(args, cli, false);
@@ -565,7 +567,9 @@ Command run_command() {
            {"--dir", "PATH", "the working directory on each node", "/"},
            {"--runbook", "NAME",
             "start this runbook; the words of COMMAND are its parameters, as NAME=VALUE, and selectors "
-            "narrow its machines"}},
+            "narrow its machines"},
+           {.names = "--keep-available",
+            .purpose = "with a runbook that reboots: never stop a service's last ready copy"}},
       .option_sets = fleet_change_options,
       .examples =
           {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",

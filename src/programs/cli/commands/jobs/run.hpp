@@ -23,6 +23,11 @@ inline constexpr Option plan_job_option{.names = "--dry-run",
 inline constexpr Option allow_outage_option{
     .names = "--allow-outage",
     .purpose = "restart coordinators and hubs even if the cluster loses its majority or its tunnels"};
+inline constexpr Option keep_available_option{
+    .names = "--keep-available",
+    .purpose = "wait, and then fail, instead of stopping a service's last ready copy"};
+inline constexpr Option ignore_services_option{
+    .names = "--ignore-services", .purpose = "do not wait for deployed services, before or after a restart"};
 inline constexpr Option force_restart_option{
     .names = "--force",
     .purpose = "restart despite locks and package managers, and even if the node would not start again"};
@@ -94,7 +99,7 @@ struct JobSubmission {
 [[nodiscard]] Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
                                            const Value& body, const JobSubmission& how = {});
 
-/// Adds --allow-outage, --force and --wait-jobs to a request.
+/// Adds --allow-outage, --force, --wait-jobs, --keep-available and --ignore-services to a request, as far as the command has them.
 void add_restart_options(const Invocation& args, Value& body);
 
 /// Like `start_and_follow`, but asks first on every context, and then starts exactly the machines that were shown.

@@ -122,6 +122,8 @@ Result<Value> runbook_job(Invocation args, CliContext& cli, const NodeSession& s
   }
   args.command = &model;
   if (kind != "run") return kind == "patch" ? patch_body(args) : reboot_body(args);
+  if (args.has("keep-available"))
+    return fail(Errc::invalid_params, "--keep-available: only valid with --reboot");
   Result<Value> job = job_body(args, cli);
   if (const std::string user = as_user(args, session); job && !user.empty()) job->set("as", user);
   return job;
@@ -307,7 +309,8 @@ Command runbook_set_command() {
       {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0"},
       {.names = "--allow-empty",
        .purpose = "accept a --node that has not joined yet; a run that selects nothing still fails"},
-      {"--timeout", "DUR", "time limit on each node"}};
+      {"--timeout", "DUR", "time limit on each node"},
+      keep_available_option};
   constexpr std::string_view never_saved[] = {"stdin", "env", "group", "raw", "detach", "runbook"};
   for (const Command& model : {run_command(), patch_command(), reboot_command()})
     for (const Option& option : model.options)
@@ -340,8 +343,9 @@ Command runbook_set_command() {
 
 Result<int> run_runbook(const Invocation& args, CliContext& cli) {
   if (auto valid = check_runbook_words(args); !valid) return fail(valid.error());
-  if (auto valid = allow_only_options(args, {"runbook", "dry-run", "detach", "group", "raw"}, {},
-                                      "with --runbook, because the runbook defines the job");
+  if (auto valid =
+          allow_only_options(args, {"runbook", "dry-run", "detach", "group", "raw", "keep-available"}, {},
+                             "with --runbook, because the runbook defines the job");
       !valid)
     return fail(valid.error());
   const Result<Value> params = named_values(args.all("COMMAND"), "run --runbook");
@@ -349,6 +353,7 @@ Result<int> run_runbook(const Invocation& args, CliContext& cli) {
   warn_of_ignored_input(args, cli, false);
   const std::string name = args.text("runbook");
   Value body{{"runbook", name}, {"params", *params}};
+  if (args.has("keep-available")) body.set("keep_available", true);
   if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
   const Result<std::unique_ptr<NodeSession>> opened = NodeSession::open(args, cli, false);
   if (!opened) return fail(opened.error());

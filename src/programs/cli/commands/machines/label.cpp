@@ -86,23 +86,29 @@ Result<Value> fetch_labels(const Invocation& args, P2PClient& client) {
 
 /// Asks unless the user has named each machine. Tags and facts are declared by the machines, which could thereby choose
 /// their own labels.
-Result<void> confirm_labels(const Invocation& args, CliContext& cli, const NodeSession& session,
-                            const LabelWords& words, const std::vector<std::string>& ids) {
+bool asks_about_labels(const Invocation& args, const NodeSession& session,
+                       const std::vector<std::string>& ids) {
   const bool are_named = std::ranges::all_of(
       ids, [&](const std::string& id) { return std::ranges::count(args.all("node"), id) > 0; });
-  if (are_named && !session.is_protected()) return {};
-  return confirm_nodes(args, cli, session, fmt::format("label {}", fmt::join(words.changes, " ")), ids);
+  return !are_named || session.is_protected();
 }
 
 Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& session,
                           const LabelWords& words, const Value& selected) {
   std::vector<std::string> ids;
   for (const Value& row : selected["nodes"].as_array()) ids.push_back(cell_text(row["node_id"]));
-  if (auto agreed = confirm_labels(args, cli, session, words, ids); !agreed) return fail(agreed.error());
-  const Result<Value> changed =
-      session.client().post("/admin/labels", Value{{"nodes", Array(ids.begin(), ids.end())},
-                                                   {"set", labels_value(words.set)},
-                                                   {"remove", words.remove}});
+  const Value body{
+      {"nodes", Array(ids.begin(), ids.end())}, {"set", labels_value(words.set)}, {"remove", words.remove}};
+  const QueryBuilder route("/admin/labels");
+  const auto send = [&](const std::string& target) { return session.client().post(target, body); };
+  ServiceWarnings warnings(args, cli);
+  if (asks_about_labels(args, session, ids)) {
+    if (auto possible = warnings.preview(route, send); !possible) return fail(possible.error());
+    const std::string what = fmt::format("label {}", fmt::join(words.changes, " "));
+    if (auto agreed = confirm_nodes(args, cli, session, what, ids); !agreed) return fail(agreed.error());
+    session.client().set_timeout(session.timeout());
+  }
+  const Result<Value> changed = warnings.request(route, send);
   if (!changed) return fail(changed.error());
   print_list(cli, label_list, *changed);
   int status = 0;
@@ -158,6 +164,7 @@ Command label_command() {
                              "names or globs of nodes, then KEY=VALUE to set a label or KEY- to remove one",
                          .takes_rest = true,
                          .value_kind = ValueKind::node}},
+          .options = {refuse_outage_option},
           .option_sets = fleet_change_options,
           .examples = {"p2p_admin label web-3 env=prod team=shop", "p2p_admin label 'db-*' team- --yes",
                        "p2p_admin label", "p2p_admin label --label env=prod"},

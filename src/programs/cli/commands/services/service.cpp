@@ -5,6 +5,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
+#include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/errors.hpp"
@@ -29,10 +30,14 @@ Result<int> run_service_operation(const Invocation& args, CliContext& cli, NodeS
   add_selectors(args, query);
   if (auto checked = check_selection(args, cli, session); !checked) return fail(checked.error());
   const std::string action = fmt::format("service {} {}", args.command->name, name);
+  ServiceWarnings warnings(args, cli);
+  const auto send = [&](const std::string& target) { return session.client().post(target, Value::object()); };
+  if (args.command->name == "disable" && session.is_protected())
+    if (auto possible = warnings.preview(query, send); !possible) return fail(possible.error());
   if (auto agreed = confirm(args, cli, session, action); !agreed) return fail(agreed.error());
   // The node ends a compilation after services.compile_timeout, and pip after a limit of its own.
   if (auto allowed = session.allow(std::chrono::hours(2)); !allowed) return fail(allowed.error());
-  const Result<Value> response = session.client().post(query.text(), Value::object());
+  const Result<Value> response = warnings.request(query, send);
   if (!response) return fail(with_service_hint(session.client(), name, response.error()));
   if ((*response)["results"].is_array()) {
     const auto text = [&](const Value& result) { return outcome_line(name, result); };
@@ -61,6 +66,10 @@ Command service_command() {
                    .examples = {example},
                    .is_about_its_node = true};
   };
+  Command disable =
+      action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello");
+  disable.options = {refuse_outage_option};
+  disable.description = "A disabled copy of a deployed service is not replaced on another node.";
   return {
       .name = "service",
       .purpose = "manage loaded services (reload, restart, enable, disable)",
@@ -70,8 +79,7 @@ Command service_command() {
                  "p2p_admin service reload hello"),
           action("restart", "restart a service with its loaded code, or from its files if it failed",
                  "p2p_admin service restart hello"),
-          action("enable", "start a service that was disabled", "p2p_admin service enable hello"),
-          action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello")}};
+          action("enable", "start a service that was disabled", "p2p_admin service enable hello"), disable}};
 }
 
 }  // namespace p2p

@@ -205,6 +205,8 @@ Command upgrade_command() {
       wait_jobs_option,
       force_restart_option,
       allow_outage_option,
+      keep_available_option,
+      ignore_services_option,
       plan_job_option,
       detach_job_option};
   std::vector<Option> options = rollout_options;

@@ -1,0 +1,112 @@
+"""Commands that stop copies of a deployed service say so, and refuse with --keep-available."""
+
+import json
+import signal
+import sys
+import time
+import unittest
+
+sys.dont_write_bytecode = True
+from dial_out import HubCase, hub_cluster
+from wire import until
+
+SERVICE = """
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    SERVICE_NAME = "till"
+
+    @service_method(description="Names its node", public=True)
+    async def where(self) -> str:
+        return self.node_id
+"""
+OUTAGE = "shop: no ready copy remains without edge"
+IRREPLACEABLE = "shop: keeps running, but no copy can be added or replaced"
+
+
+class ServiceImpact(HubCase):
+    def test_each_command_gives_the_same_answer(self) -> None:
+        self.net = self.enterContext(hub_cluster(edges=("edge",)))
+        self.net.dial("edge")
+        self.ctl = self.net.ctl
+        self.deploy_by_rule()
+        self.refuse()
+        self.warn_before_asking()
+        self.plan_runbooks()
+        self.carry_out()
+        self.revoke_beside_a_silent_machine()
+
+    def wait_for_service(self) -> None:
+        until(lambda: "edge" in self.ctl.ran("call", "till.where").stdout, self.ctl.text)
+
+    def warns(self, text: str, command: str, *statuses: int) -> None:
+        ran = self.ctl.ran(*command.split())
+        self.assertIn(ran.returncode, statuses, ran)
+        self.assertEqual(ran.stderr.count(text), 1, ran)
+
+    def deploy_by_rule(self) -> None:
+        ctl = self.ctl
+        (ctl.home / "shop").mkdir()
+        (ctl.home / "shop/main.py").write_text(SERVICE)
+        until(lambda: ctl.run("label", "edge", "env=prod"), ctl.text)
+        key = ctl.run("user", "add", "eve", "--api-key", "-q").strip()
+        self.rule = ctl.json("allow", "eve", "deploy:shop", "--node", "*")["rule"]["id"]
+        ctl.run("deploy", "shop", "--copies", "1", "--label", "env=prod", "--healthy-for", "0s", "--replace-unhealthy", "5m",
+                env={"P2P_COORD": ctl.at, "P2P_API_TOKEN": key})
+        self.assertEqual(ctl.json("deploy", "ls")["deployments"][0]["copies"]["replace_unhealthy_ms"], 300_000)
+        self.wait_for_service()
+
+    def refuse(self) -> None:
+        for command in ("label edge env=test", "forget edge --remove", "forget dmz1 --remove --yes", "hub rm dmz1 --force",
+                        "service disable till --node edge"):
+            self.warns(OUTAGE + "; nothing was changed", command + " --keep-available", 1)
+        self.assertIn(OUTAGE, self.net["edge"].run("service", "disable", "till", "--keep-available", code=1))
+        self.warns(OUTAGE, "hub rm dmz1", 1)
+        self.assertNotIn("warnings", self.ctl.json("label", "edge", "team=a", "--keep-available"))
+
+    def warn_before_asking(self) -> None:
+        ctl = self.ctl
+        self.assertEqual(ctl.json("forget", "dmz1", "--remove", "--dry-run")["service_losses"], [
+            {"service": "shop", "effect": "stops", "nodes": ["edge"], "remaining": 0, "outage": True, "text": OUTAGE}])
+        key = ctl.run("user", "add", "ann", "--role", "admin", "--api-key", "-q")
+        status, output = ctl.tool(None, "context", "add", "prod", "--coord", ctl.at, "--token-stdin", "--protected", text=key)
+        self.assertEqual(status, 0, output)
+        for text, command in ((OUTAGE, "label edge env-"), (OUTAGE, "service disable till --node edge"),
+                              (IRREPLACEABLE, "user rm eve"), (IRREPLACEABLE, f"allow rm {self.rule}")):
+            self.warns(text, command + " --context prod", 2)
+        ctl.run("context", "rm", "prod")
+        self.assertIn("env=prod", ctl.run("label", "edge"))
+        self.assertIn(self.rule, ctl.run("allow", "ls"))
+        self.assertIn("edge", ctl.run("call", "till.where"))
+
+    def plan_runbooks(self) -> None:
+        for saved, given, expected in (("--keep-available", (), "keep_available"), ("--ignore-services", (), "ignore_services"),
+                                       ("--ignore-services", ("--keep-available",), "keep_available")):
+            self.ctl.run("runbook", "set", "boot", "--reboot", "--node", "ctl", saved)
+            plan = self.ctl.json("run", "--runbook", "boot", "--dry-run", *given)
+            self.assertEqual(plan.keys() & {"keep_available", "ignore_services"}, {expected})
+        self.warns(OUTAGE, "reboot --node edge --dry-run", 0)
+
+    def carry_out(self) -> None:
+        disabled = self.ctl.ran("service", "disable", "till", "--node", "edge", "-o", "json")
+        self.assertRegex(disabled.stderr, f"{OUTAGE}\nwarning: shop: a disabled copy is not replaced")
+        self.assertEqual((disabled.returncode, json.loads(disabled.stdout)["results"][0]["result"]["status"]), (0, "stopped"))
+        self.ctl.run("service", "enable", "till", "--node", "edge")
+        self.wait_for_service()
+        self.warns(OUTAGE, "label edge env=test", 0)
+        self.ctl.run("label", "edge", "env=prod")
+        self.wait_for_service()
+
+    def revoke_beside_a_silent_machine(self) -> None:
+        self.warns(IRREPLACEABLE, f"allow rm {self.rule}", 0)
+        self.warns(IRREPLACEABLE, "user rm eve", 0)
+        self.net["edge"].node.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.net["edge"].stop, signal.SIGKILL)
+        began = time.monotonic()
+        self.warns("edge: no response", "forget edge --remove --dry-run", 0)
+        self.assertLess(time.monotonic() - began, 2)
+        self.warns(OUTAGE, "forget edge --remove", 0, 7)
+
+
+if __name__ == "__main__":
+    unittest.main()
