@@ -35,6 +35,7 @@ await build({
   outdir: to,
   bundle: true,
   minify: true,
+  charset: 'utf8', // escapes would triple the size of the Russian texts
   format: 'esm',
   target: 'es2022',
   jsx: 'automatic',

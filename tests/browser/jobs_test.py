@@ -2,7 +2,8 @@
 
 import os
 
-from dashboard_test import SYSTEMCTL, BrowserCase, main, until
+from dashboard_test import SERVICE, SYSTEMCTL, BrowserCase, main, until
+from node import run_program
 
 
 class Jobs(BrowserCase):
@@ -19,6 +20,15 @@ class Jobs(BrowserCase):
         off.stop()
         until(lambda: ctl.get("/cluster/nodes/db-1").json["status"] == "left", "db-1 has left")
         print(self.in_browser("jobs.mjs", ctl, P2P_FOLDER=str(home), P2P_PID=str(ctl.pid)))
+
+    def test_the_effect_on_services(self) -> None:
+        ctl = self.node("coordinator", "--node-id", "ctl")
+        folder = self.folders.home / "greeter"
+        folder.mkdir()
+        (folder / "main.py").write_text(SERVICE)
+        ran = run_program(self.folders, "deploy", str(folder), "--healthy-for", "0s", "--coord", f"127.0.0.1:{ctl.port}")
+        self.assertEqual(ran[0], 0, ran)
+        self.in_browser("impact.mjs", ctl)
 
 
 if __name__ == "__main__":

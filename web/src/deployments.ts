@@ -5,6 +5,8 @@ export interface DeployedNode {
   running: string | null;
   state: string;
   error: string | null;
+  ready?: boolean;
+  unready_reason?: string | null;
   step?: number; // in which it gets the version, from 1 on
   before?: string | null;
   edits?: string | null; // the files that were edited there
@@ -15,7 +17,7 @@ export interface Deployment {
   previous: string | null;
   select: { [kind: string]: string[] };
   canaries?: { [node: string]: string };
-  copies?: { wanted: number | 'all'; running: number; select: Deployment['select']; shortfall: string | null } | null;
+  copies?: { wanted: number | 'all'; running: number; replace_unhealthy_ms?: number; select: Deployment['select']; shortfall: string | null } | null;
   can_roll_back: boolean;
   by: string;
   at: string;
@@ -53,6 +55,9 @@ export const wantedOn = (deployment: Deployment, node: DeployedNode): string | n
 export function differing(deployment: Deployment): DeployedNode[] {
   return deployment.nodes.filter((node) => node.running !== wantedOn(deployment, node));
 }
+
+/** Copies that run, but cannot serve calls. */
+export const unready = ({ nodes }: Deployment): DeployedNode[] => nodes.filter((node) => node.ready === false && node.wanted && ['running', 'rolled_back'].includes(node.state));
 
 export function runningAsWanted(deployment: Deployment, nodes = deployment.nodes): number {
   return nodes.filter((node) => node.state === 'running' && !node.edits && node.running === wantedOn(deployment, node)).length;

@@ -21,6 +21,7 @@ export interface JobNode {
   last_line: string | null;
   error: string | null;
   waits_for?: string;
+  warnings?: string[];
   /** Of a unit job: the row that a broadcast would give. */
   call?: Record<string, Json>;
 }
@@ -43,6 +44,8 @@ export interface Job {
   total_count: number;
   success_count: number;
   failed_count: number;
+  warning_count?: number;
+  keep_available?: boolean;
   stopped_by: string | null;
   output_complete?: boolean;
   write_error?: string;

@@ -1,11 +1,11 @@
 // Who may do what.
 import { useState } from 'preact/hooks';
 
-import { path, post, send } from '../api.ts';
+import { path, post } from '../api.ts';
 import { ownAddress } from '../live.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { Once } from '../parts/copy.tsx';
-import { ask } from '../parts/dialog.tsx';
+import { askWithImpact } from '../parts/impact.ts';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
@@ -93,15 +93,14 @@ function Users({ users, reload }: { users: User[]; reload: () => void }) {
     }
   };
   const remove = (user: User) =>
-    ask({
+    askWithImpact({
       title: t('remove'),
       effect: t('removeEffect'),
       nodes: [],
       command: `p2p_admin user rm ${user.name}`,
-      run: async () => {
-        await send('DELETE', path`/admin/users/${user.name}`);
-        reload();
-      },
+      verb: 'DELETE',
+      target: path`/admin/users/${user.name}`,
+      done: reload,
     });
   const columns: Column<User>[] = [
     { id: 'name', title: t('name'), value: (user) => user.name },

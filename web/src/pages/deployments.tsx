@@ -1,7 +1,7 @@
 // What should run where, what does, and who said so; of one service also its rollout, step by step.
 import { useState } from 'preact/hooks';
 import { path, post, send } from '../api.ts';
-import { type DeployedNode, type Deployment, differing, isRolling, runningAsWanted, shortHash, statusOf, type Step, stepsOf, wantedOn } from '../deployments.ts';
+import { type DeployedNode, type Deployment, differing, isRolling, runningAsWanted, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -21,6 +21,7 @@ const t = texts({
     backEffect: 'These nodes will return from version {version} to version {before}.', stopEffect: 'The rollout will stop, and these nodes will return to their previous state.', removeEffect: 'The service {service} will be stopped and its folder removed from these nodes. Calls to it will fail.',
     noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
+    unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after',
     edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}', loses: 'This rollout removes the service from {nodes}.',
   },
   ru: {
@@ -29,6 +30,7 @@ const t = texts({
     backEffect: 'На этих узлах снова заработает {before} вместо {version}.', stopEffect: 'Раскатка остановится, и эти узлы вернутся к тому, что у них было.', removeEffect: 'Сервис {service} остановится, его папка будет удалена с этих узлов. Его вызовы перестанут работать.',
     noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
+    unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через',
     edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}', loses: 'Сервис будет удалён с узлов: {nodes}.',
   },
 });
@@ -50,6 +52,9 @@ function Differences({ deployment }: { deployment: Deployment }) {
   return (
     <>
       {deployment.copies?.shortfall && <div class="warn">▲ {deployment.copies.shortfall}</div>}
+      {unready(deployment).map((node) => (
+        <div key={node.node_id} class="warn"><span class="wrap">▲ {t('unready', { node: node.node_id, why: node.unready_reason ?? '' })}</span></div>
+      ))}
       {differing(deployment).map((node) => (
         <div key={node.node_id} class="warn">▲ {t('other', { node: node.node_id, has: version(node.running), wanted: version(wantedOn(deployment, node)) })}</div>
       ))}
@@ -128,7 +133,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
     { id: 'state', title: t('state'), value: (node) => node.state, cell: (node) => <Status of={node.state} /> },
     { id: 'wanted', title: t('wanted'), value: (node) => shortHash(wantedOn(deployment, node)), cell: (node) => <code>{shortHash(wantedOn(deployment, node))}</code> },
     { id: 'has', title: t('has'), value: (node) => shortHash(node.running), cell: (node) => <code>{shortHash(node.running)}</code> },
-    { id: 'why', title: t('why'), value: (node) => node.error, cell: (node) => <span class="wrap">{node.error}</span> },
+    { id: 'why', title: t('why'), value: (node) => node.error ?? node.unready_reason, cell: (node) => <span class="wrap">{node.error ?? node.unready_reason}</span> },
   ];
   return (
     <>
@@ -137,6 +142,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
         <dl class="facts">
           <div><dt>{t('where')}</dt><dd>{select || t('everywhere')}</dd></div>
           {copies && <div><dt>{t('copies')}</dt><dd>{copies.wanted === 'all' ? t('onEach') : t('of', { n: copies.running, total: copies.wanted })}</dd></div>}
+          {copies?.replace_unhealthy_ms ? <div><dt>{t('replace')}</dt><dd>{duration(copies.replace_unhealthy_ms / 1000)}</dd></div> : null}
           <div><dt>{t('before')}</dt><dd><code>{shortHash(deployment.previous)}</code></dd></div>
         </dl>
       )}

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { ApiError, path, post } from '../api.ts';
 import { type Job, type Plan, startJob } from '../jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
-import { confirmPlan, ForceSwitch, OutageSwitch, Switch } from '../parts/job_plan.tsx';
+import { confirmPlan, ForceSwitch, OutageSwitch, Switch, useServiceCare } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { texts } from '../texts.ts';
 
@@ -26,13 +26,14 @@ export function Retry({ job }: { job: Job }) {
   const [offersUnknown, setOffersUnknown] = useState(job.nodes?.some((node) => node.outcome === 'unknown'));
   const [outage, setOutage] = useState(false);
   const [force, setForce] = useState(false);
+  const care = useServiceCare(job.keep_available ? ['keep_available', 'ignore_services'] : undefined);
   const [note, setNote] = useState('');
   const [error, setError] = useState<unknown>(null);
-  const command = ['p2p_admin jobs retry', job.job_id, unknown && '--unknown', outage && '--allow-outage', force && '--force'].filter(Boolean).join(' ');
+  const command = ['p2p_admin jobs retry', job.job_id, unknown && '--unknown', outage && '--allow-outage', force && '--force', care.option].filter(Boolean).join(' ');
   if (job.stdin) return <><p class="mute">{t('stdin')}</p><CommandLine command={`${command} --stdin < FILE`} /></>;
 
   const route = path`/jobs/${job.job_id}/retry`;
-  const options = { unknown, allow_outage: outage, ...(force ? { force } : {}) };
+  const options = { unknown, allow_outage: outage, ...(force ? { force } : {}), ...care.members };
   const restarts = job.kind === 'reboot' || job.kind === 'upgrade' || (job.patch?.reboot && !job.patch.preview);
   const start = async (nodes: string[], env?: Record<string, string>) => {
     const id = await startJob({ ...options, nodes, ...(env ? { env } : {}) }, route);
@@ -60,6 +61,7 @@ export function Retry({ job }: { job: Job }) {
         {offersUnknown && <Switch title={t('unknown')} isOn={unknown} change={setUnknown} />}
         {restarts && <ForceSwitch isOn={force} change={setForce} />}
         {restarts && <OutageSwitch isOn={outage} change={setOutage} />}
+        {restarts && care.field}
       </div>
       {note && <p class="note warn" role="status">{note}</p>}
       {error !== null && <ProblemBox error={error} />}

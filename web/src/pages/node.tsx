@@ -1,5 +1,6 @@
 // One machine: a summary, and a tab for each of its parts.
 import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { path, post, send } from '../api.ts';
 import { factText, listOf } from '../facts.ts';
@@ -10,6 +11,7 @@ import { ActButton } from '../parts/allowed.tsx';
 import { TrafficChart } from '../parts/traffic.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { FactValue, StaleMark } from '../parts/fact.tsx';
+import { askWithImpact } from '../parts/impact.ts';
 import { LabelForm, Labels, pairsOf } from '../parts/labels.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -29,7 +31,7 @@ import { NodeShell } from './shell.tsx';
 const t = texts({
   en: {
     all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it. Services with a number of copies move to other nodes first.',
-    resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
+    stuck: '{service} cannot move: {why}', resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
     traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
     address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', problem: 'Problem', logs: 'View log', rebootIt: 'Reboot the machine', about: 'About this node',
     summary: 'Summary', facts: 'Facts', packages: 'Packages', processes: 'Processes', units: 'Units', jobs: 'Jobs', journal: 'Journal', shell: 'Shell', machine: 'Machine', labels: 'Labels', history: 'History',
@@ -38,7 +40,7 @@ const t = texts({
   },
   ru: {
     all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут. Сначала сервисы с заданным числом копий переедут на другие узлы.',
-    resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
+    stuck: '{service} не может переехать: {why}', resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
     traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
     address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', problem: 'Проблема', logs: 'Его лог', rebootIt: 'Перезагрузить машину', about: 'Об этом узле',
     summary: 'Сводка', facts: 'Факты', packages: 'Пакеты', processes: 'Процессы', units: 'Юниты', jobs: 'Задания', journal: 'Логи машины', shell: 'Терминал', machine: 'Машина', labels: 'Метки', history: 'История',
@@ -49,10 +51,22 @@ const t = texts({
 
 type Order = 'drain' | 'resume' | 'forget';
 
-function order(node: Node, what: Order): void {
+interface Drained {
+  warnings?: string[];
+  waits_for?: string;
+  copies?: { service: string; state: string; reason?: string }[];
+}
+const isMoving = ({ copies = [], waits_for }: Drained) => waits_for !== undefined || copies.some((copy) => copy.state === 'moving');
+const remarksOf = ({ warnings = [], copies = [] }: Drained) =>
+  [...copies.filter((copy) => copy.state === 'stuck').map((copy) => t('stuck', { service: copy.service, why: copy.reason ?? '' })), ...warnings];
+
+function order(node: Node, what: Order, report: (remarks: string[]) => void): void {
   const { node_id } = node;
-  const run = what === 'forget' ? () => send('DELETE', path`/admin/nodes/${node_id}`) : () => post(path`/admin/nodes/${node_id}/${what}`);
-  (what === 'forget' ? askToRemove : ask)({ title: t(what), effect: t(`${what}Effect`), nodes: [node_id], command: `p2p_admin ${what} ${node_id}`, run });
+  const act = { title: t(what), effect: t(`${what}Effect`), nodes: [node_id], command: `p2p_admin ${what} ${node_id}` };
+  const target = path`/admin/nodes/${node_id}`;
+  if (what === 'drain') void askWithImpact({ ...act, verb: 'POST', target: `${target}/drain?wait=2s`, body: {}, isPending: isMoving, done: (drained) => report(remarksOf(drained)) });
+  else if (what === 'resume') ask({ ...act, run: () => post(`${target}/resume`).then(() => report([])) });
+  else void askToRemove({ ...act, mayKeepAvailable: false, run: () => send('DELETE', target) });
 }
 
 const tabs = ['summary', 'facts', 'packages', 'processes', 'units', 'jobs', 'journal', 'shell'] as const;
@@ -147,6 +161,7 @@ function Daemon({ node }: { node: Node }) {
     [t('tags'), pairsOf(node.tags).join(', ')],
     [t('services'), node.services.length > 0 && <ul class="names">{node.services.toSorted((a, b) => a.localeCompare(b, undefined, { numeric: true })).map((service) => <li key={service}><a href={link(['services', service])}>{service}</a></li>)}</ul>],
   ];
+  const [remarks, setRemarks] = useState<string[]>([]);
   return (
     <section aria-labelledby="daemon">
       <h2 id="daemon">p2p_admin</h2>
@@ -155,11 +170,12 @@ function Daemon({ node }: { node: Node }) {
       ))}
       <dl class="facts">{details.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
       <div class="row">
-        <ActButton needs="operator" disabled={isOff(node)} onClick={() => order(node, change)}>{t(change)}</ActButton>
-        {isOff(node) && <ActButton needs="admin" onClick={() => order(node, 'forget')}>{t('forget')}</ActButton>}
+        <ActButton needs="operator" disabled={isOff(node)} onClick={() => order(node, change, setRemarks)}>{t(change)}</ActButton>
+        {isOff(node) && <ActButton needs="admin" onClick={() => order(node, 'forget', setRemarks)}>{t('forget')}</ActButton>}
         {!isOff(node) && <a class="button" href={link(['reboot'], { nodes: id })}>{t('rebootIt')}</a>}
         <a class="button" href={link(['logs'], { nodes: id })}>{t('logs')}</a>
       </div>
+      {remarks.map((remark) => <p key={remark} class="note warn" role="alert">▲ {remark}</p>)}
       {!isOff(node) && <TrafficChart label={t('traffic')} seconds={3600} node={id} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }, { label: t('slow'), unit: 'ms', colour: '#bc6c00' }]} />}
     </section>
   );

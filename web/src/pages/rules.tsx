@@ -1,11 +1,12 @@
 // The rules of all users, for administrators. Before a rule is added, a dry run shows its machines and its warnings.
 import { useState } from 'preact/hooks';
 
-import { path, post, send } from '../api.ts';
+import { path, post } from '../api.ts';
 import { wordsOf } from '../globs.ts';
 import { milliseconds } from '../jobs.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { askWithImpact } from '../parts/impact.ts';
 import { useDocument } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -50,7 +51,7 @@ export function Rules({ users }: { users: User[] }) {
     list.reload();
   };
   const remove = ({ id, user, action, machines }: Rule) =>
-    ask({ title: t('removeTitle'), effect: t('removeEffect', { user, action }), nodes: machines, command: `p2p_admin allow rm ${id}`, run: async () => changed(await (await send('DELETE', path`/admin/rules/${id}`)).json()) });
+    askWithImpact({ title: t('removeTitle'), effect: t('removeEffect', { user, action }), nodes: machines, command: `p2p_admin allow rm ${id}`, verb: 'DELETE', target: path`/admin/rules/${id}`, done: changed });
   const columns: Column<Rule>[] = [
     { id: 'user', title: t('user'), value: (rule) => rule.user, cell: (rule) => <>{rule.user}{rule.warnings.length > 0 && <span class="bad" aria-hidden="true"> ▲</span>}</> },
     { id: 'action', title: t('action'), value: (rule) => [rule.action, ...rule.ports].join(' ') },

@@ -23,12 +23,12 @@ const t = texts({
   en: {
     title: 'Run', what: 'Command or script', command: 'Command', script: 'Script', arguments: 'Arguments, one per line', timeout: 'Time limit per node', folder: 'Working directory', account: 'Run as',
     run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, role: 'Running commands requires the admin role or a rule.', jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Succeeded',
-    of: '{ok} of {total}', by: 'User', started: 'Started', none: 'No jobs have been run yet.', effect: 'This will run as the node’s user: {text}', effectAs: 'This will run as {account}, outside the node’s sandbox: {text}', about: 'The command runs as the node’s user unless you name another account, and continues if you close this page. Its text is recorded in the audit log.',
+    of: '{ok} of {total}', warned: '{n} with warnings', by: 'User', started: 'Started', none: 'No jobs have been run yet.', effect: 'This will run as the node’s user: {text}', effectAs: 'This will run as {account}, outside the node’s sandbox: {text}', about: 'The command runs as the node’s user unless you name another account, and continues if you close this page. Its text is recorded in the audit log.',
   },
   ru: {
     title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Рабочий каталог', account: 'От имени',
     run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, role: 'Для команд нужна роль admin или правило.', jobs: 'Задания', job: 'Задание', status: 'Состояние', ok: 'Успешно',
-    of: '{ok} из {total}', by: 'Кто', started: 'Начато', none: 'Пока ничего не выполнялось.', effect: 'Выполнит от имени пользователя узла: {text}', effectAs: 'Выполнит от имени {account}, вне песочницы узла: {text}', about: 'Выполняется от имени пользователя узла, если не указан другой, продолжается и без этой страницы, текст записывается в журнал.',
+    of: '{ok} из {total}', warned: 'с предупреждениями: {n}', by: 'Кто', started: 'Начато', none: 'Пока ничего не выполнялось.', effect: 'Выполнит от имени пользователя узла: {text}', effectAs: 'Выполнит от имени {account}, вне песочницы узла: {text}', about: 'Выполняется от имени пользователя узла, если не указан другой, продолжается и без этой страницы, текст записывается в журнал.',
   },
 });
 
@@ -131,7 +131,7 @@ export function Jobs({ node = '', runbook = '' }: { node?: string; runbook?: str
   const columns: Column<Job>[] = [
     { id: 'job', title: t('job'), value: (job) => job.job_id, cell: (job) => <a href={link(['run', job.job_id])}>{job.job_id}</a> },
     { id: 'status', title: t('status'), value: statusOf, cell: (job) => <Status of={statusOf(job)} /> },
-    { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => t('of', { ok: job.success_count, total: job.total_count }) },
+    { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => <>{t('of', { ok: job.success_count, total: job.total_count })}{job.warning_count ? <div class="warn">▲ {t('warned', { n: job.warning_count })}</div> : null}</> },
     { id: 'by', title: t('by'), value: (job) => job.by },
     { id: 'as', title: t('account'), value: (job) => job.as ?? '' },
     { id: 'started', title: t('started'), value: (job) => -new Date(job.started_at).getTime(), cell: (job) => ago(job.started_at), saved: (job) => job.started_at },

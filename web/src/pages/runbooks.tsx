@@ -6,7 +6,7 @@ import { wordsOf } from '../globs.ts';
 import { type Plan, startJob } from '../jobs.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { confirmPlan } from '../parts/job_plan.tsx';
+import { confirmPlan, useServiceCare } from '../parts/job_plan.tsx';
 import { useDocument, useEvery, useList } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
@@ -50,6 +50,7 @@ interface Schedule {
   recent: Run[];
 }
 interface Runbook {
+  kind: string;
   name: string;
   description?: string;
   select: Record<string, string | string[]> | null;
@@ -102,6 +103,7 @@ export function RunbookPage({ name }: { name: string }) {
 function Starter({ book }: { book: Runbook }) {
   const [typed, setTyped] = useState(new Map<string, string>());
   const [error, setError] = useState<unknown>(null);
+  const care = useServiceCare(['as_saved', 'keep_available']);
   // A forgotten value stays undefined, and is refused even if its pattern allows an empty one.
   const params = Object.fromEntries(book.params.map((one) => [one.name, typed.get(one.name) ?? one.default ?? undefined]));
   const selectors = Object.entries(book.select ?? {}).map(([key, terms]) => [key === 'status' ? key : key.replace(/s$/, ''), [terms].flat()] as const);
@@ -111,11 +113,11 @@ function Starter({ book }: { book: Runbook }) {
   const isLimited = own.length > 0 && own.length < selected.length;
   const words = wordsOf(parameter('nodes'));
   const nodes = words.length === 0 && isLimited ? own : words;
-  const command = ['p2p_admin run --runbook', book.name, ...Object.entries(params).map((pair) => quoted(pair.join('='))), ...optionsOf('node', nodes)].join(' ');
+  const command = ['p2p_admin run --runbook', book.name, ...Object.entries(params).map((pair) => quoted(pair.join('='))), ...optionsOf('node', nodes), care.option].filter(Boolean).join(' ');
   const propose = (event: Event) => {
     event.preventDefault();
     setError(null);
-    const request = (names: string[]) => ({ runbook: book.name, params, ...(names.length > 0 ? { select: { nodes: names } } : {}) });
+    const request = (names: string[]) => ({ runbook: book.name, params, ...care.members, ...(names.length > 0 ? { select: { nodes: names } } : {}) });
     const start = (planned: string[]) => startJob(request(planned));
     post<Plan>('/jobs', { ...request(nodes), dry_run: true }).then((plan) => confirmPlan(plan, { title: t('run', { n: plan.nodes.length }), effect: book.description ?? '', command, start }), setError);
   };
@@ -133,6 +135,7 @@ function Starter({ book }: { book: Runbook }) {
         <input value={parameter('nodes')} autocapitalize="off" spellcheck={false} onInput={(event) => setParameters({ nodes: event.currentTarget.value })} />
       </label>
       {isLimited && <small>{t('limited')}</small>}
+      {(book.kind === 'reboot' || book.kind === 'patch') && <div class="row">{care.field}</div>}
       <div class="row"><button class="primary">{t('plan')}</button></div>
       <CommandLine command={command} />
       {error !== null && <ProblemBox error={error} />}

@@ -8,6 +8,7 @@ import type { Account, Method, Service } from '../model.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { askWithImpact } from '../parts/impact.ts';
 import { type Loaded, useDocument, useEvery } from '../parts/loaded.ts';
 import { Missing } from '../parts/missing.tsx';
 import { Favourites, PastCalls } from '../parts/past_calls.tsx';
@@ -88,17 +89,15 @@ function NoService() {
 type Order = 'reload' | 'enable' | 'disable';
 
 function order(service: Service, what: Order): void {
-  ask({
+  const act = {
     title: t(what),
     effect: t(`${what}Effect`),
     nodes: service.nodes,
     command: `p2p_admin service ${what} ${service.name}${service.nodes.map((node) => ` --node ${node}`).join('')}`,
-    run: async () => {
-      const selected = service.nodes.map((node) => `node=${encodeURIComponent(node)}`).join('&');
-      await post(`${path`/admin/services/${service.name}/${what}`}?${selected}`);
-      reloadServices();
-    },
-  });
+  };
+  const target = `${path`/admin/services/${service.name}/${what}`}?${service.nodes.map((node) => `node=${encodeURIComponent(node)}`).join('&')}`;
+  if (what === 'disable') void askWithImpact({ ...act, verb: 'POST', target, body: {}, done: () => reloadServices() });
+  else ask({ ...act, run: () => post(target).then(() => reloadServices()) });
 }
 
 export function ServicePage({ name }: { name: string }) {

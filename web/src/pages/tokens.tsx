@@ -5,6 +5,7 @@ import { path, post, send } from '../api.ts';
 import { nodes } from '../live.ts';
 import { Once, CommandLine, quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { asChosen } from '../parts/impact.ts';
 import { useDocument } from '../parts/loaded.ts';
 import { Missing } from '../parts/missing.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -163,9 +164,9 @@ function Revoke({ revoke }: { revoke: (what: Revoked, name: string) => void }) {
 function askToRevoke(known: Token[], what: Revoked, name: string, onDone: (text: string) => void): void {
   const letsIn = what === 'token' && known.some((token) => token.id === name && (token.kind === 'join' || token.kind === 'claim'));
   const command = { token: 'token revoke', user: 'token revoke --user', machine: 'forget --remove' }[what];
-  const order = () => {
+  const order = (form: FormData) => {
     if (letsIn) return send('DELETE', path`/admin/join-tokens/${name}`);
-    if (what === 'machine') return send('POST', path`/admin/nodes/${name}/remove`, {});
+    if (what === 'machine') return send('POST', asChosen(path`/admin/nodes/${name}/remove`, form), {});
     return send('POST', '/admin/tokens/revoke', what === 'user' ? { subject: name } : { id: name });
   };
   (what === 'machine' ? askToRemove : ask)({
@@ -173,8 +174,8 @@ function askToRevoke(known: Token[], what: Revoked, name: string, onDone: (text:
     effect: t(letsIn ? 'joinEffect' : `${what}Effect`, { name }),
     nodes: what === 'machine' ? [name] : [],
     command: `p2p_admin ${command} ${quoted(name)}`,
-    run: async () => {
-      const { unreachable = [] } = (await (await order()).json()) as { unreachable?: string[] };
+    run: async (form) => {
+      const { unreachable = [] } = (await (await order(form)).json()) as { unreachable?: string[] };
       onDone(t(unreachable.length > 0 ? 'late' : 'done', { name, nodes: unreachable.join(', ') }));
     },
   });

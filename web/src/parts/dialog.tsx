@@ -8,11 +8,11 @@ import { CommandLine } from './copy.tsx';
 import { ProblemBox } from './problem.tsx';
 
 const t = texts({
-  en: { cancel: 'Cancel', nodes: { one: 'Node: {names}', other: '{n} nodes: {names}' }, count: 'Type {n} to confirm' },
+  en: { cancel: 'Cancel', nodes: { one: 'Node: {names}', other: '{n} nodes: {names}' }, count: 'Type {n} to confirm', keep: 'Refuse if a service would lose its last ready copy' },
   ru: {
     cancel: 'Отмена',
     nodes: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' },
-    count: 'Для подтверждения введите {n}',
+    count: 'Для подтверждения введите {n}', keep: 'Отказаться, если сервис потеряет последнюю готовую копию',
   },
 });
 
@@ -22,6 +22,8 @@ export interface Act {
   title: string;
   effect: string;
   warnings?: string[];
+  /** Offers the field `keep_available`. */
+  mayKeepAvailable?: boolean;
   nodes: string[];
   command: string;
   details?: ComponentChildren;
@@ -29,6 +31,7 @@ export interface Act {
   run: (form: FormData) => Promise<unknown>;
 }
 const asked = signal<Act | null>(null);
+export const isAsked = (act: Act): boolean => asked.value === act;
 export function ask(act: Act): void {
   asked.value = act;
 }
@@ -60,6 +63,7 @@ export function Question() {
 
 function Asked({ act }: { act: Act }) {
   const [count, setCount] = useState('');
+  const [keeps, setKeeps] = useState(false);
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
   const n = act.nodes.length;
@@ -69,7 +73,7 @@ function Asked({ act }: { act: Act }) {
     setBusy(true);
     try {
       await act.run(new FormData(event.currentTarget as HTMLFormElement));
-      asked.value = null;
+      if (isAsked(act)) asked.value = null;
     } catch (problem) {
       setError(problem);
     }
@@ -82,7 +86,8 @@ function Asked({ act }: { act: Act }) {
         {act.warnings?.map((warning) => <p key={warning} class="note bad" role="alert">▲ {warning}</p>)}
         {n > 0 && <p>{t('nodes', { n, names: act.nodes.join(', ') })}</p>}
         {act.details}
-        <CommandLine command={act.command} />
+        {act.mayKeepAvailable && <p><label><input type="checkbox" name="keep_available" checked={keeps} onChange={(event) => setKeeps(event.currentTarget.checked)} /> {t('keep')}</label></p>}
+        <CommandLine command={keeps ? `${act.command} --keep-available` : act.command} />
         {needsCount && (
           <label>
             {t('count', { n })}

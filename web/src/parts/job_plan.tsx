@@ -14,12 +14,14 @@ const t = texts({
     left: 'Left out, because the job may have run there:', env: 'The values of the job’s variables are never stored. Enter them again.', empty: 'empty value',
     outage: 'Allow an outage of the coordinators or of the machines behind a hub', waitJobs: 'Wait for other jobs on the machine',
     force: 'Force: restart despite locks, package managers, or a node that would not start again',
+    services: 'Deployed services', as_saved: 'As the runbook defines', usual: 'Avoid an outage where possible', keep_available: 'Never stop the last ready copy', ignore_services: 'Do not wait for them',
   },
   ru: {
     batches: 'Группы по порядку', arguments: 'Аргументы', folder: 'Рабочий каталог', account: 'От имени', failures: 'Допустимое число сбоев', off: 'Эти машины выключены:',
     left: 'Пропущены, так как задание могло там выполниться:', env: 'Значения переменных задания не сохраняются. Введите их снова.', empty: 'пустое значение',
     outage: 'Разрешить простой координаторов или машин за хабом', waitJobs: 'Ждать другие задания на машине',
     force: 'Принудительно: несмотря на блокировки, менеджеры пакетов и узел, который не запустится снова',
+    services: 'Развёрнутые сервисы', as_saved: 'Как сохранено', usual: 'По возможности без простоя', keep_available: 'Сохранять последнюю копию', ignore_services: 'Не ждать их',
   },
 });
 
@@ -86,19 +88,41 @@ export function Switch({ title, isOn, change }: SwitchState & { title: string })
 export const OutageSwitch = (state: SwitchState) => <Switch title={t('outage')} {...state} />;
 export const ForceSwitch = (state: SwitchState) => <Switch title={t('force')} {...state} />;
 
+type ServiceCare = 'usual' | 'as_saved' | 'keep_available' | 'ignore_services';
+
+/** How a restart treats deployed services. The first of `choices` is the default. */
+export function useServiceCare(choices: ServiceCare[] = ['usual', 'keep_available', 'ignore_services']) {
+  const [care, setCare] = useState(choices[0]!);
+  const isOption = care !== 'usual' && care !== 'as_saved';
+  return {
+    members: isOption ? { [care]: true } : {},
+    option: isOption && `--${care.replace('_', '-')}`,
+    field: (
+      <label>
+        {t('services')}
+        <select value={care} onChange={(event) => setCare(event.currentTarget.value as ServiceCare)}>
+          {choices.map((choice) => <option key={choice} value={choice}>{t(choice)}</option>)}
+        </select>
+      </label>
+    ),
+  };
+}
+
 /** The options of a job that reboots machines: as switches, as members of the request, and for the command line. */
 export function useRestartOptions() {
   const [outage, setOutage] = useState(false);
   const [waitJobs, setWaitJobs] = useState(false);
   const [force, setForce] = useState(false);
+  const care = useServiceCare();
   return {
-    members: { allow_outage: outage, ...(waitJobs ? { wait_jobs: true } : {}), ...(force ? { force } : {}) },
-    options: [outage && '--allow-outage', waitJobs && '--wait-jobs', force && '--force'].filter(Boolean).join(' '),
+    members: { allow_outage: outage, ...(waitJobs ? { wait_jobs: true } : {}), ...(force ? { force } : {}), ...care.members },
+    options: [outage && '--allow-outage', waitJobs && '--wait-jobs', force && '--force', care.option].filter(Boolean).join(' '),
     switches: (
       <div class="row">
         <Switch title={t('waitJobs')} isOn={waitJobs} change={setWaitJobs} />
         <OutageSwitch isOn={outage} change={setOutage} />
         <ForceSwitch isOn={force} change={setForce} />
+        {care.field}
       </div>
     ),
   };

@@ -1,7 +1,6 @@
 // The labels of machines, and the form that changes them.
 import { useState } from 'preact/hooks';
 
-import { post } from '../api.ts';
 import { reloadNodes } from '../live.ts';
 import type { Node } from '../model.ts';
 import { link } from '../route.ts';
@@ -9,7 +8,7 @@ import { termsOf } from '../selection.ts';
 import { isLocal, may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { quoted } from './copy.tsx';
-import { ask } from './dialog.tsx';
+import { askWithImpact } from './impact.ts';
 import { Reasons } from './missing.tsx';
 
 const t = texts({
@@ -44,10 +43,10 @@ export function LabelForm({ nodes }: { nodes: string[] }) {
   const [changed, setChanged] = useState<Changed[] | null>(null);
   if (isLocal() || !may('admin')) return <p class="mute">{t(isLocal() ? 'local' : 'role')}</p>;
   const words = termsOf(text);
-  const run = async () => {
-    const set = Object.fromEntries(words.filter((word) => word.includes('=')).map((word) => word.split(/=(.*)/s)));
-    const remove = words.filter((word) => !word.includes('=')).map((word) => word.slice(0, -1));
-    setChanged((await post<{ nodes: Changed[] }>('/admin/labels', { nodes, set, remove })).nodes);
+  const set = Object.fromEntries(words.filter((word) => word.includes('=')).map((word) => word.split(/=(.*)/s)));
+  const remove = words.filter((word) => !word.includes('=')).map((word) => word.slice(0, -1));
+  const done = (response: { nodes: Changed[] }) => {
+    setChanged(response.nodes);
     setText('');
     reloadNodes();
   };
@@ -56,7 +55,7 @@ export function LabelForm({ nodes }: { nodes: string[] }) {
     const word = words.find((one) => !/.=|.-$/.test(one));
     setInvalid(word);
     setChanged(null);
-    if (word === undefined) ask({ title: t('change'), effect: t('effect', { words: words.join(' ') }), nodes, command: ['p2p_admin label', ...[nodes.join(','), ...words].map(quoted)].join(' '), run });
+    if (word === undefined) void askWithImpact({ title: t('change'), effect: t('effect', { words: words.join(' ') }), nodes, command: ['p2p_admin label', ...[nodes.join(','), ...words].map(quoted)].join(' '), verb: 'POST', target: '/admin/labels', body: { nodes, set, remove }, done });
   };
   return (
     <>

@@ -1,7 +1,8 @@
-// Asks before a machine is removed, with the node's warnings about the hubs and records that leave with it.
+// Asks before a machine is removed, with the node's warnings about the services, hubs and records that leave with it.
 import { post } from '../api.ts';
 import { texts } from '../texts.ts';
 import { type Act, ask } from './dialog.tsx';
+import { type Impact, stopsCopies } from './impact.ts';
 
 const t = texts({
   en: {
@@ -16,7 +17,7 @@ const t = texts({
   },
 });
 
-interface Plan {
+interface Plan extends Impact {
   hub_loss?: { message: string };
   records: { message: string }[];
   secrets_to_replace?: string[];
@@ -24,13 +25,12 @@ interface Plan {
 }
 
 export async function askToRemove(act: Act): Promise<void> {
-  const warnings = await post<Plan>('/admin/removal-plan', { nodes: act.nodes }).then(
-    (plan) => [
-      ...[plan.hub_loss, ...plan.records].flatMap((loss) => loss?.message ?? []),
-      ...(plan.secrets_to_replace ? [`${t('secrets')} ${plan.secrets_to_replace.join('; ')}`] : []),
-      ...(plan.secrets_unknown ? [t('secretsUnknown')] : []),
-    ],
-    () => [t('unchecked')],
-  );
-  ask({ ...act, warnings });
+  const plan = await post<Plan>('/admin/removal-plan', { nodes: act.nodes }).catch((): Plan => ({ records: [], warnings: [t('unchecked')] }));
+  const warnings = [
+    ...(plan.warnings ?? []),
+    ...[plan.hub_loss, ...plan.records].flatMap((loss) => loss?.message ?? []),
+    ...(plan.secrets_to_replace ? [`${t('secrets')} ${plan.secrets_to_replace.join('; ')}`] : []),
+    ...(plan.secrets_unknown ? [t('secretsUnknown')] : []),
+  ];
+  ask({ mayKeepAvailable: stopsCopies(plan), ...act, warnings });
 }
