@@ -26,7 +26,7 @@ KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instan
     return {node.id, is_on_its_way(report->readiness()) ? starting : unready, report->unready_reason(),
             is_drained};
   if (!is_drained && node.row_has("state", "draining"))
-    return {node.id, starting, "its node is being resumed"};
+    return {node.id, unheard, "its node is being resumed"};
   return {node.id, ready, {}, is_drained, !report->stated_readiness};
 }
 
@@ -53,6 +53,9 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
       service.among = deployment.copies->among;
       service.credential = deployment.copies->credential;
     }
+    for (const auto& [id, move] : deployment.moves)
+      if (move == CopyMove::moving || (move == CopyMove::stopping && service.is_exclusive))
+        service.moving_from.push_back(id);
     for (const FleetNode& node : fleet) {
       if (holds_copy(deployment, node)) {
         service.copies.push_back(known_copy(deployment, node, fresh_from));

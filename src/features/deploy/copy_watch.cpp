@@ -100,12 +100,11 @@ CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& 
   if (!copies.among.matches(node.row) || !knows_copies(node)) return State::deselected;
   if (readiness == Readiness::disabled) return held.is_untried ? State::failed : State::unready;
   if (node.drain != DrainStage::none) return node.drain == DrainStage::idle ? State::idle : State::leaving;
-  if (is_being_stopped(deployment, node.id) && failures_.contains(node.id)) return State::failed;
+  if (is_being_stopped(deployment, node.id))
+    return failures_.contains(node.id) ? State::failed : State::stopping;
   if (readiness == Readiness::ready)
-    return now - held.since < until_known || node.claim == FleetNode::Claim::down ||
-                   is_being_stopped(deployment, node.id)
-               ? State::settling
-               : State::running;
+    return now - held.since < until_known || node.claim == FleetNode::Claim::down ? State::settling
+                                                                                  : State::running;
   if (deployment.is_rolling()) return State::starting;
   if (readiness == Readiness::lacks_store && !serves_others(fleet, node)) return State::unready;
   return is_up ? judge_running(copies, held, now) : judge_start(deployment, node, fleet, held, now);
@@ -166,8 +165,9 @@ CopyWatch::Sites CopyWatch::held_sites(const Deployment& deployment, const std::
     const FleetNode unknown{.id = id}, *const known = find_node(fleet, id);
     const FleetNode& node = known != nullptr ? *known : unknown;
     const State state = judge(deployment, node, fleet, now);
-    if (state != State::lost || (known != nullptr && node.is_expected()))
-      sites.push_back(CopySite::of(node, deployment.service, state));
+    if (state == State::lost && (known == nullptr || !node.is_expected())) continue;
+    sites.push_back(CopySite::of(node, deployment.service, state));
+    if (is_being_stopped(deployment, id)) sites.back().is_ready = false;
   }
   for (const auto& [id, move] : deployment.moves)
     if (const FleetNode* const node = find_node(fleet, id);

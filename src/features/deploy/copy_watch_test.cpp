@@ -345,7 +345,7 @@ TEST(Placement, any_cluster_gets_as_many_copies_as_it_can_without_needless_moves
     for (std::size_t left = random() % 10; left > 0; --left)
       sites.push_back({.id = std::to_string(left),
                        .folder = std::to_string(random() % 8),
-                       .state = static_cast<State>(random() % 14),
+                       .state = static_cast<State>(random() % 15),
                        .is_replacement = true,
                        .load = random() % 3});
     const std::vector<std::string> holders = place_copies(copies, sites).holders;

@@ -34,7 +34,7 @@ class CopySlots {
   bool fill(const CopySite& site) {
     if (missing_ == 0 || (!site.folder.empty() && !folders_.insert(site.folder).second)) return false;
     const bool is_unfinished = site.state != State::running && site.state != State::unready;
-    if (site.state == State::free || (site.is_replacement && is_unfinished)) awaits_replacement_ = true;
+    if (site.state >= State::stopping || (site.is_replacement && is_unfinished)) awaits_replacement_ = true;
     return take();
   }
 

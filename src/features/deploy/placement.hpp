@@ -17,13 +17,14 @@ struct CopySite {
     running,   ///< its copy is ready
     settling,  ///< the same, but callers may not know it yet, or a job is restarting the machine
     starting,
-    absent,   ///< for a short time
-    unready,  ///< its copy is unhealthy or disabled, and stays
-    free,     ///< it has no copy, and can take one
-    leaving,  ///< it is being drained, and may still run calls
-    idle,     ///< it is drained
-    vacated,  ///< it has given up an exclusive copy, and its drain waits for the successor
-    ailing,   ///< its copy runs without being ready, and gives way to a ready one
+    absent,    ///< for a short time
+    unready,   ///< its copy is unhealthy or disabled, and stays
+    stopping,  ///< its node may have stopped the copy already
+    free,      ///< it has no copy, and can take one
+    leaving,   ///< it is being drained, and may still run calls
+    idle,      ///< it is drained
+    vacated,   ///< it has given up an exclusive copy, and its drain waits for the successor
+    ailing,    ///< its copy runs without being ready, and gives way to a ready one
     deselected,
     failed,   ///< its copy does not work
     avoided,  ///< it is free, but the service has failed there

@@ -12,16 +12,37 @@ bool takes_down(const MachineClaim& claim, const std::string& node) {
   return claim.node == node || std::ranges::count(claim.dependants, node) > 0;
 }
 
+/// A machine that is about to go down is on, and one that asks to be drained is not drained, whatever gossip still says.
+void correct_claimed_copies(const ReservationRequest& request, Availability& copies) {
+  std::set<std::string_view> asking;
+  for (const MachineClaim& claim : request.claims)
+    if (!claim.insists || request.job.empty()) asking.insert(claim.node);
+  for (ServiceCopies& service : copies.services)
+    for (KnownCopy& copy : service.copies) {
+      if (!asking.contains(copy.node)) continue;
+      if (copy.state == KnownCopy::State::off) copy.state = KnownCopy::State::silent;
+      if (request.job.empty()) copy.is_drained = false;
+    }
+}
+
 /// A job must know which services were ready before its restart.
 Clearances list_services(const ReservationRequest& request, const Availability& copies) {
   Clearances all;
-  for (const MachineClaim& claim : request.claims) all.try_emplace(claim.node);
+  std::set<std::string_view> starting;
+  for (const MachineClaim& claim : request.claims) {
+    all.try_emplace(claim.node);
+    if (!claim.insists && !request.job.empty()) starting.insert(claim.node);
+  }
   for (const ServiceCopies& service : copies.services)
     for (const KnownCopy& copy : service.copies) {
       const auto own = all.find(copy.node);
       if (own == all.end()) continue;
       own->second.services[service.service] = copy.reason;
-      if (copy.state != KnownCopy::State::unheard || request.job.empty()) continue;
+      if (!starting.contains(copy.node)) continue;
+      if (copy.state == KnownCopy::State::silent)
+        own->second.warnings = {copy.node +
+                                " did not report on its services, so they are not checked afterwards"};
+      if (copy.state != KnownCopy::State::unheard) continue;
       own->second.verdict = Verdict::pending;
       own->second.obstacle = copy.node + " has not reported on its services";
     }
@@ -180,7 +201,12 @@ Clearances Reservations::decide(const std::string& from, const ReservationReques
     if (is_replaced && each.second.is_down) were_down.insert(each.first);
     return is_replaced;
   });
+  correct_claimed_copies(request, copies);
   Clearances all = list_services(request, copies);
+  // The node may not have received the table in which the move begins.
+  for (const ServiceCopies& service : copies.services)
+    if (request.job.empty() && all.contains(from) && std::ranges::count(service.moving_from, from) > 0)
+      hold_back(all.at(from), Verdict::wait, "the copy of " + service.service + " is moving");
   drop_safe_services(request, copies);
   for (const MachineClaim& claim : request.claims)
     if (claim.insists) record(request, claim, were_down.contains(claim.node), now);

@@ -157,7 +157,8 @@ TEST(ServiceKeeper, a_service_that_stays_unhealthy_has_failed) {
   EXPECT_EQ(node.keep({Kind::package, "one"}, 5s).state, ServiceState::starting);
   const ServiceReport report = node.keep({Kind::package, "one"}, 20s);
   EXPECT_EQ(report.state, ServiceState::failed);
-  EXPECT_EQ(report.error, "health_check: no database");
+  EXPECT_EQ(report.error,
+            "health_check: no database; if it needs longer to warm up, raise health.warm_up in service.toml");
 }
 
 TEST(ServiceKeeper, removes_what_is_not_wanted_but_only_after_a_while) {

@@ -78,8 +78,10 @@ void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
     const ServiceSlot* const slot = node_.services.find_folder(folder);
     if (slot == nullptr || marks[folder] == mark_of(folder)) continue;
     reader.touched_by = change;
-    reader.was_working =
-        slot->running == nullptr ? !slot->reason : node_.health.health_of(slot->service) <= Health::healthy;
+    reader.was_working = slot->running == nullptr
+                             ? !slot->reason
+                             : node_.health.health_of(slot->service) <= Health::healthy &&
+                                   !node_.health.is_warming_up(slot->service);
     reader.is_on_trial = is_trial;
   }
   update();

@@ -47,6 +47,7 @@ struct ServiceCopies {
   bool can_move = false, is_exclusive = false;
   /// The nodes to which a copy could move, and those that could take one if they were not off or drained.
   std::vector<std::string> spares{}, absent_spares{};
+  std::vector<std::string> moving_from{};   ///< the nodes that await a replacement
   std::optional<NodeSelector> among{};      ///< if the writer places the copies
   std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where they go
   std::set<std::string> names{};            ///< by which its copies are called, if not by that of the folder
