@@ -23,6 +23,7 @@
 namespace p2p {
 
 class BaseService;
+class ServiceMethodProxy;
 
 namespace detail {
 /// Converts a selector string to the `select` object of the HTTP API.
@@ -125,6 +126,8 @@ class P2P_API ServiceBroadcast {
   }
 
  private:
+  friend class ServiceMethodProxy;
+
   BaseService* caller_;
   detail::Name service_;
   Value wishes_;

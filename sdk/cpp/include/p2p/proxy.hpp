@@ -258,8 +258,11 @@ class P2P_API ServiceMethodProxy {
     return there;
   }
   /// The same service on all nodes that match `selector`; without one, on all that run it (broadcast.hpp).
+  /// After `on`, a node must match both selectors.
   [[nodiscard]] ServiceBroadcast all(std::string_view selector = {}) const {
-    return {*caller_, service_, selector, options()};
+    ServiceBroadcast nodes(*caller_, service_, selector, options());
+    if (!selector_.empty()) nodes.wishes_.set("within", selector_);
+    return nodes;
   }
   [[nodiscard]] MethodCaller operator[](std::string_view method) const& {
     return {*caller_, service_, method, std::string(selector_), options()};
