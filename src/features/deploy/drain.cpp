@@ -14,7 +14,8 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
     if (is_held) services_.try_emplace(deployment.service, Leaving{now});
     has_services = has_services || is_held || report.is_up || !report.wanted.empty();
   }
-  if (phase_ == Phase::drained) return std::nullopt;
+  if (phase_ == Phase::drained || (phase_ == Phase::beginning && has_earlier_outcome(table, now)))
+    return std::nullopt;
   const std::vector<Placements::Move> all = moves(table, now);
   for (const Placements::Move& move : all)
     if (const auto leaving = services_.find(move.service); leaving != services_.end())
@@ -33,6 +34,15 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
   if (!wait_) wait_.emplace(options_.policy, options_.longest_wait, now);
   return ReservationRequest{.claims = {{.node = node_.id, .insists = wait_->insists(now)}},
                             .keeps_available = options_.policy == OutagePolicy::refuse};
+}
+
+/// The leader must see the previous drain end, or it would not try the other nodes again.
+bool Drain::has_earlier_outcome(const DeploymentTable& table, Instant now) const {
+  return std::ranges::any_of(services_, [&](const auto& each) {
+    const Deployment* const deployment = table.find(each.first);
+    return deployment != nullptr && deployment->move_of(node_.id) == CopyMove::stuck &&
+           now - each.second.since < longest_beginning;
+  });
 }
 
 void Drain::take(const Clearance& clearance, Instant now) {
@@ -62,7 +72,7 @@ void Drain::keep_available() {
 }
 
 DrainStage Drain::stage(bool runs_calls, Instant now) const {
-  if (phase_ == Phase::refused) return DrainStage::none;
+  if (phase_ == Phase::beginning || phase_ == Phase::refused) return DrainStage::none;
   const bool is_idle = phase_ == Phase::drained && (!runs_calls || now - drained_at_ > longest_last_calls);
   return is_idle ? DrainStage::idle : DrainStage::leaving;
 }

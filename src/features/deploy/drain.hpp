@@ -1,7 +1,7 @@
 // Drain: one drain of this node, from the request until the node is resumed.
 //
-//   moving ⇄ asking ─▶ drained
-//               └────▶ refused     only with OutagePolicy::refuse
+//   beginning ─▶ moving ⇄ asking ─▶ drained
+//                            └────▶ refused     only with OutagePolicy::refuse
 //
 // The node accepts calls while the leader moves its copies. If services remain, it then asks the writer whether they may stop
 // serving.
@@ -17,8 +17,8 @@ namespace p2p {
 
 class Drain {
  public:
-  enum class Phase { moving, asking, drained, refused };
-  static constexpr std::chrono::seconds longest_unnoticed{20}, longest_last_calls{30};
+  enum class Phase { beginning, moving, asking, drained, refused };
+  static constexpr std::chrono::seconds longest_beginning{5}, longest_unnoticed{20}, longest_last_calls{30};
 
   struct Node {
     std::string id;
@@ -48,12 +48,13 @@ class Drain {
         obstacle{};  // when the node was drained; the leader's later attempts do not reopen the outcome
   };
 
+  [[nodiscard]] bool has_earlier_outcome(const DeploymentTable& table, Instant now) const;
   [[nodiscard]] Placements::Move move_of(const Deployment& deployment, const Leaving& leaving,
                                          Instant now) const;
 
   Node node_;
   Placements::DrainOptions options_;
-  Phase phase_ = Phase::moving;
+  Phase phase_ = Phase::beginning;
   Placements::DrainStatus status_;
   std::map<std::string, Leaving> services_;  // whose copies have to leave
   std::optional<ClearanceWait> wait_;
