@@ -15,7 +15,7 @@ std::optional<std::uint64_t> Deployments::epoch(std::string_view folder, std::st
   const Deployment* const deployment = table_.snapshot().find(folder);
   if (deployment == nullptr) return std::nullopt;
   if (const auto held = deployment->epochs.find(node); held != deployment->epochs.end()) return held->second;
-  const ClusterViewPtr view = node_.peers.members();
+  const ClusterViewPtr view = node_.peers.machines();
   const ClusterMember* const member = view->find(node);
   if (member == nullptr || deployment->is_exclusive()) return std::nullopt;
   // Another machine could claim any folder.
