@@ -102,7 +102,8 @@ class Availability(NetworkCase):
         marks = [self.mark(f"down-{node}") for node in ("web1", "web2")]
         for mark in marks:
             mark.touch()
-        self.ctl.ran("service", "restart", "shop", "--node", "web1", "--yes")
+        self.net["web1"].stop()
+        self.net["web1"].start("worker", ready=False)
         until(lambda: "retrying every" in self.net["web2"].text(), self.ctl.text, 60)
         time.sleep(OUTAGE_SECONDS)
         self.assertIn("shop", self.said("status", "--check", code=1))

@@ -11,11 +11,12 @@ function(slow seconds)
 endfunction()
 
 takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
+takes(20 api.map api.moving_service simulation.services)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
   api.exclusive network.dial_out_trust)
 takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial demo
   guide.deploy-services guide.first-steps network.upgrade package.install)
-takes(10 api.host_python api.map api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
+takes(10 api.host_python api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
 
 slow(200 api.deploy browser.dashboard network.quorum)
@@ -27,14 +28,15 @@ slow(80 network.service_store)
 slow(130 network.seeded)
 slow(120 api.services network.dial_out network.job_faults network.vars)
 slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.standby network.wait_offline)
-slow(60 api.health_checks api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
+slow(60 api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
   network.inventory network.moved)
 slow(60 network.lost_connections)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
 slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotation api.stop api.stream format load.mixed
   network.certificates network.remove network.restart network.restore network.rules)
-slow(190 network.quorum_exclusive)
+slow(190 network.availability network.quorum_exclusive network.writer_cut)
+slow(110 api.health_checks network.power_cut)
 slow(30 api.config_set browser.jobs guide.watch-certificates network.masking network.quorum_jobs)
 slow(135 network.exclusive)
 slow(100 api.schedules network.notify network.schedules)

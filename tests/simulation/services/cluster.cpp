@@ -118,7 +118,7 @@ void Cluster::commit(const Deployment& deployment) {
     moved_at = now();
     ++counts[deployment.is_exclusive() ? "moves of an exclusive copy" : "moves of other copies"];
   }
-  *known = deployment;
+  const Deployment before = std::exchange(*known, deployment);
   next->assign_epochs(0, clock.wall());
   for (FleetNode& node : fleet)
     node.copies = static_cast<std::size_t>(std::ranges::count_if(
@@ -130,6 +130,7 @@ void Cluster::commit(const Deployment& deployment) {
              std::array{" moving", " replaced", " stuck", " stopping"}.at(static_cast<std::size_t>(move));
   log("table: {} on {}{}; rollout {}", deployment.service, fmt::join(deployment.select.nodes, " "), moves,
       rollout_status_name(deployment.rollout.status));
+  check_removals(before);
 }
 
 bool Cluster::deploy(std::size_t service, char version, Value body) {
@@ -195,7 +196,20 @@ std::size_t Cluster::serving(std::size_t service) const {
 }
 
 bool Cluster::is_last_copy(const Machine& machine, std::size_t service) const {
-  return is_calm() && serving(service) == (machine.serves(service) ? 1U : 0U);
+  const auto remains = [&](const Machine& other) {
+    return &other != &machine && other.serves(service) &&
+           holds_copy(table->deployments[service], *find_node(fleet, other.id));
+  };
+  return is_calm() && machine.copies.at(service).started_at < now() &&
+         std::ranges::none_of(machines, remains);
+}
+
+void Cluster::check_removals(const Deployment& before) {
+  const auto service = static_cast<std::size_t>(table->find(before.service) - table->deployments.data());
+  for (std::size_t i = 0; i < machines.size() && service != exclusive_service; ++i)
+    if (machines[i].serves(service) && holds_copy(before, fleet[i]) &&
+        !holds_copy(table->deployments[service], fleet[i]) && is_last_copy(machines[i], service))
+      violate(1, "the writer has removed the last ready copy of " + before.service);
 }
 
 void Cluster::violate(int rule, const std::string& text) {

@@ -43,7 +43,7 @@ class Cluster {
     return *std::ranges::find(machines, id, &Machine::id);
   }
   [[nodiscard]] std::size_t serving(std::size_t service) const;
-  /// Whether no other copy serves, for a reason that the writer has had time to learn of.
+  /// Whether no other copy serves and stays, for a reason that the writer has had time to learn of.
   [[nodiscard]] bool is_last_copy(const Machine& machine, std::size_t service) const;
   [[nodiscard]] bool is_calm() const { return now() - disturbed_at > 2 * CopyPlacer::max_report_age; }
 
@@ -89,6 +89,7 @@ class Cluster {
   void gossip(const Machine& machine, FleetNode& node, Contact& contact);
   void poll(Machine& machine, FleetNode& node, Contact& contact);
   void advance_rollouts();
+  void check_removals(const Deployment& before);
   void commit(const Deployment& deployment);
 
   std::mt19937 random_;

@@ -119,8 +119,6 @@ void Machine::keep(std::size_t service) {
     copy.retry_at = {};
   }
   if (copy.is_stopping || (is_exclusive && !has_lease())) {
-    if (!is_exclusive && serves(service) && cluster_.is_last_copy(*this, service))
-      cluster_.violate(1, "the writer has removed the last ready copy of " + service_names.at(service));
     if (copy.runs && !copy.is_stopping) cluster_.lease_expired(*this);
     copy.runs = false;
     return copy.starts_until.reset();
@@ -136,6 +134,7 @@ void Machine::finish_start(std::size_t service) {
   Copy& copy = copies.at(service);
   copy.starts_until.reset();
   copy.has_failed = defect(service) == Defect::fails_to_start || copy.installed.starts_with(bad_version);
+  if (!copy.runs) copy.started_at = cluster_.now();
   copy.runs = copy.runs || !copy.has_failed;
   copy.retry_at = cluster_.now() + (copy.has_failed ? 30s : 0s);
 }

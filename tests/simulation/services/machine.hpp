@@ -29,7 +29,7 @@ struct Copy {
   std::string installed{};
   bool runs = false, has_failed = false;
   std::optional<Instant> starts_until{};
-  Instant retry_at{};
+  Instant retry_at{}, started_at{};
   Defect defect = Defect::none;  ///< of this machine
   ServiceReport report{};
 };

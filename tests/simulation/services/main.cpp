@@ -103,9 +103,6 @@ class Scenario {
       case 1: return cluster.writer == nullptr ? void() : cluster.writer->stop(brief, true, false);
       case 2:
         cluster.frozen_until = std::max(cluster.frozen_until, cluster.now() + brief);
-        // It may wake with a copy that has been replaced meanwhile.
-        events_.emplace(std::min(cluster.now() + brief, cluster.began + faults_end),
-                        [this] { cluster.disturbed_at = cluster.now(); });
         return set_for(brief, machine.is_frozen, true, false, machine.id + " is frozen");
       case 3:
         if (machine.is_coordinator) return;
