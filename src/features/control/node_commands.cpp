@@ -78,7 +78,8 @@ void NodeCommands::drain_with_forecast(const ClusterMember& member, const NodeCo
   if (request.keeps_available && !member.is_self && member.level() < readiness_level)
     return done(fail(Errc::conflict, member.id + " runs an earlier release, which cannot follow "
                                                  "--keep-available; upgrade it, or omit the option"));
-  node_.survey([this, id = member.id, row = node_.row_of(member), request,
+  node_.survey([this, id = member.id, row = node_.row_of(member), request = request,
+                until = loop_.clock().now() + request.wait,
                 done = std::move(done)](const Availability& now) mutable {
     const Disruption change{.drained = {id}};
     Array losses;
@@ -89,6 +90,7 @@ void NodeCommands::drain_with_forecast(const ClusterMember& member, const NodeCo
       done(std::move(result));
     };
     if (request.is_dry_run) return respond(row.set("dry_run", true).set("service_losses", std::move(losses)));
+    request.wait = std::max(std::chrono::floor<std::chrono::milliseconds>(until - loop_.clock().now()), {});
     forward(id, request, std::move(respond));
   });
 }

@@ -29,6 +29,7 @@ class CopyPlacer {
   /// `copies`: as of the last `max_report_age`. A node that does not lead decides with a warning.
   [[nodiscard]] Clearances reserve(const std::string& from, const ReservationRequest& request,
                                    Availability copies, Instant now);
+  [[nodiscard]] const Reservations& reservations() const noexcept { return reservations_; }
   /// For `status`; empty if the service has its copies.
   [[nodiscard]] std::string shortfall(const Deployment& deployment, const FleetNodes& fleet,
                                       Instant now) const;

@@ -59,6 +59,9 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
     for (const FleetNode& node : fleet) {
       if (holds_copy(deployment, node)) {
         service.copies.push_back(known_copy(deployment, node, fresh_from));
+        if (const ServiceReport* const own = node.report(deployment.service);
+            own != nullptr && node.responds())
+          service.is_warming_up = service.is_warming_up || own->readiness() == Readiness::warming_up;
         if (const ServiceReport* const report = node.report(deployment.service);
             report != nullptr && !report->name.empty())
           service.names.insert(report->name);

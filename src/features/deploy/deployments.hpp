@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -81,6 +82,11 @@ class Deployments final : public Placements {
   [[nodiscard]] std::vector<Move> moves() const override;
 
  private:
+  struct OpenClaims {
+    std::string from;
+    ReservationRequest request;
+    ReservationLink::Done done;
+  };
   using Store = TableFile<DeploymentTable>;
   /// The service's next entry in the table; `current` is null when it has none.
   using Plan = std::function<Result<Deployment>(const Deployment* current)>;
@@ -125,6 +131,9 @@ class Deployments final : public Placements {
   void restore_dropped_options();
 
   void decide_claims(const std::string& from, const ReservationRequest& request, ReservationLink::Done done);
+  void begin_claim_round();
+  void end_claim_round(std::size_t count);
+  [[nodiscard]] Availability reported_copies(Instant fresh_from) const;
   Drain& begin_drain(const DrainOptions& options);
   void set_drained(bool is_drained);
   void continue_drain();
@@ -148,6 +157,7 @@ class Deployments final : public Placements {
   std::set<std::string> stopped_;      // by stop_if_replaced
   std::uint64_t options_checked_ = 0;  // the last version in which no dropped options were found
   std::uint64_t highest_epoch_ = 0;    // of all tables since the start
+  std::list<OpenClaims> open_claims_;  // a round is under way unless it is empty
   std::shared_ptr<Drain> drain_;
   std::weak_ptr<Drain> asking_drain_;  // while its request is in flight
   std::function<void(bool)> refuse_calls_;

@@ -8,10 +8,8 @@ namespace {
 constexpr std::size_t max_polled_holders = 32;
 constexpr std::chrono::seconds longest_poll_wait{1};
 
-std::set<std::string> nodes_to_poll(const ReservationRequest& request, const DeploymentTable& table,
+std::set<std::string> nodes_to_poll(const std::set<std::string>& claimed, const DeploymentTable& table,
                                     const FleetNodes& fleet) {
-  std::set<std::string> claimed;
-  for (const MachineClaim& claim : request.claims) claimed.insert(claim.node);
   std::set<std::string> polled;
   for (const Deployment& deployment : table.deployments) {
     std::size_t others = 0;
@@ -20,7 +18,9 @@ std::set<std::string> nodes_to_poll(const ReservationRequest& request, const Dep
       if (node.is_off || (!is_claimed && others == max_polled_holders) || !holds_copy(deployment, node))
         continue;
       polled.insert(node.id);
-      if (!is_claimed && (node.reports.empty() || node.has_ready(deployment.service))) ++others;
+      const bool is_usable =
+          node.responds() && node.claim == FleetNode::Claim::none && !node.row_has("state", "draining");
+      if (!is_claimed && is_usable && (node.reports.empty() || node.has_ready(deployment.service))) ++others;
     }
   }
   return polled;
@@ -34,6 +34,12 @@ bool Deployments::has_services() const {
 }
 
 Availability Deployments::availability(Instant fresh_from) const {
+  Availability all = reported_copies(fresh_from);
+  placer_.reservations().mark(all, node_.clock.now());
+  return all;
+}
+
+Availability Deployments::reported_copies(Instant fresh_from) const {
   Availability all =
       survey_copies(table_.snapshot(), fleet(), std::bind_front(&Deployments::may_place, this), fresh_from);
   const Leadership& leadership = node_.leadership;
@@ -59,19 +65,39 @@ void Deployments::survey(std::move_only_function<void(const Availability&)> done
       [this, began = node_.clock.now(), done = std::move(done)]() mutable { done(availability(began)); });
 }
 
-/// A node that is slow to report does not delay the response. Its copies count as unknown until the next request.
 void Deployments::decide_claims(const std::string& from, const ReservationRequest& request,
                                 ReservationLink::Done done) {
-  const auto decide = [this, from, request, once = std::make_shared<ReservationLink::Done>(std::move(done))] {
-    if (!*once || node_.is_stopping) return;
-    const Instant now = node_.clock.now();
-    placer_.tick(node_.leadership.is_leader(), now);
-    std::exchange(*once,
-                  {})(placer_.reserve(from, request, availability(now - CopyPlacer::max_report_age), now));
+  open_claims_.push_back({from, request, std::move(done)});
+  if (open_claims_.size() == 1) begin_claim_round();
+}
+
+/// The requests of a batch of machines share one look at the fleet. A node that is slow to report does not delay them: its
+/// copies count as unknown until the next round.
+void Deployments::begin_claim_round() {
+  std::set<std::string> claimed;
+  for (const OpenClaims& open : open_claims_)
+    for (const MachineClaim& claim : open.request.claims) claimed.insert(claim.node);
+  const auto end = [this, count = std::make_shared<std::size_t>(open_claims_.size())] {
+    if (*count > 0 && !node_.is_stopping) end_claim_round(std::exchange(*count, 0));
   };
-  node_.loop.post_at(node_.clock.now() + longest_poll_wait, decide);
-  poll(request.claims.empty() ? std::set<std::string>() : nodes_to_poll(request, table_.snapshot(), fleet()),
-       [this, decide] { node_.loop.post(decide); });
+  if (claimed.empty()) return node_.loop.post(end);
+  FleetNodes nodes = fleet();
+  placer_.reservations().mark(nodes, node_.clock.now());
+  node_.loop.post_at(node_.clock.now() + longest_poll_wait, end);
+  poll(nodes_to_poll(claimed, table_.snapshot(), nodes), [this, end] { node_.loop.post(end); });
+}
+
+void Deployments::end_claim_round(std::size_t count) {
+  const Instant now = node_.clock.now();
+  placer_.tick(node_.leadership.is_leader(), now);
+  std::optional<Availability> copies;
+  for (; count > 0; --count) {
+    const OpenClaims& open = open_claims_.front();  // stays in the list while `done` may add to it
+    if (!copies && !open.request.claims.empty()) copies = reported_copies(now - CopyPlacer::max_report_age);
+    open.done(placer_.reserve(open.from, open.request, copies.value_or(Availability()), now));
+    open_claims_.pop_front();
+  }
+  if (!open_claims_.empty()) begin_claim_round();
 }
 
 // ---------------------------------------------------------------- this node's drain

@@ -8,6 +8,9 @@ namespace {
 using ClaimKind = MachineClaim::Kind;
 using Verdict = Clearance::Verdict;
 
+/// If a service with more copies goes down in one batch, only one machine gets the warning, which keeps the cost linear.
+constexpr std::size_t max_warned_holders = 32;
+
 bool takes_down(const MachineClaim& claim, const std::string& node) {
   return claim.node == node || std::ranges::count(claim.dependants, node) > 0;
 }
@@ -16,7 +19,7 @@ bool takes_down(const MachineClaim& claim, const std::string& node) {
 void correct_claimed_copies(const ReservationRequest& request, Availability& copies) {
   std::set<std::string_view> asking;
   for (const MachineClaim& claim : request.claims)
-    if (!claim.insists || request.job.empty()) asking.insert(claim.node);
+    if (!claim.has_begun) asking.insert(claim.node);
   for (ServiceCopies& service : copies.services)
     for (KnownCopy& copy : service.copies) {
       if (!asking.contains(copy.node)) continue;
@@ -31,7 +34,7 @@ Clearances list_services(const ReservationRequest& request, const Availability& 
   std::set<std::string_view> starting;
   for (const MachineClaim& claim : request.claims) {
     all.try_emplace(claim.node);
-    if (!claim.insists && !request.job.empty()) starting.insert(claim.node);
+    if (!claim.has_begun && !request.job.empty()) starting.insert(claim.node);
   }
   for (const ServiceCopies& service : copies.services)
     for (const KnownCopy& copy : service.copies) {
@@ -73,56 +76,70 @@ void Reservations::expire(Instant now) {
   std::erase_if(entries_, [now](const auto& each) { return each.second.until <= now; });
 }
 
-void Reservations::mark(FleetNodes& fleet, Instant now) {
-  expire(now);
+void Reservations::mark(FleetNodes& fleet, Instant now) const {
   for (FleetNode& node : fleet) {
     node.claim = FleetNode::Claim::none;
     for (auto [at, end] = entries_.equal_range(node.id); at != end; ++at)
-      node.claim =
-          std::max(node.claim, at->second.is_down ? FleetNode::Claim::down : FleetNode::Claim::announced);
+      if (now < at->second.until)
+        node.claim =
+            std::max(node.claim, at->second.is_down ? FleetNode::Claim::down : FleetNode::Claim::announced);
   }
 }
 
 /// A machine that asks before its reboot serves until it has asked, and then counts as down until its job releases it.
 void Reservations::record(const ReservationRequest& request, const MachineClaim& claim, bool was_down,
                           Instant now) {
-  Entry entry{request.job, claim.node, true, request.is_one_batch,
+  Entry entry{request.job,
+              claim.node,
+              true,
+              request.is_one_batch,
+              request.has_stopped,
+              false,
               now + (request.job.empty() ? drain_claim_time : job_claim_time)};
   for (const std::string& node : claim.dependants) entries_.emplace(node, entry);
   for (auto [at, end] = entries_.equal_range(claim.node); at != end && request.job.empty(); ++at)
     at->second.is_down = true;
-  entry.is_down = was_down || claim.kind != ClaimKind::reboot;
+  entry.asks_itself = claim.kind == ClaimKind::reboot;
+  entry.is_down = was_down || !entry.asks_itself;
   entries_.emplace(claim.node, std::move(entry));
 }
 
-/// Otherwise each machine of a large batch would count all copies again.
-void Reservations::drop_safe_services(const ReservationRequest& request, Availability& copies) const {
-  std::set<std::string_view> claimed;
-  for (const MachineClaim& claim : request.claims) {
-    claimed.insert(claim.node);
-    claimed.insert(claim.dependants.begin(), claim.dependants.end());
-  }
-  const auto is_safe = [&](const KnownCopy& copy) {
-    return copy.serves() && !claimed.contains(copy.node) && !entries_.contains(copy.node);
-  };
-  std::erase_if(copies.services, [&](const ServiceCopies& service) {
-    return !service.is_exclusive && std::ranges::any_of(service.copies, is_safe);
-  });
+bool Reservations::is_down(const std::string& node) const {
+  const auto [first, last] = entries_.equal_range(node);
+  return std::any_of(first, last, [](const auto& each) { return each.second.is_down; });
 }
 
-Disruption Reservations::disruption_of(const ReservationRequest& request, const MachineClaim& claim,
-                                       const Availability& copies) const {
-  const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
-  Disruption change{.stopped = {claim.dependants.begin(), claim.dependants.end()},
-                    .stops_writer = reboots && takes_down(claim, copies.only_writer)};
-  for (const auto& [node, entry] : entries_)
-    if (entry.is_down && node != claim.node) change.stopped.insert(node);
-  // An earlier release reboots even if its copy cannot move.
+void Reservations::mark(Availability& copies, Instant now) const {
+  for (ServiceCopies& service : copies.services)
+    for (KnownCopy& copy : service.copies)
+      for (auto [at, end] = entries_.equal_range(copy.node); at != end && copy.serves(); ++at)
+        if (at->second.is_down && now < at->second.until)
+          copy = {copy.node, KnownCopy::State::starting, "its machine is being restarted"};
+}
+
+/// None unless the claim, together with those that were granted, leaves the service no ready copy.
+std::optional<ServiceLoss> Reservations::last_loss(const ReservationRequest& request,
+                                                   const MachineClaim& claim, const ServiceCopies& service,
+                                                   bool stops_writer) const {
+  const auto is_taken = [&](const std::string& node) {
+    return node == claim.node ? claim.kind != ClaimKind::reboot : takes_down(claim, node) || is_down(node);
+  };
+  // From the end, since jobs take machines from the beginning: most claims then cost one look-up.
+  if (!stops_writer &&
+      std::any_of(service.copies.rbegin(), service.copies.rend(),
+                  [&](const KnownCopy& copy) { return copy.serves() && !is_taken(copy.node); }))
+    return std::nullopt;
+  Disruption change{.stops_writer = stops_writer};
+  for (const KnownCopy& copy : service.copies)
+    if (is_taken(copy.node)) change.stopped.insert(copy.node);
+  std::ranges::copy_if(service.spares, std::inserter(change.stopped, change.stopped.end()), is_taken);
+  // An earlier release moves its copy if it can, but reboots in any case.
   if (claim.kind == ClaimKind::unasking_reboot && !request.keeps_available)
-    change.drained.insert(claim.node);
-  else if (claim.kind != ClaimKind::reboot)
-    change.stopped.insert(claim.node);
-  return change;
+    change.drained.insert(change.stopped.extract(claim.node));
+  for (ServiceLoss& loss : losses_of({{service}}, change))
+    if (stops_writer || std::ranges::any_of(loss.nodes, std::bind_front(&takes_down, std::cref(claim))))
+      return std::move(loss);
+  return std::nullopt;
 }
 
 /// The drain before a reboot belongs to that reboot's job.
@@ -133,16 +150,19 @@ Reservations::Entry Reservations::work_behind(const ReservationRequest& request,
   return {.job = request.job, .machine = claim.node, .is_one_batch = request.is_one_batch};
 }
 
-/// The work on `node` whose end is worth waiting for; empty if there is none.
-std::string Reservations::awaited_work(const std::string& node, const Entry& own) const {
-  std::string work;
+/// The work on `node` whose end is worth waiting for.
+std::optional<Clearance> Reservations::awaited_work(const std::string& node, const Entry& own) const {
+  std::optional<Clearance> work;
   for (auto [at, end] = entries_.equal_range(node); at != end; ++at) {
     const Entry& other = at->second;
-    if (other.machine == own.machine || (own.is_one_batch && other.job == own.job)) return {};
+    if (other.machine == own.machine || (own.is_one_batch && other.job == own.job)) return std::nullopt;
+    // If that machine fails, the job stops, and this one must not have given up waiting just before.
+    const bool is_sibling = other.job == own.job && other.machine == node;
     if (!other.job.empty())
-      work = fmt::format("job {} is restarting {}", other.job, other.machine);
-    else if (work.empty() && !own.job.empty())
-      work = node + " is being drained";
+      work = Clearance{is_sibling ? Verdict::queued : Verdict::wait,
+                       fmt::format("job {} is restarting {}", other.job, other.machine)};
+    else if (!work && !own.job.empty())
+      work = Clearance{Verdict::wait, node + " is being drained"};
   }
   return work;
 }
@@ -150,76 +170,81 @@ std::string Reservations::awaited_work(const std::string& node, const Entry& own
 /// Whether waiting may give the service a ready copy elsewhere.
 Clearance Reservations::prospect(const ServiceCopies& service, const MachineClaim& claim,
                                  const Entry& own) const {
+  if (own.has_stopped && !own.is_one_batch) return {Verdict::refused, "the job has stopped meanwhile"};
   Clearance none{.verdict = Verdict::blocked};
   for (const KnownCopy& copy : service.copies) {
     if (takes_down(claim, copy.node)) continue;
-    const auto [first, last] = entries_.equal_range(copy.node);
-    const bool is_down = std::any_of(first, last, [](const auto& each) { return each.second.is_down; });
+    const bool is_out = is_down(copy.node) || copy.is_drained;
     const bool is_away = copy.state == KnownCopy::State::off || copy.state == KnownCopy::State::silent;
     // A machine that has not gone down yet may itself be waiting for this one.
-    if (std::string work = awaited_work(copy.node, own);
-        !work.empty() && (is_down || copy.is_drained || is_away))
-      return {Verdict::wait, std::move(work)};
+    if (const auto work = awaited_work(copy.node, own); work && (is_out || is_away)) return *work;
     none.obstacle =
         fmt::format("on {}, {}", copy.node, copy.reason.empty() ? "it gets no calls" : copy.reason);
-    if (is_down || copy.is_drained) continue;
+    if (is_out) continue;
     if (copy.state == KnownCopy::State::unheard) return {Verdict::pending, none.obstacle};
     if (copy.state == KnownCopy::State::starting) return {Verdict::wait, none.obstacle};
   }
   if (claim.kind == ClaimKind::drain || claim.kind == ClaimKind::unasking_reboot)
     for (const std::string& spare : service.absent_spares)
-      if (std::string work = awaited_work(spare, own); !work.empty()) return {Verdict::wait, std::move(work)};
+      if (const auto work = awaited_work(spare, own)) return *work;
   return none;
 }
 
-void Reservations::judge(const ReservationRequest& request, const MachineClaim& claim,
-                         const Availability& copies, Clearance& clearance) const {
-  if (copies.services.empty()) return;
-  const Entry own = work_behind(request, claim);
-  for (const ServiceLoss& loss : losses_of(copies, disruption_of(request, claim, copies))) {
-    const bool is_unleased = loss.effect == ServiceLoss::Effect::loses_lease;
-    if (loss.remaining > 0 ||
-        (!is_unleased && std::ranges::none_of(loss.nodes, std::bind_front(&takes_down, std::cref(claim)))))
-      continue;
-    if (loss.is_outage()) clearance.warnings.push_back(loss.text());
-    const Clearance next =
-        is_unleased ? Clearance{.verdict = Verdict::blocked}
-                    : prospect(*std::ranges::find(copies.services, loss.service, &ServiceCopies::service),
-                               claim, own);
+void Reservations::judge(const ReservationRequest& request, const MachineClaim& claim, Availability& copies,
+                         Clearance& clearance) const {
+  const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
+  for (ServiceCopies& service : copies.services) {
+    // The node may not have received the table in which the move begins.
+    if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)
+      hold_back(clearance, service.is_warming_up ? Verdict::queued : Verdict::wait,
+                "the copy of " + service.service + " is moving");
+    const bool stops_writer = reboots && service.is_exclusive && takes_down(claim, copies.only_writer);
+    const bool stops_own = claim.kind != ClaimKind::reboot && clearance.services.contains(service.service);
+    if (!stops_writer && !stops_own && claim.dependants.empty()) continue;
+    const std::optional<ServiceLoss> loss = last_loss(request, claim, service, stops_writer);
+    if (!loss) continue;
+    if (loss->is_outage()) clearance.warnings.push_back(loss->text());
+    const Clearance next = stops_writer ? Clearance{.verdict = Verdict::blocked}
+                                        : prospect(service, claim, work_behind(request, claim));
     if (next.verdict != Verdict::blocked || request.keeps_available)
       hold_back(clearance, next.verdict,
-                next.obstacle.empty() ? loss.text() : fmt::format("{} ({})", loss.text(), next.obstacle));
+                next.obstacle.empty() ? loss->text() : fmt::format("{} ({})", loss->text(), next.obstacle));
+    if (request.is_one_batch && claim.has_begun && service.copies.size() > max_warned_holders)
+      service.copies.clear();
   }
 }
 
-Clearances Reservations::decide(const std::string& from, const ReservationRequest& request,
-                                Availability copies, Authority authority, Instant now) {
-  expire(now);
+/// Returns the nodes that those claims had taken down.
+std::set<std::string> Reservations::withdraw(const std::string& from, const ReservationRequest& request) {
   std::set<std::string> were_down;
   std::erase_if(entries_, [&](const auto& each) {
     const bool is_replaced = each.second.job == request.job && (!request.job.empty() || each.first == from);
     if (is_replaced && each.second.is_down) were_down.insert(each.first);
     return is_replaced;
   });
+  // A reboot that had to wait for a lock serves again, and asks again.
+  for (auto [at, end] = entries_.equal_range(from);
+       at != end && request.job.empty() && !request.claims.empty(); ++at)
+    if (at->second.asks_itself) at->second.is_down = false;
+  return were_down;
+}
+
+Clearances Reservations::decide(const std::string& from, const ReservationRequest& request,
+                                Availability copies, Authority authority, Instant now) {
+  expire(now);
+  const std::set<std::string> were_down = withdraw(from, request);
   correct_claimed_copies(request, copies);
   Clearances all = list_services(request, copies);
-  // The node may not have received the table in which the move begins.
-  for (const ServiceCopies& service : copies.services)
-    if (request.job.empty() && all.contains(from) && std::ranges::count(service.moving_from, from) > 0)
-      hold_back(all.at(from), Verdict::wait, "the copy of " + service.service + " is moving");
-  drop_safe_services(request, copies);
   for (const MachineClaim& claim : request.claims)
-    if (claim.insists) record(request, claim, were_down.contains(claim.node), now);
+    if (claim.has_begun) record(request, claim, were_down.contains(claim.node), now);
   for (const MachineClaim& claim : request.claims) {
     Clearance& clearance = all.at(claim.node);
     judge(request, claim, copies, clearance);
-    if (claim.insists) {
-      clearance.verdict = Verdict::granted;
-      continue;
-    }
-    if (!clearance.services.empty() || !claim.dependants.empty())
+    if (!claim.has_begun && (!clearance.services.empty() || !claim.dependants.empty()))
       limit_by_authority(authority, request.keeps_available, clearance);
-    if (clearance.verdict == Verdict::granted) record(request, claim, false, now);
+    if (claim.has_begun || (claim.insists && clearance.verdict < Verdict::queued))
+      clearance.verdict = Verdict::granted;
+    if (!claim.has_begun && clearance.verdict == Verdict::granted) record(request, claim, false, now);
   }
   return all;
 }

@@ -27,25 +27,29 @@ class Reservations {
   [[nodiscard]] Clearances decide(const std::string& from, const ReservationRequest& request,
                                   Availability copies, Authority authority, Instant now);
   /// Sets FleetNode::claim.
-  void mark(FleetNodes& fleet, Instant now);
+  void mark(FleetNodes& fleet, Instant now) const;
+  /// Takes the copies on reserved machines out of those that remain, for commands that make no claims.
+  void mark(Availability& copies, Instant now) const;
 
  private:
   struct Entry {
     std::string job;      // empty: a drain
     std::string machine;  // the claim's own node
-    bool is_down = false, is_one_batch = false;
+    bool is_down = false, is_one_batch = false, has_stopped = false, asks_itself = false;
     Instant until{};
   };
 
   void expire(Instant now);
   void record(const ReservationRequest& request, const MachineClaim& claim, bool was_down, Instant now);
-  void drop_safe_services(const ReservationRequest& request, Availability& copies) const;
-  [[nodiscard]] Disruption disruption_of(const ReservationRequest& request, const MachineClaim& claim,
-                                         const Availability& copies) const;
-  void judge(const ReservationRequest& request, const MachineClaim& claim, const Availability& copies,
+  [[nodiscard]] std::set<std::string> withdraw(const std::string& from, const ReservationRequest& request);
+  [[nodiscard]] bool is_down(const std::string& node) const;
+  [[nodiscard]] std::optional<ServiceLoss> last_loss(const ReservationRequest& request,
+                                                     const MachineClaim& claim, const ServiceCopies& service,
+                                                     bool stops_writer) const;
+  void judge(const ReservationRequest& request, const MachineClaim& claim, Availability& copies,
              Clearance& clearance) const;
   [[nodiscard]] Entry work_behind(const ReservationRequest& request, const MachineClaim& claim) const;
-  [[nodiscard]] std::string awaited_work(const std::string& node, const Entry& own) const;
+  [[nodiscard]] std::optional<Clearance> awaited_work(const std::string& node, const Entry& own) const;
   [[nodiscard]] Clearance prospect(const ServiceCopies& service, const MachineClaim& claim,
                                    const Entry& own) const;
 

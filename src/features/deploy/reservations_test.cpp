@@ -56,6 +56,21 @@ TEST_F(ReservedMachines, of_two_rebooting_machines_the_one_that_asks_first_goes_
   EXPECT_EQ(claim("", {"a"}).verdict, wait);
 }
 
+TEST_F(ReservedMachines, a_machine_outwaits_another_of_its_job_and_stays_up_if_that_fails) {
+  send("ctl", {"one", {{"a", reboot, {}, true}, {"b", reboot, {}, true}}});
+  EXPECT_EQ(claim("", {"a"}).verdict, granted);
+  EXPECT_EQ(claim("", {.node = "b", .insists = true}).verdict, queued);
+  shop().copies[0] = {"a", KnownCopy::State::unready, "it has failed"};
+  send("ctl", {.job = "one", .claims = {{"b", reboot, {}, true}}, .has_stopped = true});
+  EXPECT_EQ(claim("", {.node = "b", .insists = true}).verdict, refused);
+}
+
+TEST_F(ReservedMachines, a_drain_outwaits_a_declared_warm_up) {
+  shop().moving_from = {"a"};
+  shop().is_warming_up = true;
+  EXPECT_EQ(claim("", {.node = "a", .insists = true}).verdict, queued);
+}
+
 TEST_F(ReservedMachines, a_single_batch_goes_together_with_a_warning) {
   const Clearances all = send("ctl", {"one", {{"a", restart}, {"b", restart}}, false, true});
   EXPECT_EQ(all.at("b").verdict, granted);

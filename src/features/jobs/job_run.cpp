@@ -289,7 +289,7 @@ void JobRun::record_end(std::size_t index, CommandEnd end) {
   node.return_code = end.return_code;
   node.duration_ms = end.duration_ms;
   node.add_warnings(end.warnings);
-  if (end.certainty == Certainty::not_run) node.warnings.clear();
+  if (end.certainty == Certainty::not_run || end.has_skipped_reboot) node.warnings.clear();
   if (const std::size_t size = end.call.is_null() ? 0 : json::dump(end.call).size();
       size <= std::min(max_call_row, max_call_rows / job_.nodes.size()))
     node.call = std::move(end.call);

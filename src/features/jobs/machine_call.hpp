@@ -26,6 +26,7 @@ struct CommandEnd {
   bool is_locked = false;       ///< it is busy with something that a restart would interrupt
   Value call{};                 ///< for JobNode::call
   std::vector<std::string> warnings{};
+  bool has_skipped_reboot = false;  ///< it needed none
 };
 
 class RemoteCommandListener {

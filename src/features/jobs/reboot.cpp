@@ -348,7 +348,7 @@ void Reboot::enter(Phase phase, const std::string& line, std::function<void(cons
 
 void Reboot::end(Value ended, const std::string& line) {
   if (ended["status"] == Value("done")) {
-    ended.set("return_code", 0);
+    ended.set("return_code", 0).set("rebooted", machine_.boot_id != record_.boot_id);
     if (const std::string warning = machine_.kernel_warning(); !warning.empty())
       record_.output += "warning: " + warning + '\n';
   }

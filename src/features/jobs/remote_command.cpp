@@ -64,6 +64,7 @@ CommandEnd reported_end(const Value& ended) {
   if (ended["status"] == Value("cancelled")) end.status = JobNodeStatus::cancelled;
   if (ended["started"] == Value(false)) end.certainty = Certainty::not_run;
   if (ended["return_code"].kind() == Value::Kind::integer) end.return_code = ended["return_code"].as_int();
+  end.has_skipped_reboot = ended["rebooted"] == Value(false);
   if (!read_job_texts(ended, "warnings", end.warnings))
     end.warnings = {"the machine's warnings cannot be read"};
   return end;

@@ -19,6 +19,14 @@ std::string unready_services(const JobNode& node, const Clearance& clearance) {
   return unready.empty() ? std::string() : names_text(unready, max_named);
 }
 
+/// Returns whether the row has changed. A copy may become ready, or another one fail, long after a machine has begun.
+bool note_clearance(const Clearance& clearance, JobNode& node) {
+  const std::size_t known = node.services.size();
+  for (const auto& [service, reason] : clearance.services)
+    if (reason.empty()) node.services.insert(service);
+  return node.add_warnings(clearance.warnings) || node.services.size() > known;
+}
+
 }  // namespace
 
 ServiceGuard::ServiceGuard(JobRecord& job, const JobProgress& progress)
@@ -36,10 +44,8 @@ std::vector<std::size_t> ServiceGuard::admit(const std::vector<std::size_t>& due
       continue;
     }
     JobNode& node = job_.nodes[index];
-    for (const auto& [service, reason] : clearance->second.services)
-      if (reason.empty()) node.services.insert(service);
     node.warnings.clear();
-    node.add_warnings(clearance->second.warnings);
+    note_clearance(clearance->second, node);
     admitted.push_back(index);
   }
   return admitted;
@@ -63,7 +69,8 @@ MachineClaim ServiceGuard::claim(std::size_t index, const JobMachines& machines,
   using enum MachineClaim::Kind;
   const JobNode& node = job_.nodes[index];
   const auto reboot_kind = node.protocol_level >= readiness_level ? reboot : unasking_reboot;
-  return {node.id, traits_.reboots ? reboot_kind : restart, machines.dependants_of(node.id), insists};
+  return {node.id, traits_.reboots ? reboot_kind : restart, machines.dependants_of(node.id),
+          node.status == JobNodeStatus::running, insists};
 }
 
 std::optional<ReservationRequest> ServiceGuard::request(const JobMachines& machines, Instant now) {
@@ -73,7 +80,8 @@ std::optional<ReservationRequest> ServiceGuard::request(const JobMachines& machi
   for (const std::size_t index : progress_.running()) claims.push_back(claim(index, machines, true));
   for (const auto& [index, wait] : waiting_) claims.push_back(claim(index, machines, wait.insists(now)));
   if (!std::exchange(has_claims_, !claims.empty()) && claims.empty()) return std::nullopt;
-  return ReservationRequest{job_.id, std::move(claims), job_.spec.keeps_available, is_one_batch(job_)};
+  return ReservationRequest{job_.id, std::move(claims), job_.spec.keeps_available,
+                            is_one_batch(job_) || job_.spec.ignores_services, !job_.stopped_by.empty()};
 }
 
 void ServiceGuard::take_for_waiting(std::size_t index, const Clearance& clearance, Instant now,
@@ -110,7 +118,10 @@ void ServiceGuard::take_for_returning(std::size_t index, const Clearance& cleara
       changes.push_back({index, "waiting for " + unready});
     return;
   }
-  if (!unready.empty()) back.end.return_code.reset();
+  if (!unready.empty()) {  // both would speak of success
+    back.end.return_code.reset();
+    job_.nodes[index].last_line.clear();
+  }
   back.end.duration_ms += (now - back.began) / std::chrono::milliseconds(1);
   changes.push_back({.index = index, .end = std::move(back.end)});
   returning_.erase(index);
@@ -129,8 +140,8 @@ std::vector<ServiceGuard::Change> ServiceGuard::take(const Clearances& clearance
       take_for_waiting(*index, clearance, now, changes);
     else if (returning_.contains(*index))
       take_for_returning(*index, clearance, now, changes);
-    else if (node.status == JobNodeStatus::running && node.add_warnings(clearance.warnings))
-      changes.push_back({*index});  // another copy has failed meanwhile
+    else if (node.status == JobNodeStatus::running && note_clearance(clearance, node))
+      changes.push_back({*index});
   }
   if (is_pending) cleared_.clear();  // so that the batch starts together
   return changes;

@@ -48,6 +48,7 @@ struct ServiceCopies {
   /// The nodes to which a copy could move, and those that could take one if they were not off or drained.
   std::vector<std::string> spares{}, absent_spares{};
   std::vector<std::string> moving_from{};   ///< the nodes that await a replacement
+  bool is_warming_up = false;               ///< on some node
   std::optional<NodeSelector> among{};      ///< if the writer places the copies
   std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where they go
   std::set<std::string> names{};            ///< by which its copies are called, if not by that of the folder

@@ -2,19 +2,20 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 
 #include <p2p/convert.hpp>
 
 namespace p2p {
 namespace {
 
-using ReservationWords = std::array<std::string_view, 4>;
-constexpr ReservationWords claim_kinds{"drain", "reboot", "unasking_reboot", "restart"};
-constexpr ReservationWords clearance_verdicts{"granted", "pending", "wait", "blocked"};
+constexpr std::array<std::string_view, 4> claim_kinds{"drain", "reboot", "unasking_reboot", "restart"};
+constexpr std::array<std::string_view, 6> clearance_verdicts{"granted", "pending", "wait",
+                                                             "blocked", "queued",  "refused"};
 
 template <class Enum>
-Enum reservation_word(const ReservationWords& words, const Value& word) {
-  const auto* const found = std::ranges::find(words, std::string_view(word.as_string()));
+Enum reservation_word(std::span<const std::string_view> words, const Value& word) {
+  const auto found = std::ranges::find(words, std::string_view(word.as_string()));
   if (found == words.end())
     throw Error(Errc::invalid_params, "unknown word " + word.as_string().substr(0, 64));
   return static_cast<Enum>(found - words.begin());
@@ -28,22 +29,26 @@ Value ReservationRequest::to_value() const {
     rows.push_back(Value{{"node", claim.node},
                          {"kind", claim_kinds.at(static_cast<std::size_t>(claim.kind))},
                          {"dependants", Array(claim.dependants.begin(), claim.dependants.end())},
+                         {"begun", claim.has_begun},
                          {"insists", claim.insists}});
   return {{"job", job},
           {"claims", std::move(rows)},
           {"keep_available", keeps_available},
-          {"one_batch", is_one_batch}};
+          {"one_batch", is_one_batch},
+          {"stopped", has_stopped}};
 }
 
 Result<ReservationRequest> ReservationRequest::read(const Value& value) {
   try {
     ReservationRequest request{.job = value["job"].as_string(),
                                .keeps_available = value["keep_available"].as_bool(),
-                               .is_one_batch = value["one_batch"].as_bool()};
+                               .is_one_batch = value["one_batch"].as_bool(),
+                               .has_stopped = value["stopped"].as_bool()};
     for (const Value& row : value["claims"].as_array())
       request.claims.push_back({row["node"].as_string(),
                                 reservation_word<MachineClaim::Kind>(claim_kinds, row["kind"]),
-                                row["dependants"].get<std::vector<std::string>>(), row["insists"].as_bool()});
+                                row["dependants"].get<std::vector<std::string>>(), row["begun"].as_bool(),
+                                row["insists"].as_bool()});
     return request;
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(Errc::invalid_request, "reservation: " + error.message());
@@ -86,6 +91,8 @@ bool ClearanceWait::insists(Instant now) const {
 
 std::optional<std::string> ClearanceWait::refusal(const Clearance& clearance, Instant now) {
   if (clearance.verdict != Clearance::Verdict::blocked) hopeful_at_ = now;
+  if (clearance.verdict == Clearance::Verdict::refused) return clearance.obstacle;
+  if (clearance.verdict == Clearance::Verdict::queued) return std::nullopt;
   if (policy_ != OutagePolicy::refuse || (now < deadline_ && now - hopeful_at_ < longest_blocked))
     return std::nullopt;
   return clearance.obstacle + "; fix that, or omit --keep-available";

@@ -31,7 +31,8 @@ struct MachineClaim {
   std::string node;
   Kind kind = Kind::drain;
   std::vector<std::string> dependants{};  ///< other nodes that go down with it
-  bool insists = false;                   ///< the work has begun, or will not wait any longer
+  bool has_begun = false;
+  bool insists = false;  ///< it has waited long enough
 };
 
 /// Replaces all earlier claims of its owner.
@@ -40,6 +41,7 @@ struct ReservationRequest {
   std::vector<MachineClaim> claims{};
   bool keeps_available = false;
   bool is_one_batch = false;  ///< the job's machines do not wait for each other
+  bool has_stopped = false;   ///< the job starts no further machines
 
   [[nodiscard]] Value to_value() const;
   [[nodiscard]] static Result<ReservationRequest> read(const Value& value);
@@ -50,7 +52,9 @@ struct Clearance {
     granted,
     pending,  ///< reports are awaited
     wait,     ///< another copy should soon be ready
-    blocked   ///< nothing suggests that one will be
+    blocked,  ///< nothing suggests that one will be
+    queued,   ///< it waits, even if it insists, for something that has a time limit of its own
+    refused   ///< its job has stopped, so it must not cause an outage
   };
   Verdict verdict = Verdict::granted;
   std::string obstacle{};

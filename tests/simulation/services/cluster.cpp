@@ -153,7 +153,8 @@ std::optional<Clearances> Cluster::reserve(const std::string& from, const Reserv
   if (writer == nullptr || !writer->responds()) return std::nullopt;
   Clearances clearances = term_->placer.reserve(from, request, survey(), now());
   for (const auto& [id, clearance] : clearances)
-    if (clearance.verdict == Clearance::Verdict::wait) ++counts["seconds of waiting for another copy"];
+    if (clearance.verdict == Clearance::Verdict::wait || clearance.verdict == Clearance::Verdict::queued)
+      ++counts["seconds of waiting for another copy"];
   return clearances;
 }
 

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include "base/digest.hpp"
+#include "fleet/availability.hpp"
 #include "model/rights.hpp"
 #include "net/http_client_connection.hpp"
+#include "service_layer/http/query.hpp"
 
 namespace p2p {
 namespace {
@@ -98,8 +100,26 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
     });
   }
 
+  /// An earlier release ignores these parameters in a forwarded request, and would make the change.
+  [[nodiscard]] Result<void> check_writer_knows_query() const {
+    const ClusterViewPtr view = api_.node.peers().members();
+    const ClusterMember* const writer = view->find(writer_);
+    if (writer != nullptr && writer->level() >= readiness_level) return {};
+    const Result<Query> query = Query::parse(copy_.request.http.query, copy_.request.route->query);
+    if (!query) return fail(query.error());
+    for (const char* name : {"dry_run", "keep_available"})
+      if (query->has(name))
+        return fail(
+            Errc::conflict,
+            fmt::format("{}: the writer {} runs an earlier release, which lacks it; nothing was changed",
+                        name, writer_));
+    return {};
+  }
+
   void send() {
     const Request& request = copy_.request;
+    if (auto known = check_writer_knows_query(); !known)
+      return respond_error(api_, request, exchange_, known.error());
     const std::string headers =
         fmt::format("{}: {}\r\ntraceparent: 00-{}-{:016x}-{:02x}\r\n", forwarded_client_header,
                     base64url(json::dump(client_document(request))), trace_text(request.trace), request.span,

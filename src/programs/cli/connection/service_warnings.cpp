@@ -6,8 +6,9 @@
 namespace p2p {
 namespace {
 
+/// Earlier releases have no code for this, and their texts no longer change.
 bool lacks_parameter(const Error& error) {
-  return error.code() == Errc::invalid_request && error.message().starts_with("unknown");
+  return error.code() == Errc::invalid_request && error.message().starts_with("unknown query parameter");
 }
 
 }  // namespace
