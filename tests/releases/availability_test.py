@@ -1,0 +1,65 @@
+"""Planned work in a cluster that still has nodes of release 1.3.0. Run it like mixed_test.py."""
+
+import pathlib
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
+from machines import PROGRAM as NEW, NetworkCase
+from mixed_cluster import OLD, Cluster, check_programs, result, rows
+from wire import until
+
+
+def setUpModule():
+    check_programs()
+
+
+class OldWorker(Cluster, NetworkCase):
+    coordinator_program, other_program = NEW, OLD
+
+    def restart_coordinator(self, program):
+        self.hub.stop()
+        self.hub.program = program
+        self.hub.start("coordinator")
+        self.wait_until_whole()
+
+    def test_its_copy_moves_and_the_plan_says_what_cannot_be_checked(self):
+        self.assert_exit(self.deploy("shop", "one", "--copies", "1", "--node", "web"))
+        plan = self.hub.ran("reboot", "--node", "web", "--dry-run")
+        self.assertIn("web: the health and stores of services cannot be checked", plan.stdout + plan.stderr)
+        self.assertIn("shop: no ready copy remains without web", plan.stdout + plan.stderr)
+        self.assertIn("earlier release", self.hub.run("drain", "web", "--keep-available", code=1))
+        self.assert_exit(self.deploy("shop", "one", "--role", "worker"))
+        self.assertIn("shop is now on db", self.hub.run("drain", "web"))
+        self.assertEqual(result(self.db, "shop.version"), "one")
+        self.hub.run("resume", "web")
+
+    def test_new_options_survive_a_downgrade_that_rewrites_their_tables(self):
+        def replaced_after():
+            deployed = {each["service"]: each for each in self.hub.json("deploy", "ls")["deployments"]}
+            return deployed["mail"]["copies"].get("replace_unhealthy_ms")
+
+        self.assert_exit(self.deploy("mail", "one", "--copies", "1", "--node", "db", "--replace-unhealthy", "5m"))
+        self.restart_coordinator(OLD)
+        self.assert_exit(self.deploy("mail", "two"))
+        self.assertIsNone(replaced_after())
+        self.restart_coordinator(NEW)
+        until(lambda: replaced_after() == 300_000, self.hub.text, 30)
+
+
+class OldWriter(Cluster, NetworkCase):
+    coordinator_program, other_program = OLD, NEW
+
+    def test_a_request_with_keep_available_is_not_passed_to_a_writer_that_would_ignore_it(self):
+        for machine in (self.laptop, self.extra):
+            token = self.hub.run("token", "join", "--coordinator", "-q").strip()
+            machine.start("coordinator", "--coord", self.hub.at, "--join-token", token)
+        until(lambda: self.extra.ran("label", "db", "env=prod", "--yes").returncode == 0, self.extra.text, 90)
+        refused = self.extra.run("label", "db", "env=lab", "--yes", "--keep-available", code=1)
+        self.assertIn("the writer hub runs an earlier release", refused)
+        self.assertEqual(rows(self.hub)["db"]["labels"], {"env": "prod"})
+
+
+if __name__ == "__main__":
+    unittest.main()
