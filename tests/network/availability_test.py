@@ -74,8 +74,10 @@ class Availability(NetworkCase):
         self.assertEqual(self.under_calls("drain", "web1", "--keep-available"), 7)
         self.assertIn("web1 was not drained: shop: no ready copy remains without web1", self.ctl.text())
         self.assertEqual(self.where(), "web1")
+        self.assertIn("shop did not work on web2 (it is unhealthy: no database)", self.ctl.text())
 
         self.assertIn("the copy of shop cannot move", self.said("drain", "web1", code=7))
+        self.assertEqual(self.ctl.text().count("placed shop on [web1, web2]"), 2, "each drain tries the spare")
         self.assertEqual(self.ctl.json("nodes", "web1")["state"], "draining")
         self.ctl.run("resume", "web1")
         until(lambda: self.where() == "web1", self.ctl.text)
@@ -96,6 +98,16 @@ class Availability(NetworkCase):
         self.deploy("solo", "--copies", "1", "--node", "web1", settings="exclusive = true")
         self.assertIn("solo: is exclusive, and stops", self.said("reboot", "--node", "ctl", "--dry-run"))
         self.assertIn("can read the key of the cluster's CA", self.deploy("near", "--copies", "1", "--node", "ctl"))
+
+    def test_a_copy_whose_label_has_gone_does_not_count_and_a_moved_canary_is_reported(self):
+        self.ctl.run("label", "web1", "web2", "env=prod")
+        self.deploy("shop", "--copies", "2", "--label", "env=prod")
+        self.said("label", "web1", "env-", "--keep-available")
+        self.assertIn("no ready copy remains", self.said("label", "web2", "env-", "--keep-available", code=1))
+        self.deploy("mail", "--copies", "1", "--node", "web1")
+        self.deploy("mail", "--role", "worker")
+        self.deploy("mail", "--canary", "--node", "web1", settings="# another version")
+        self.assertIn("its canary on web1 has ended", self.said("drain", "web1"))
 
     def test_copies_outlast_the_outage_of_their_database(self):
         self.deploy("shop", "--copies", "1", "--role", "worker", settings="restart.max_failures = 2")

@@ -148,10 +148,9 @@ Result<Value> NodeCommands::own_outcome() {
 
 void NodeCommands::forward(const std::string& id, const NodeCommandRequest& request, Done done) {
   const bool drain = request.command == NodeCommand::drain;
-  const Value order{{"draining", drain},
-                    {"wait_ms", request.wait.count()},
-                    {"keep_available", request.keeps_available},
-                    {"actor", forwarded_actor(*request.by)}};
+  Value order{
+      {"draining", drain}, {"wait_ms", request.wait.count()}, {"actor", forwarded_actor(*request.by)}};
+  if (request.keeps_available) order.set("keep_available", true);
   const std::uint64_t number = next_id_++;
   forwarded_.emplace(number, ForwardedCommand{id, std::move(done)});
   peers_.request(

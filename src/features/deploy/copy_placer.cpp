@@ -58,7 +58,20 @@ Clearances CopyPlacer::reserve(const std::string& from, const ReservationRequest
                                Availability copies, Instant now) {
   using enum Reservations::Authority;
   if (!leading_since_) return reservations_.decide(from, request, std::move(copies), none, now);
-  return reservations_.decide(from, request, std::move(copies), has_settled(now) ? writer : new_writer, now);
+  Clearances all =
+      reservations_.decide(from, request, std::move(copies), has_settled(now) ? writer : new_writer, now);
+  if (request.job.empty() && all.contains(from)) explain_stuck_copies(from, all.at(from));
+  return all;
+}
+
+void CopyPlacer::explain_stuck_copies(const std::string& node, Clearance& clearance) const {
+  for (const auto& [service, watch] : watches_) {
+    const std::string failures = watch.failed_replacements(node);
+    if (failures.empty()) continue;
+    clearance.warnings.push_back(fmt::format("{} did not work on {}", service, failures));
+    if (clearance.verdict == Clearance::Verdict::blocked)
+      clearance.obstacle += "; " + clearance.warnings.back();
+  }
 }
 
 /// A copy that is unhealthy or cut off from its store is a problem of its own node, and is not listed twice.
@@ -81,8 +94,8 @@ std::string CopyPlacer::shortfall(const Deployment& deployment, const FleetNodes
                                                               readiness != Readiness::lacks_store)
       causes.push_back(fmt::format("on {}, {}", node.id, report->unready_reason()));
   }
-  if (causes.empty()) return {};
   const std::size_t wanted = deployment.copies->count;
+  if (causes.empty() || ready_copies(deployment, fleet) >= wanted) return {};
   return fmt::format("{} of {} {} ready; {}", ready_copies(deployment, fleet), wanted,
                      wanted == 1 ? "copy" : "copies", names_text(causes));
 }

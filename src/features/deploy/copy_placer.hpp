@@ -35,6 +35,7 @@ class CopyPlacer {
                                       Instant now) const;
 
  private:
+  void explain_stuck_copies(const std::string& node, Clearance& clearance) const;
   [[nodiscard]] bool is_isolated(const FleetNodes& fleet) const;
 
   std::string self_;

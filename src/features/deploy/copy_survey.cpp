@@ -59,6 +59,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
     for (const FleetNode& node : fleet) {
       if (holds_copy(deployment, node)) {
         service.copies.push_back(known_copy(deployment, node, fresh_from));
+        service.copies.back().is_deselected =
+            service.among && node.neighbours.empty() && !service.among->matches(node.row);
         if (const ServiceReport* const own = node.report(deployment.service);
             own != nullptr && node.responds())
           service.is_warming_up = service.is_warming_up || own->readiness() == Readiness::warming_up;

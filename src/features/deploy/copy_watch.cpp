@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "deploy/rollout.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -249,6 +250,26 @@ void CopyWatch::note_failures(const Sites& sites, const PlacedCopies& placed, In
   if (!sites.empty() && std::ranges::all_of(sites, is_proven)) failures_.clear();
 }
 
+void CopyWatch::note_outcomes(const Deployment& deployment, const FleetNodes& fleet, const Sites& sites,
+                              const PlacedCopies& placed) {
+  if (!move_) return;
+  move_->outcomes = placed.moves;
+  for (const CopySite& site : sites) {
+    if (site.state != State::failed || is_being_stopped(deployment, site.id)) continue;
+    const FleetNode& node = *find_node(fleet, site.id);
+    const ServiceReport* const report = node.report(deployment.service);
+    move_->failures[site.id] =
+        report != nullptr && node.problem.empty() ? report->unready_reason() : node.problem;
+  }
+}
+
+std::string CopyWatch::failed_replacements(const std::string& node) const {
+  if (!move_ || !move_->outcomes.contains(node) || move_->outcomes.at(node) != CopyMove::stuck) return {};
+  std::vector<std::string> texts;
+  for (const auto& [id, why] : move_->failures) texts.push_back(why.empty() ? id : id + " (" + why + ')');
+  return texts.empty() ? "" : names_text(texts);
+}
+
 Deployment CopyWatch::with_holders(Deployment deployment, PlacedCopies placed, FleetNodes& fleet,
                                    Instant now) {
   const auto holds = [&](const std::string& id) { return std::ranges::binary_search(placed.holders, id); };
@@ -288,6 +309,7 @@ std::optional<Deployment> CopyWatch::advance(const Deployment& deployment, Fleet
   } else {
     placed = place_copies(copies, sites);
     note_failures(sites, placed, now);
+    note_outcomes(deployment, fleet, sites, placed);
     for (const std::string& id : before)
       if (const FleetNode* const node = find_node(fleet, id)) wait_for_stop(deployment, *node, placed, now);
   }

@@ -26,6 +26,8 @@ class CopyWatch {
   /// Call it once a second. Returns the deployment if it has changed, and counts new copies in `fleet`.
   [[nodiscard]] std::optional<Deployment> advance(const Deployment& deployment, FleetNodes& fleet,
                                                   const IsAllowed& is_allowed, Instant now);
+  /// "web-2 (it is unhealthy)", if the copy on that drained node cannot move for such reasons.
+  [[nodiscard]] std::string failed_replacements(const std::string& node) const;
 
  private:
   using State = CopySite::State;
@@ -40,6 +42,8 @@ class CopyWatch {
   struct Move {
     Instant since;
     bool was_ready = true;
+    Deployment::Moves outcomes{};
+    std::map<std::string, std::string> failures{};  // why, by node
   };
 
   [[nodiscard]] State judge(const Deployment& deployment, const FleetNode& node, const FleetNodes& fleet,
@@ -54,6 +58,8 @@ class CopyWatch {
   void add_vacant_sites(const Deployment& deployment, const FleetNodes& fleet, const IsAllowed& is_allowed,
                         Sites& sites, Instant now) const;
   void note_failures(const Sites& sites, const PlacedCopies& placed, Instant now);
+  void note_outcomes(const Deployment& deployment, const FleetNodes& fleet, const Sites& sites,
+                     const PlacedCopies& placed);
   void wait_for_stop(const Deployment& deployment, const FleetNode& node, PlacedCopies& placed, Instant now);
   [[nodiscard]] Deployment with_holders(Deployment deployment, PlacedCopies placed, FleetNodes& fleet,
                                         Instant now);

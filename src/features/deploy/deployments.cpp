@@ -262,7 +262,8 @@ void Deployments::report(const std::string& from, std::uint64_t version, const s
   for (const Deployment& deployment : table_.snapshot().deployments)
     services.push_back(keeper_.report(deployment.service).to_value());
   Value page{{"version", table_.snapshot().version}, {"folder", folder_}};
-  if (drain_) page.set("drain", drain_stage() == DrainStage::idle ? "idle" : "leaving");
+  if (const DrainStage stage = drain_stage(); stage != DrainStage::none)
+    page.set("drain", stage == DrainStage::idle ? "idle" : "leaving");
   // A failure with an earlier table says nothing about this one: the disk may have room again.
   if (std::string problem = unstored_problem(); !problem.empty() && table_.unstored().version >= version)
     page.set("problem", std::move(problem));

@@ -6,12 +6,14 @@ namespace p2p {
 
 std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, Instant now) {
   if (phase_ == Phase::refused) return std::nullopt;
+  if (phase_ == Phase::drained && now - drained_at_ > time_for_warnings) status_.warnings.clear();
   bool has_services = false;
   for (const Deployment& deployment : table.deployments) {
     const ServiceReport report = node_.report(deployment.service);
     if (report.readiness() == Readiness::disabled) continue;
     const bool is_held = deployment.epochs.contains(node_.id);
-    if (is_held) services_.try_emplace(deployment.service, Leaving{now});
+    if (is_held)
+      services_.try_emplace(deployment.service, Leaving{now, deployment.canaries.contains(node_.id)});
     has_services = has_services || is_held || report.is_up || !report.wanted.empty();
   }
   if (phase_ == Phase::drained || (phase_ == Phase::beginning && has_earlier_outcome(table, now)))
@@ -49,7 +51,7 @@ void Drain::take(const Clearance& clearance, Instant now) {
   if (phase_ != Phase::asking || !wait_) return;
   if (clearance.verdict == Clearance::Verdict::granted) {
     finish(now);
-    status_.warnings = clearance.warnings;
+    std::ranges::copy(clearance.warnings, std::back_inserter(status_.warnings));
   } else if (std::optional<std::string> refusal = wait_->refusal(clearance, now)) {
     phase_ = Phase::refused;
     status_ = {.refusal = *std::move(refusal)};
@@ -63,6 +65,11 @@ void Drain::finish(Instant now) {
   phase_ = Phase::drained;
   drained_at_ = now;
   status_ = {};
+  for (const auto& [service, leaving] : services_)
+    if (leaving.is_canary && leaving.obstacle.empty())
+      status_.warnings.push_back(
+          service + ": its canary on " + node_.id +
+          " has ended, because the replacement runs the deployed version; it needs no `deploy rollback`");
 }
 
 void Drain::keep_available() {

@@ -20,6 +20,9 @@ class Drain {
   enum class Phase { beginning, moving, asking, drained, refused };
   static constexpr std::chrono::seconds longest_beginning{5}, longest_unnoticed{20}, longest_last_calls{30};
 
+  /// Then they may be outdated, and are not shown to a repeated request.
+  static constexpr std::chrono::minutes time_for_warnings{2};
+
   struct Node {
     std::string id;
     std::function<ServiceReport(const std::string& service)> report;
@@ -44,6 +47,7 @@ class Drain {
  private:
   struct Leaving {
     Instant since;
+    bool is_canary = false;
     std::string
         obstacle{};  // when the node was drained; the leader's later attempts do not reopen the outcome
   };

@@ -35,9 +35,12 @@ struct KnownCopy {
   State state = State::ready;
   std::string reason{};  ///< why it is not ready
   bool is_drained = false;
-  bool is_unchecked = false;  ///< its node's release does not report its health
+  bool is_unchecked = false;   ///< its node's release does not report its health
+  bool is_deselected = false;  ///< its node no longer matches, so it is about to be removed
 
-  [[nodiscard]] bool serves() const noexcept { return state == State::ready && !is_drained; }
+  [[nodiscard]] bool serves() const noexcept {
+    return state == State::ready && !is_drained && !is_deselected;
+  }
   [[nodiscard]] bool may_serve() const noexcept { return state < State::unready && !is_drained; }
 };
 

@@ -97,7 +97,9 @@ Result<Value> drain_and_move(const Invocation& args, CliContext& cli, NodeSessio
     if (!session.has_limit()) client.set_timeout(session.timeout());
     const auto wait = max_remote_wait(client);
     if (wait.count() == 0)
-      return fail(Errc::timeout, name + " is still moving its copies; to wait longer, run the command again");
+      return fail(
+          Errc::timeout,
+          name + " is still waiting for copies on other machines; to wait longer, run the command again");
     row = client.post(drain_path(args, wait), Value::object());
   }
   if (row && (*row)["state"] != Value("draining"))
@@ -154,8 +156,12 @@ Result<int> preview_drain(const Invocation& args, CliContext& cli) {
   if (!row) return fail(with_node_hint((*session)->client(), args.text("NODE"), row.error()));
   print_drain_warnings(cli, *row);
   std::string text;
-  for (const Value& loss : (*row)["service_losses"].as_array())
+  for (const Value& loss : (*row)["service_losses"].as_array()) {
     if (loss["remaining"] != Value(0)) text += cell_text(loss["text"]) + '\n';
+    if (loss["outage"] == Value(true) && args.has("keep-available"))
+      text += "--keep-available would refuse because of " + cell_text(loss["service"]) + '\n';
+  }
+  if ((*row)["service_losses"].size() == 0) text = "no deployed service would lose a ready copy\n";
   return print_node_operation(cli, *row, text + "dry run: nothing was changed");
 }
 
@@ -171,6 +177,8 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
     cli.terminal.err("error: " + cell_text(row.error().message()) + '\n');
     return exit_partial;
   }
+  if (!row && row.error().code() == Errc::cancelled)
+    cli.terminal.note("the drain continues; to cancel it: p2p_admin resume " + cell_text(name) + '\n');
   if (!row) return fail(with_node_hint(client, name, row.error()));
   std::string moved;
   for (const Value& copy : copies_in(*row, "moved"))
