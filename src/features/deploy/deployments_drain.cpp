@@ -44,9 +44,14 @@ Availability Deployments::reported_copies(Instant fresh_from) const {
       survey_copies(table_.snapshot(), fleet(), std::bind_front(&Deployments::may_place, this), fresh_from);
   const Leadership& leadership = node_.leadership;
   const ClusterViewPtr view = node_.peers.members();
-  if (const ClusterMember* const writer = leadership.coordinator_in(*view);
-      writer != nullptr && leadership.is_networked() && leadership.coordinators().size() < 3)
-    all.only_writer = writer->id;
+  if (!leadership.is_networked()) return all;
+  const std::vector<std::string>& coordinators = leadership.coordinators();
+  const ClusterMember* const writer = leadership.coordinator_in(*view);
+  all.has_writer = leadership.is_leader() ||
+                   (writer != nullptr && (coordinators.size() == 2 ? writer->id == coordinators.front()
+                                                                   : !leadership.store().is_down()));
+  if (all.has_writer && writer != nullptr && coordinators.size() < 3) all.only_writer = writer->id;
+  for (ServiceCopies& service : all.services) service.can_move = service.can_move && all.has_writer;
   return all;
 }
 

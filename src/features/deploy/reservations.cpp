@@ -104,9 +104,10 @@ void Reservations::record(const ReservationRequest& request, const MachineClaim&
   entries_.emplace(claim.node, std::move(entry));
 }
 
-bool Reservations::is_down(const std::string& node) const {
+/// An operator's drain may last for ever, so it lets a job go first that has only announced its reboot.
+bool Reservations::is_down(const std::string& node, const Entry& own) const {
   const auto [first, last] = entries_.equal_range(node);
-  return std::any_of(first, last, [](const auto& each) { return each.second.is_down; });
+  return std::any_of(first, last, [&](const auto& each) { return each.second.is_down || own.job.empty(); });
 }
 
 void Reservations::mark(Availability& copies, Instant now) const {
@@ -121,8 +122,10 @@ void Reservations::mark(Availability& copies, Instant now) const {
 std::optional<ServiceLoss> Reservations::last_loss(const ReservationRequest& request,
                                                    const MachineClaim& claim, const ServiceCopies& service,
                                                    bool stops_writer) const {
+  const Entry own = work_behind(request, claim);
   const auto is_taken = [&](const std::string& node) {
-    return node == claim.node ? claim.kind != ClaimKind::reboot : takes_down(claim, node) || is_down(node);
+    return node == claim.node ? claim.kind != ClaimKind::reboot
+                              : takes_down(claim, node) || is_down(node, own);
   };
   // From the end, since jobs take machines from the beginning: most claims then cost one look-up.
   if (!stops_writer &&
@@ -174,7 +177,7 @@ Clearance Reservations::prospect(const ServiceCopies& service, const MachineClai
   Clearance none{.verdict = Verdict::blocked};
   for (const KnownCopy& copy : service.copies) {
     if (takes_down(claim, copy.node)) continue;
-    const bool is_out = is_down(copy.node) || copy.is_drained;
+    const bool is_out = is_down(copy.node, own) || copy.is_drained;
     const bool is_away = copy.state == KnownCopy::State::off || copy.state == KnownCopy::State::silent;
     // A machine that has not gone down yet may itself be waiting for this one.
     if (const auto work = awaited_work(copy.node, own); work && (is_out || is_away)) return *work;

@@ -42,7 +42,7 @@ class Reservations {
   void expire(Instant now);
   void record(const ReservationRequest& request, const MachineClaim& claim, bool was_down, Instant now);
   [[nodiscard]] std::set<std::string> withdraw(const std::string& from, const ReservationRequest& request);
-  [[nodiscard]] bool is_down(const std::string& node) const;
+  [[nodiscard]] bool is_down(const std::string& node, const Entry& own) const;
   [[nodiscard]] std::optional<ServiceLoss> last_loss(const ReservationRequest& request,
                                                      const MachineClaim& claim, const ServiceCopies& service,
                                                      bool stops_writer) const;

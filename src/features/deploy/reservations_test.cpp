@@ -65,6 +65,12 @@ TEST_F(ReservedMachines, a_machine_outwaits_another_of_its_job_and_stays_up_if_t
   EXPECT_EQ(claim("", {.node = "b", .insists = true}).verdict, refused);
 }
 
+TEST_F(ReservedMachines, a_later_drain_does_not_overtake_a_reboot_that_still_moves_its_copies) {
+  claim("one", {"a", reboot});
+  EXPECT_EQ(claim("", {"b"}).verdict, wait);
+  EXPECT_THAT(claim("", {"a"}).warnings, testing::IsEmpty());
+}
+
 TEST_F(ReservedMachines, a_drain_outwaits_a_declared_warm_up) {
   shop().moving_from = {"a"};
   shop().is_warming_up = true;

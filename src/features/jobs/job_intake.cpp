@@ -227,6 +227,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
   void survey_services() {
     parts_.survey(then([this](Availability copies) {
+      keep_coordinators_for_last(spec_, jobs_.machines(), copies);
       copies_ = std::move(copies);
       plan();
     }));

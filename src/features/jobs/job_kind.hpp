@@ -23,6 +23,7 @@ struct JobTraits {
   bool restarts_nodes = false;  ///< restart_rule.hpp applies
   bool reboots = false;         ///< and not only the node restarts
   bool reboots_if_needed_now = false;
+  bool downgrades = false;         ///< a coordinator may return with a release that does not protect services
   bool completes_batches = false;  ///< no machine starts while one of the batch before is unfinished
   bool has_input = false;
   bool runs_in_task = false;           ///< the machine keeps the outcome until the job has saved it

@@ -49,8 +49,10 @@ class BatchFiller {
   void place(std::size_t machine) {
     if (batch_of_[machine]) return;
     const auto last = std::ranges::next(room_.begin(), max_compared, room_.end());
-    const auto best = std::ranges::min_element(room_.begin(), last, {},
-                                               [&](const auto& open) { return share(machine, open.first); });
+    const auto best = std::ranges::min_element(room_.begin(), last, {}, [&](const auto& open) {
+      // One that is in several groups leaves the larger batches to their other members.
+      return std::pair(share(machine, open.first), groups_of_[machine].size() > 1 ? open.second : 0);
+    });
     batch_of_[machine] = best->first;
     for (const std::size_t group : groups_of_[machine]) ++placed_[{group, best->first}];
     if (--best->second == 0) room_.erase(best);
@@ -106,6 +108,11 @@ void spread_copies(JobRecord& job, const Availability& now) {
   for (auto slot = slots.begin(); auto& [batch, node] : by_batch) job.nodes[*slot++] = std::move(node);
 }
 
+void keep_coordinators_for_last(JobSpec& spec, const JobMachines& machines, const Availability& now) {
+  if (traits_of(spec).downgrades && !now.services.empty() && !spec.ignores_services)
+    std::erase_if(spec.first, [&](const std::string& id) { return !machines.central_beside(id).empty(); });
+}
+
 bool is_one_batch(const JobRecord& job) {
   return !job.spec.keeps_available && job.batch_size() >= job.reachable_count();
 }
@@ -125,6 +132,8 @@ std::vector<std::string> service_warnings(const JobRecord& job, const JobMachine
     if (is_alone || open_batch == turns.size()) turns.emplace_back();
     Disruption& turn = is_alone ? turns.back() : turns[open_batch];
     add_restart(node.id, reboots, machines, now, turn);
+    // An earlier release would reboot even if its copy could not move.
+    if (job.spec.keeps_available && node.protocol_level < readiness_level) turn.stopped.insert(node.id);
     whole.stopped.insert(node.id);
     largest = std::max(largest, turn.drained.size() + turn.stopped.size());
   }

@@ -13,6 +13,9 @@ namespace p2p {
 /// Reorders the machines so that each service's copies are spread over the batches, which keep their sizes.
 void spread_copies(JobRecord& job, const Availability& now);
 
+/// In a downgrade, the coordinators must still protect the services while the other machines restart.
+void keep_coordinators_for_last(JobSpec& spec, const JobMachines& machines, const Availability& now);
+
 /// Whether the user has asked for all machines at once, so that they do not wait for each other's services.
 [[nodiscard]] bool is_one_batch(const JobRecord& job);
 

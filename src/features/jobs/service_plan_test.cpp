@@ -15,7 +15,7 @@ class RestartWithServices : public testing::Test {
     copies_.services.push_back({service});
     for (const char node : nodes) copies_.services.back().copies.push_back({std::string(1, node)});
   }
-  std::string plan(const char* batch) {
+  std::string plan(const Value& batch) {
     job_ = plan_job(read_job_spec(Value{{"reboot", Value::object()}, {"batch", batch}}).value(),
                     {"a", "b", "c", "d", "e", "f"}, {});
     spread_copies(job_, copies_);
@@ -36,6 +36,23 @@ TEST_F(RestartWithServices, copies_are_spread_over_batches_of_the_same_size) {
   deploy("mail", "ef");
   EXPECT_EQ(plan("50%"), "acebdf");
   EXPECT_THAT(warnings(), testing::IsEmpty());
+}
+
+TEST_F(RestartWithServices, a_machine_with_several_services_takes_the_smallest_batch) {
+  deploy("shop", "ab");
+  deploy("mail", "ac");
+  EXPECT_EQ(plan(5), "bcdefa");
+}
+
+TEST_F(RestartWithServices, a_rollback_takes_the_coordinator_last_if_there_are_services) {
+  const JobMachines machines(
+      Value::array({Value{{"node_id", "ctl"}, {"role", "coordinator"}, {"status", "alive"}}}));
+  JobSpec spec{.work = UpgradeJob{"rollback"}, .first = {"ctl"}};
+  keep_coordinators_for_last(spec, machines, copies_);
+  EXPECT_EQ(spec.first.size(), 1U);
+  deploy("shop", "ab");
+  keep_coordinators_for_last(spec, machines, copies_);
+  EXPECT_THAT(spec.first, testing::IsEmpty());
 }
 
 TEST_F(RestartWithServices, the_plan_names_outages_and_what_it_cannot_check) {

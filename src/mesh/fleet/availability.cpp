@@ -100,6 +100,8 @@ std::vector<std::string> doubts_about(const Availability& now, const std::vector
     }
   }
   std::vector<std::string> doubts;
+  if (!now.has_writer && !losses.empty())
+    doubts.emplace_back("no writer is reachable, so no copy can move, and no machine can be reserved");
   if (!older.empty())
     doubts.push_back(
         names_text({older.begin(), older.end()}, max_named_holders) +

@@ -61,6 +61,7 @@ struct ServiceCopies {
 struct Availability {
   std::vector<ServiceCopies> services{};
   std::string only_writer{};  ///< the writer, unless another coordinator would take over from it
+  bool has_writer = true;     ///< no copy moves without one
 };
 
 /// A proposed change.

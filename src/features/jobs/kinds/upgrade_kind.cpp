@@ -204,6 +204,7 @@ class UpgradeKind final : public JobKind {
     const UpgradeJob& upgrade = of(spec);
     return {.right = {.action = Action::run, .account = "root"},
             .restarts_nodes = replaces_program(upgrade),
+            .downgrades = upgrade.action == "rollback",
             .runs_in_task = true,
             .has_rivals = upgrade.action == "install" || upgrade.action == "finish",
             .keeps_latest = upgrade.action == "install",
