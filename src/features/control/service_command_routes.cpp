@@ -73,7 +73,7 @@ void disable_service(NodeContext& node, const AuditEvent& event, const std::vect
       .remark = "a disabled copy is not replaced; start it again with `p2p_admin service enable`"};
   const auto record_refusal = [&node, event, options, respond](Result<Value> result) {
     if (result || options.is_dry_run || result.error().detail()["reason"] != Value("keep_available"))
-      return respond(std::move(result));
+      return respond(result);
     node.audit.record_outcome(event, std::move(result), respond);
   };
   assess_impact(node, std::move(question), record_refusal,

@@ -160,7 +160,8 @@ void ServiceKeeper::check_health(const std::string& name, Service& service) {
     if (checked.loaded != package || checked.work != Work::none) return;  // of the version before
     const Instant now = loop_.clock().now();
     Instant& since = done ? checked.healthy_since : checked.unhealthy_since;
-    if (since == Instant{}) since = now;
+    // The grace period follows the warm-up, which a periodic check may end before this object sees a success.
+    if (since == Instant{} || (!done && hooks_.loaded(name).facts.is_warming_up)) since = now;
     (done ? checked.unhealthy_since : checked.healthy_since) = {};
     checked.has_passed = checked.has_passed || done;
     checked.complaint = done ? "" : "health_check: " + first_line(done.error().message());
