@@ -201,7 +201,7 @@ bool Cluster::is_last_copy(const Machine& machine, std::size_t service) const {
     return &other != &machine && other.serves(service) &&
            holds_copy(table->deployments[service], *find_node(fleet, other.id));
   };
-  return is_calm() && machine.copies.at(service).started_at < now() &&
+  return is_calm() && machine.copies.at(service).ready_since < now() &&
          std::ranges::none_of(machines, remains);
 }
 

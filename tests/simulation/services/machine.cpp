@@ -111,6 +111,8 @@ void Machine::receive(const TablePtr& table) {
 void Machine::keep(std::size_t service) {
   Copy& copy = copies.at(service);
   const Instant now = cluster_.now();
+  if (!copy.runs || copy.was_unhealthy) copy.ready_since = now;
+  copy.was_unhealthy = defect(service) == Defect::unhealthy;
   const bool is_exclusive = service == exclusive_service;
   const bool is_new = copy.wanted.kind != Wanted::Kind::as_it_is && copy.installed != copy.wanted.package;
   if (is_new) {
@@ -134,7 +136,6 @@ void Machine::finish_start(std::size_t service) {
   Copy& copy = copies.at(service);
   copy.starts_until.reset();
   copy.has_failed = defect(service) == Defect::fails_to_start || copy.installed.starts_with(bad_version);
-  if (!copy.runs) copy.started_at = cluster_.now();
   copy.runs = copy.runs || !copy.has_failed;
   copy.retry_at = cluster_.now() + (copy.has_failed ? 30s : 0s);
 }

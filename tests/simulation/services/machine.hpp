@@ -27,9 +27,9 @@ struct Copy {
   Wanted wanted{};
   bool is_stopping = false;
   std::string installed{};
-  bool runs = false, has_failed = false;
+  bool runs = false, has_failed = false, was_unhealthy = false;
   std::optional<Instant> starts_until{};
-  Instant retry_at{}, started_at{};
+  Instant retry_at{}, ready_since{};
   Defect defect = Defect::none;  ///< of this machine
   ServiceReport report{};
 };

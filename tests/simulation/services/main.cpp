@@ -165,10 +165,12 @@ class Scenario {
         cluster.serving(service) >= deployment.copies->count)
       since = cluster.now();
     if (cluster.now() - since <= 1min) return;
-    const auto is_unhealthy = [&](const Machine& machine) {
-      return machine.responds() && machine.copies.at(service).report.readiness() == Readiness::unhealthy;
+    // If that node has stopped since its last report, `status` lists it as silent.
+    const auto is_unhealthy = [&](const FleetNode& node) {
+      const ServiceReport* const report = node.report(deployment.service);
+      return node.responds() && report != nullptr && report->readiness() == Readiness::unhealthy;
     };
-    if (!cluster.shortfall(service).empty() || std::ranges::any_of(cluster.machines, is_unhealthy)) {
+    if (!cluster.shortfall(service).empty() || std::ranges::any_of(cluster.fleet, is_unhealthy)) {
       ++cluster.counts["listed shortfalls"];
       since = cluster.now() - 40s;  // looks again in 20 seconds
     } else if (cluster.now() - since > 1min + 2 * CopyPlacer::max_report_age) {
