@@ -54,6 +54,13 @@ bool has_returned(const Machine& dropped, const ClusterMember& member) {
   return member.is_living() && (instance == dropped.tags.end() || instance->second != member.tag("inst"));
 }
 
+/// Whether a start with the tag `instance` is the first sign of a machine that has joined. It counts even if it has ended already.
+bool is_first_start(const Machine& known, std::string_view instance) {
+  const auto of_predecessor = known.tags.find("inst");
+  return known.state == MachineState::joining && !known.is_ephemeral && !known.is_expected() &&
+         (of_predecessor == known.tags.end() || of_predecessor->second != instance);
+}
+
 void add_known_facts(ClusterMember& member, const Machine& machine) {
   member.hostname = machine.hostname;
   member.is_ephemeral = machine.is_ephemeral;
@@ -117,7 +124,8 @@ bool Inventory::observe(const ClusterView& view, const ServicesOf& services_of, 
   for (const ClusterMember& member : view.members()) {
     if (!member.is_node() || !is_node_id(member.id)) continue;
     const Machine* const known = find(member.id);
-    if (known == nullptr ? is_full() : !member.is_living()) continue;
+    if (known == nullptr && is_full()) continue;
+    if (known != nullptr && !member.is_living() && !is_first_start(*known, member.tag("inst"))) continue;
     if (known != nullptr && known->is_dropped() && !has_returned(*known, member)) continue;
     Machine seen = known != nullptr ? *known : Machine{.name = member.id};
     seen.state = machine_state_of(&member);
@@ -276,6 +284,12 @@ void Inventory::recover(Machine machine) {
   machine.reads_journals = false;
   const Machine* const known = find(machine.name);
   if (known == nullptr) return seed(std::move(machine));
+  if (machine.is_expected() && is_first_start(*known, machine.tags["inst"])) {
+    Machine seen = *known;
+    std::tie(seen.state, seen.endpoint, seen.tags, seen.last_seen) =
+        std::tie(machine.state, machine.endpoint, machine.tags, machine.last_seen);
+    return store(std::move(seen));
+  }
   if (!machine.is_ephemeral || presumed_permanent_.erase(machine.name) == 0) return;
   Machine corrected = *known;
   corrected.is_ephemeral = true;

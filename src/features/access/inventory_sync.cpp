@@ -393,7 +393,11 @@ void InventorySync::announce_when_due() {
 Result<void> InventorySync::enrol(Machine joining) {
   const std::string name = joining.name;
   if (parts_.store != nullptr && !parts_.store->may_write()) return fail(parts_.store->refusal());
-  const bool is_known = inventory_.find(name) != nullptr || parts_.peers.members()->find(name) != nullptr;
+  const ClusterViewPtr members = parts_.peers.members();
+  const ClusterMember* const predecessor = members->find(name);
+  if (predecessor != nullptr)
+    joining.tags["inst"] = predecessor->tag("inst");  // gossip shows it for a moment longer
+  const bool is_known = inventory_.find(name) != nullptr || predecessor != nullptr;
   Result<void> enrolled =
       inventory_.enrol(std::move(joining), parts_.clock.wall(), [this] { return write(inventory_); });
   if (is_known) view_ = nullptr;  // a new machine is not listed until it is online
@@ -621,7 +625,7 @@ void InventorySync::finish_request(const Result<Value>& response, const std::str
   not_before_ = parts_.clock.now() + retry_pause + spacing();
 }
 
-/// Besides entries of the copy, members that went off before the coordinator was upgraded: it has never recorded them.
+/// Besides entries of the copy, members that the coordinator has never seen online, because it was off or not yet upgraded.
 void InventorySync::find_lost(const std::vector<std::string>& of_copy) {
   // The copy no longer shows that these are ephemeral, so they are kept until they are sent.
   std::erase_if(lost_, [&](const Machine& machine) {
@@ -634,7 +638,9 @@ void InventorySync::find_lost(const std::vector<std::string>& of_copy) {
   of_gossip.observe(*members, parts_.services_of, parts_.clock.wall());
   for (const ClusterMember& member : members->members()) {
     const Machine* const machine = of_gossip.find(member.id);
-    if (machine == nullptr || member.is_living() || inventory_.find(member.id) != nullptr) continue;
+    if (machine == nullptr || member.is_living()) continue;
+    const Machine* const known = inventory_.find(member.id);
+    if (known != nullptr && known->state != Machine::State::joining) continue;
     lost_.emplace_back(*machine).last_seen -= parts_.clock.now() - member.last_seen;
   }
 }

@@ -116,6 +116,35 @@ struct InventoryTest : testing::Test {
   }
 };
 
+TEST_F(InventoryTest, a_machine_that_has_left_before_the_coordinator_looks_is_listed_after_a_restart) {
+  ASSERT_TRUE(hub->enrol({.name = "brief"}));
+  set("brief", MemberStatus::left);
+  start_hub();
+  EXPECT_EQ(missing(*hub), NameSet{"brief"});
+}
+
+TEST_F(InventoryTest, a_machine_that_only_a_worker_has_seen_online_is_listed) {
+  ASSERT_TRUE(hub->enrol({.name = "brief"}));
+  const Machine seen{.name = "brief",
+                     .endpoint = gossip["w"].endpoint,
+                     .tags = {{"role", "worker"}, {"inst", "9"}},
+                     .state = Machine::State::left,
+                     .last_seen = clock.wall()};
+  ASSERT_TRUE(
+      hub->exchange("w", Value{{"since", 0}, {"hostname", "w"}, {"lost", Array(1, seen.document())}}));
+  EXPECT_EQ(missing(*hub), NameSet{"brief"});
+}
+
+TEST_F(InventoryTest, the_earlier_owner_of_a_name_does_not_count_as_a_start_of_the_new_one) {
+  set("web", MemberStatus::dead);
+  const ClusterMember earlier = gossip["web"];
+  ASSERT_TRUE(hub->drop("web", Machine::State::removed));
+  ASSERT_TRUE(hub->enrol({.name = "web"}));
+  gossip["web"] = earlier;
+  pass(2s);
+  EXPECT_EQ(hub->inventory().find("web")->state, Machine::State::joining);
+}
+
 TEST_F(InventoryTest, a_worker_verifies_the_signatures_of_labels_on_the_pool) {
   const ClusterCa ca = ClusterCa::create(std::string(32, 'a'), clock.wall()).value();
   const ClusterCa other = ClusterCa::create(std::string(32, 'b'), clock.wall()).value();
