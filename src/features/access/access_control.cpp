@@ -61,6 +61,10 @@ Value with_confirmations(Value result, const Confirmations& confirmations) {
   for (const std::string& node : confirmations.unreachable) unreachable.push_back(node);
   result.set("confirmed", confirmations.confirmed);
   result.set("unreachable", std::move(unreachable));
+  Value slow = Value::array();
+  for (const std::string& node : confirmations.unreachable)
+    if (confirmations.slow.contains(node)) slow.push_back(node);
+  if (slow.size() > 0) result.set("slow", std::move(slow));
   Value unsaved = Value::array();
   for (const auto& [node, reason] : confirmations.unsaved)
     unsaved.push_back(Value{{"node_id", node}, {"reason", reason}});

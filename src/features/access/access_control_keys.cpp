@@ -38,7 +38,8 @@ struct AccessControl::GossipKeyChange {
 
   static void next(AccessControl& owner, const std::shared_ptr<GossipKeyChange>& state, std::size_t step,
                    Confirmations last) {
-    state->unreachable.insert(last.unreachable.begin(), last.unreachable.end());
+    for (const std::string& node : last.unreachable)  // a slow node may catch up in a later step
+      if (step == state->steps.size() || !last.slow.contains(node)) state->unreachable.insert(node);
     if (step == state->steps.size()) {
       last.confirmed -= std::min(last.confirmed, state->unreachable.size() - last.unreachable.size());
       last.unreachable.assign(state->unreachable.begin(), state->unreachable.end());

@@ -13,7 +13,8 @@ constexpr const char* ca_status_schema =
   "required": ["id", "kind", "name"], "properties": {"id": {"type": "string"}, "name": {"type": "string"},
   "kind": {"type": "string", "enum": ["coordinator", "machine", "login", "api_key"]}, "running": {"type": "boolean"}}}},
   "cut_off": {"type": "array", "items": {"type": "object"}}, "confirmed": {"type": "integer"},
-  "unreachable": {"type": "array", "items": {"type": "string"}}}})";
+  "unreachable": {"type": "array", "items": {"type": "string"}},
+  "slow": {"type": "array", "items": {"type": "string"}}}})";
 
 /// Otherwise it responds.
 bool is_ca_writer(const CaRotation* rotation, ApiContext& api, const Request& request,

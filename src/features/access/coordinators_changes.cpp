@@ -177,7 +177,8 @@ void Coordinators::replace_others(NodeDone done) {
                  {"removed", Array(others.begin(), others.end())},
                  {"confirmed", (*rotated)["confirmed"]},
                  {"unreachable", std::move(unreachable)}};
-    if (const Value* const unsaved = rotated->find("unsaved")) result.set("unsaved", *unsaved);
+    for (const char* member : {"unsaved", "slow"})
+      if (const Value* const nodes = rotated->find(member)) result.set(member, *nodes);
     done(std::move(result));
   });
 }

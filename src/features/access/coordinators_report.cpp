@@ -243,6 +243,7 @@ void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
                .response = R"({"type": "object", "required": ["writer", "removed", "confirmed", "unreachable"],
                  "properties": {"writer": {"type": "string"}, "removed": {"type": "array", "items": {"type": "string"}},
                  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},
+                 "slow": {"type": "array", "items": {"type": "string"}},
                  "unsaved": {"type": "array", "items": {"type": "object"}}}})",
                .errors = {Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
   });

@@ -13,6 +13,7 @@
 #include "access/rule_texts.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/fan_out.hpp"
+#include "fleet/replicated_table.hpp"
 #include "model/protocol_level.hpp"
 #include "service_layer/audit_start.hpp"
 
@@ -22,11 +23,13 @@ namespace {
 constexpr int label_level = 5;  // the protocol level from which nodes store labels
 
 /// A machine checks rules against its own labels, so it gets a change at once, and not only with the inventory.
-constexpr PeerRoute label_notice{
-    .verb = "POST", .pattern = "/peer/labels", .scope = "admin:nodes", .timeout = std::chrono::seconds(2)};
+constexpr PeerRoute label_notice{.verb = "POST",
+                                 .pattern = "/peer/labels",
+                                 .scope = "admin:nodes",
+                                 .timeout = Replication::confirm_timeout};
 
 /// A machine that has just joined refuses its labels until it has fetched the inventory, which the notice makes it do.
-constexpr std::chrono::milliseconds label_retry_pause{200}, label_retry_time{5000};
+constexpr std::chrono::milliseconds label_retry_pause{200}, label_retry_time = Replication::confirm_timeout;
 
 Error no_labels() {
   return {

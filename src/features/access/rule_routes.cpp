@@ -299,7 +299,8 @@ constexpr std::string_view rule_change_schema = R"({"type": "object", "required"
   "rule": {"type": "object", "description": "As in the list of rules"}, "added": {"type": "boolean"},
   "expiry_changed": {"type": "boolean"}, "dry_run": {"type": "boolean"},
   "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
-  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})";
+  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},
+  "slow": {"type": "array", "items": {"type": "string"}}}})";
 
 }  // namespace
 

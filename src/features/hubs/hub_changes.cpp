@@ -93,6 +93,11 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
   Array unreachable = result["unreachable"].as_array();  // the hub has shown meanwhile that it has the table
   if (std::erase(unreachable, Value(addition->hub.node_id)) > 0)
     result.set("unreachable", std::move(unreachable)).set("confirmed", result["confirmed"].as_int() + 1);
+  if (result["slow"].is_array()) {
+    Array slow = result["slow"].as_array();
+    std::erase(slow, Value(addition->hub.node_id));
+    result.set("slow", std::move(slow));
+  }
   Array earlier;
   const ClusterViewPtr view = node_.peers.members();
   for (const ClusterMember& member : view->members())

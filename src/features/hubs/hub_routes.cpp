@@ -73,7 +73,8 @@ void add_hub_routes(NodeContext& node, Hubs& hubs) {
                  "connected": {"type": "boolean", "description": "Whether the coordinator has a tunnel to it."},
                  "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
                  "earlier_release": {"type": "array", "items": {"type": "string"}},
-                 "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})",
+                 "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},
+                 "slow": {"type": "array", "items": {"type": "string"}}}})",
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .handler = bound(&remove_hub, hubs),
@@ -84,7 +85,8 @@ void add_hub_routes(NodeContext& node, Hubs& hubs) {
                .response = R"({"type": "object", "required": ["removed"], "properties": {"removed": {"type": "string"},
                  "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
                  "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
-                 "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}}}})",
+                 "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},
+                 "slow": {"type": "array", "items": {"type": "string"}}}})",
                .errors = {Errc::not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
   });
   // clang-format on

@@ -23,7 +23,8 @@ std::string start_of(const ClusterMember& member) {
 }
 
 /// The result of a row is that node's save error, if it has one.
-Confirmations count_confirmations(const std::vector<FanOutRow>& rows, std::vector<std::string> off) {
+Confirmations count_confirmations(const std::vector<FanOutRow>& rows, std::vector<std::string> off,
+                                  const ClusterView& view) {
   Confirmations all{.unreachable = std::move(off)};
   for (const FanOutRow& row : rows) {
     if (row.result.is_string())
@@ -32,6 +33,9 @@ Confirmations count_confirmations(const std::vector<FanOutRow>& rows, std::vecto
       ++all.confirmed;
     else
       all.unreachable.push_back(row.node);
+    const ClusterMember* const member = view.find(row.node);
+    const bool is_alive = member != nullptr && member->status == MemberStatus::alive;
+    if (is_alive && row.error && row.error->code() == Errc::timeout) all.slow.insert(row.node);
   }
   std::ranges::sort(all.unreachable);
   return all;
@@ -229,7 +233,7 @@ void Replication::confirm(Confirmed done) {
       [this, notice, off = std::move(off),
        done = std::move(done)](const std::vector<FanOutRow>& rows) mutable {
         if (notice->has_learnt) return confirm(std::move(done));
-        done(count_confirmations(rows, std::move(off)));
+        done(count_confirmations(rows, std::move(off), *peers_.members()));
       });
 }
 

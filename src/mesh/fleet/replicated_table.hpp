@@ -67,12 +67,15 @@ struct Confirmations {
   std::size_t confirmed = 0;
   std::vector<std::string> unreachable{};        ///< all that have not confirmed, sorted
   std::map<std::string, std::string> unsaved{};  ///< those of them that use it but cannot save it, and why
+  std::set<std::string> slow{};  ///< those of them that are alive, but have not responded in time
 };
 
 /// The part of ReplicatedTable that does not depend on the type of the table.
 class Replication {
  public:
-  static constexpr std::chrono::seconds confirm_timeout{2}, poll_interval{5};
+  /// The wait for a node ends earlier if gossip declares it dead. The three changes of a key rotation must fit into the
+  /// 30 seconds for which clients wait.
+  static constexpr std::chrono::seconds confirm_timeout{8}, poll_interval{5};
   using Confirmed = std::move_only_function<void(Result<Confirmations>)>;
   /// A newer table that this node has fetched but could not write.
   struct Unstored {

@@ -38,6 +38,7 @@ struct ReplicatedTableTest : testing::Test {
     StateDir state = StateDir::open(folder / "state").value();
     std::string tag, seen;
     bool is_on = true;
+    std::chrono::milliseconds delay{0};  // of each request to it
     Peers peers;
     Leadership leadership{peers};
     TableFile<Letters> store;
@@ -59,7 +60,9 @@ struct ReplicatedTableTest : testing::Test {
     return std::make_shared<const ClusterView>(std::move(members));
   }
   void send(const std::string& from, PeerHttpRequest request, Peers::TextDone done) {
-    loop.post([this, from, request = std::move(request), done = std::move(done)]() mutable {
+    const Instant end = clock.now() + std::min(nodes.at(request.node).delay, request.timeout);
+    loop.post_at(end, [this, from, request = std::move(request), done = std::move(done)]() mutable {
+      if (nodes.at(request.node).delay > request.timeout) return done(fail(Errc::timeout, "no response"));
       test_fleet::deliver(nodes.at(request.node).peers, from, request, std::move(done));
     });
   }
@@ -71,6 +74,7 @@ struct ReplicatedTableTest : testing::Test {
           return Result<void>();
         },
         [&](Result<Confirmations> confirmations) { result = std::move(confirmations); });
+    loop.advance(std::max(nodes.at("a").delay, nodes.at("b").delay));
     loop.run_ready();
     return result;
   }
@@ -98,6 +102,16 @@ TEST_F(ReplicatedTableTest, a_node_that_was_off_is_named_and_catches_up_without_
   nodes.at("hub").is_on = false;
   pass(Replication::poll_interval);
   EXPECT_EQ(nodes.at("b").seen, "x");
+}
+
+TEST_F(ReplicatedTableTest, a_slow_node_is_waited_for_and_a_stalled_one_is_told_from_one_that_is_off) {
+  nodes.at("a").delay = std::chrono::seconds(6);
+  EXPECT_EQ(add('x').value().confirmed, 2U);
+  nodes.at("a").delay = std::chrono::minutes(1);
+  nodes.at("b").is_on = false;
+  const Confirmations confirmations = add('y').value();
+  EXPECT_THAT(confirmations.unreachable, testing::ElementsAre("a", "b"));
+  EXPECT_THAT(confirmations.slow, testing::ElementsAre("a"));
 }
 
 TEST_F(ReplicatedTableTest, a_node_that_cannot_write_does_not_confirm_and_tries_again) {

@@ -138,6 +138,7 @@ void Runbooks::commit(const RunbookChange& change, const std::string& user, Node
       },
       [result = *outcome, done = std::move(done)](const Result<Confirmations>& others) mutable {
         if (!others) return done(fail(others.error()));
+        if (!others->slow.empty()) result.set("slow", Array(others->slow.begin(), others->slow.end()));
         done(
             result.set("confirmed", others->confirmed).set("unreachable", string_array(others->unreachable)));
       },

@@ -297,9 +297,10 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
       [this, name, spec = schedules->at(name),
        done = std::move(done)](const Result<Confirmations>& copies) mutable {
         if (!copies) return done(fail(copies.error()));
-        done(describe(name, spec)
-                 .set("confirmed", copies->confirmed)
-                 .set("unreachable", string_array(copies->unreachable)));
+        Value result = describe(name, spec);
+        if (!copies->slow.empty()) result.set("slow", Array(copies->slow.begin(), copies->slow.end()));
+        done(
+            result.set("confirmed", copies->confirmed).set("unreachable", string_array(copies->unreachable)));
       },
       /*is_urgent=*/is_paused);
 }

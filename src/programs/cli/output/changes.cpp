@@ -16,18 +16,23 @@ std::string confirmation_text(const Value& response) {
   std::string text, names;
   if (confirmed.kind() == Value::Kind::integer && confirmed.as_int() > 0)
     text = "; confirmed by " + quantity(static_cast<std::size_t>(confirmed.as_int()), "other node");
-  std::set<std::string> unsaved;
+  std::set<std::string> explained;
   for (std::size_t i = 0; i < response["unsaved"].size(); ++i) {
     const Value& node = response["unsaved"][i];
-    unsaved.insert(cell_text(node["node_id"]));
+    explained.insert(cell_text(node["node_id"]));
     text += fmt::format(
         "; {} enforces the change but could not save it ({}); fix the cause before you restart that node, or "
         "it will run without the change until it reconnects to the cluster",
         cell_text(node["node_id"]), cell_text(node["reason"]));
   }
+  const Value& slow = response["slow"];
+  for (std::size_t i = 0; i < slow.size(); ++i) explained.insert(cell_text(slow[i]));
+  if (slow.size() > 0)
+    text += fmt::format("; not confirmed yet: {} (alive but slow; the change is still being delivered)",
+                        cell_text(slow));
   std::size_t count = 0;
   for (std::size_t i = 0; i < unreachable.size(); ++i)
-    if (const std::string name = cell_text(unreachable[i]); !unsaved.contains(name))
+    if (const std::string name = cell_text(unreachable[i]); !explained.contains(name))
       names += (count++ == 0 ? "" : ", ") + name;
   if (names.empty()) return text;
   return text + fmt::format("; unreachable: {} ({})", names,

@@ -25,5 +25,10 @@ TEST(Changes, are_only_complete_when_all_nodes_know) {
   EXPECT_EQ(report_change(cli, test::document(R"({"confirmed":2,"unreachable":["web7"]})"), "eve"), 7);
 }
 
+TEST(Changes, do_not_call_a_slow_node_unreachable) {
+  EXPECT_EQ(confirmation_text(test::document(R"({"confirmed":0,"unreachable":["db"],"slow":["db"]})")),
+            "; not confirmed yet: db (alive but slow; the change is still being delivered)");
+}
+
 }  // namespace
 }  // namespace p2p
