@@ -4,6 +4,7 @@
     install HASH...    installs the packages, and returns to the old ones unless the nodes run well
     rollback HASH...   returns to the version that these packages have replaced
     finish             deletes the version that was kept for that, and lets the nodes write files that it cannot read
+    preview HASH...    prints what forbids that rollback, and what the earlier version would ignore
     work               what the unit p2p-admin-upgrade runs
 
 Later releases call the first four in the same way.
@@ -20,6 +21,7 @@ from pathlib import Path
 
 import attempt
 import nodes
+from downgrade import Downgrade
 from installed import FORMAT
 from packages import Package
 from system import HOME, Failure, say
@@ -70,16 +72,45 @@ def install(options: argparse.Namespace, folder: Path) -> bool:
     return True
 
 
-def rollback(options: argparse.Namespace, folder: Path) -> bool:
+def replaced_by(hashes: list[str]) -> list[Package]:
+    """The packages to which a rollback returns; none if there is nothing to undo."""
     latest = attempt.latest_upgrade()
-    if latest is None or not set(latest.hashes) & set(options.hashes):
-        say(f"these packages were not installed here, or were rolled back before; it stays at {FORMAT.installed_version()}")
-        return True
+    if latest is None or not set(latest.hashes) & set(hashes):
+        return []
     if latest.version != FORMAT.installed_version():
         raise Failure(f"{FORMAT.installed_version()} was installed by hand after that upgrade; go back by hand too")
     old = FORMAT.in_folder(attempt.PREVIOUS)
     if not old:
         raise Failure("the earlier version was deleted by `upgrade finish`")
+    return old
+
+
+def check_downgrade(old: Package) -> None:
+    """Prints what the earlier version ignores, and raises if it cannot take over."""
+    services = {folder: runs for node in nodes.running() for folder, runs in node.services().items()}
+    downgrade = Downgrade(old.version, FORMAT.state_check(old), nodes.STATE, nodes.SETTINGS, services)
+    with nodes.as_owner():
+        for loss in downgrade.losses():
+            say(loss)
+        if obstacles := downgrade.obstacles():
+            raise Failure("; ".join(obstacles))
+
+
+def preview(hashes: list[str]) -> int:
+    """Takes no lock, because the upgrade that is to be undone may still hold it."""
+    try:
+        if old := replaced_by(hashes):
+            check_downgrade(old[0])
+    except (Failure, OSError) as failure:
+        say(f"cannot be rolled back: {failure}")
+    return 0
+
+
+def rollback(options: argparse.Namespace, folder: Path) -> bool:
+    if not (old := replaced_by(options.hashes)):
+        say(f"these packages were not installed here, or were rolled back before; it stays at {FORMAT.installed_version()}")
+        return True
+    check_downgrade(old[0])
     make_ready(old, folder, [])
     return attempt.run(old, folder / "old", options.healthy_for, options.timeout, keeps_old=False)
 
@@ -96,7 +127,7 @@ def finish(_options: argparse.Namespace, _folder: Path) -> bool:
 def main() -> int:
     actions = {action.__name__: action for action in (check, install, rollback, finish)}
     parser = argparse.ArgumentParser(prog="upgrade", description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("action", choices=[*actions, "work"])
+    parser.add_argument("action", choices=[*actions, "preview", "work"])
     parser.add_argument("hashes", nargs="*", metavar="HASH")
     parser.add_argument("--previous", action="append", default=[], metavar="HASH")
     for name, seconds in (("--healthy-for", 60), ("--timeout", 300), ("--keep", 3600)):
@@ -105,6 +136,8 @@ def main() -> int:
     os.umask(0o022)  # apt reads the packages as another user
     if options.action == "work":
         return attempt.work()
+    if options.action == "preview":
+        return preview(options.hashes)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("cancelled"))
     try:
         HOME.mkdir(exist_ok=True)

@@ -7,7 +7,7 @@ import zlib
 from pathlib import Path
 
 from packages import INSTALL_SECONDS, MAIN, Format, Package
-from system import HOME, Failure, run
+from system import HOME, Failure, run, try_run
 
 INSTALLED = Path("/opt/p2p_admin")
 VERSION = "lib/p2p_admin/VERSION"  # one line: the version and the architecture
@@ -30,6 +30,9 @@ class Archives(Format):
         if len(words) != 2:
             raise Failure(f"the archive is not one of {MAIN}: it has no {VERSION}")
         return Package(path, MAIN, words[0], words[1], size)
+
+    def state_check(self, package: Package) -> str:
+        return try_run("tar", "--extract", "--gzip", "--to-stdout", "--file", package.path, "--wildcards", "*/check-state").stdout
 
     def architectures(self) -> tuple[str, ...]:
         return (platform.machine(),)

@@ -23,6 +23,9 @@ class Debs(Format):
         name, version, architecture, kib = fields.splitlines()
         return Package(path, name, version, architecture, int(kib) * 1024 if kib.isdigit() else 0)
 
+    def state_check(self, package: Package) -> str:
+        return try_run("dpkg-deb", "--info", package.path, "preinst").stdout
+
     def architectures(self) -> tuple[str, ...]:
         return run("dpkg", "--print-architecture").strip(), "all"
 

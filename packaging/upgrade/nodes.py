@@ -11,6 +11,8 @@ import os
 import socket
 import struct
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -19,6 +21,7 @@ from installed import FORMAT
 from system import Failure, run
 
 STATE = Path("/var/lib/p2p_admin")
+SETTINGS = Path("/etc/p2p_admin")  # also the nodes' working directory
 START_SECONDS = 120
 
 
@@ -73,6 +76,12 @@ class Node:
             return all(row["status"] == "running" for row in rows)
         return report["quorum"]["state"] == "ok" and any(row["node_id"] == node_id and row.get("votes") for row in rows)
 
+    def services(self) -> dict[Path, bool]:
+        """Whether the service in each folder runs under the folder's name."""
+        settings = {row["key"]: row.get("value") for row in self._request("GET", "/config")["keys"]}
+        names = self.health().services
+        return {folder: folder.name in names for folder in (SETTINGS / settings["services.dir"]).glob("[!._]*")}
+
     def fetch(self, digest: str, keep_seconds: int) -> Path:
         self._request("POST", f"/packages/{digest}/share?seconds={keep_seconds}", seconds=3600)
         return STATE / "packages" / f"{digest}.tar"
@@ -114,16 +123,23 @@ class Node:
         return document
 
 
-def allow_new_format() -> None:
-    """Creates `format_permit_file` of state/cluster_keys.hpp as the owner of the directory, whose links root must not follow."""
+@contextmanager
+def as_owner() -> Iterator[None]:
+    """Acts as the owner of the state directory, whose links root must not follow."""
     owner, user, group = STATE.stat(), os.geteuid(), os.getegid()
     try:
         os.setegid(owner.st_gid)
         os.seteuid(owner.st_uid)
-        (STATE / "format-4.allowed").touch(0o600)
+        yield
     finally:
         os.seteuid(user)
         os.setegid(group)
+
+
+def allow_new_format() -> None:
+    """Creates `format_permit_file` of state/cluster_keys.hpp."""
+    with as_owner():
+        (STATE / "format-4.allowed").touch(0o600)
     run("sync", STATE)
 
 

@@ -34,6 +34,10 @@ class Format(ABC):
     def read(self, path: Path) -> Package: ...
 
     @abstractmethod
+    def state_check(self, package: Package) -> str:
+        """The script with which it refuses a newer state directory; empty if it has none."""
+
+    @abstractmethod
     def architectures(self) -> tuple[str, ...]:
         """Those that this machine can install, its own first."""
 

@@ -35,6 +35,9 @@ class Rpms(Format):
         name, version, architecture, size = fields.split()
         return Package(path, name, version, architecture, int(size))
 
+    def state_check(self, package: Package) -> str:
+        return try_run("rpm", "--query", "--package", "--queryformat=%{PREIN}", package.path).stdout
+
     def architectures(self) -> tuple[str, ...]:
         return (platform.machine(),)
 

@@ -24,6 +24,8 @@ class RestartChecks {
 
  private:
   void forecast_own(const Value& question, NodeDone done);
+  /// Adds to `response` what this machine says about undoing the upgrade to `packages`.
+  void preview_rollback(const Value& packages, Value response, NodeDone done);
 
   NodeContext& node_;
   CommandTasks& tasks_;

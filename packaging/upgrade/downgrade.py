@@ -1,0 +1,122 @@
+"""What an earlier release would refuse or ignore on this machine. docs/upgrading.md has the same lists for people."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from system import Failure
+from toml_keys import keys_in
+
+# With the release that has added each. Earlier ones refuse a file that has the key.
+NODE_SETTINGS = {"services.health_interval": (1, 3), "services.retry_failed": (1, 4), "audit.service_calls": (1, 4)}
+SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 3), "events": (1, 3), "health": (1, 3),
+                    "health.warm_up": (1, 4)}
+MAX_NAMES = 10  # in one line
+
+
+def _text(path: Path) -> str:
+    """Empty if the node cannot read the file either."""
+    try:
+        return path.read_text(encoding="utf-8", errors="replace") if path.is_file() else ""
+    except PermissionError:
+        return ""
+
+
+def _document(path: Path) -> Any:
+    """Empty if the file is missing. Of a signed table, its content."""
+    try:
+        document = json.loads(_text(path) or "{}")
+        return json.loads(document["table"]) if "table" in document else document
+    except ValueError:
+        raise Failure(f"{path} is damaged") from None
+
+
+def _listed(names: list[str]) -> str:
+    names = sorted(set(names))
+    return ", ".join(names[:MAX_NAMES]) + (f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else "")
+
+
+@dataclass(frozen=True)
+class Downgrade:
+    version: str  # of the earlier package
+    state_check: str  # its copy of packaging/preinst.in
+    state: Path
+    settings: Path  # the folder of config.toml
+    services: dict[Path, bool]  # whether the service in each folder runs
+
+    def obstacles(self) -> list[str]:
+        """Why the earlier release cannot take over. An attempt would be undone, but only after an outage."""
+        return [*self._newer_format(), *self._refused_settings(), *self._refused_services(running=True)]
+
+    def losses(self) -> list[str]:
+        found = list(self._refused_services(running=False))
+        for release, uses in (((1, 3), self._uses_of_1_3), ((1, 4), self._uses_of_1_4)):
+            try:
+                if self._is_before(release):
+                    found += [f"{self.version} {effect}: {_listed(names)}" for effect, names in uses().items() if names]
+            except Failure as failure:  # it may be the reason for the rollback
+                found.append(f"{self.version} may ignore more than is listed, because {failure}")
+        return found
+
+    def _is_before(self, release: tuple[int, int]) -> bool:
+        return tuple(map(int, re.findall(r"\d+", self.version.rpartition(":")[2]))) < release
+
+    def _unknown(self, keys: set[str], added: dict[str, tuple[int, int]]) -> list[str]:
+        return [key for key, release in added.items() if key in keys and self._is_before(release)]
+
+    def _newer_format(self) -> Iterator[str]:
+        known = re.search(r"(?m)^known=(\d+)", self.state_check)
+        current = _document(self.state / "cluster.json").get("format", 1)
+        if known and current > int(known[1]):
+            yield (f"the state has format {current}, and {self.version} reads only up to format {known[1]}; keep this version, "
+                   "or restore a backup from before the upgrade")
+
+    def _managed_keys(self) -> set[str]:
+        return {key for path in self.settings.glob("managed-*.json") for key in _document(path).get("values", {})}
+
+    def _refused_settings(self) -> Iterator[str]:
+        path = self.settings / "config.toml"
+        if keys := self._unknown(keys_in(_text(path)), NODE_SETTINGS):
+            yield f"{self.version} refuses {_listed(keys)}; remove that from {path}"
+        if not self._is_before((1, 3)) and (keys := self._unknown(self._managed_keys(), NODE_SETTINGS)):
+            yield f"{self.version} refuses {_listed(keys)}; remove that with `p2p_admin config unset`"
+
+    def _refused_services(self, running: bool) -> Iterator[str]:
+        for folder, runs in sorted(self.services.items()):
+            if runs == running and (keys := self._unknown(keys_in(_text(folder / "service.toml")), SERVICE_SETTINGS)):
+                yield f"{self.version} would not start the service {folder.name}; remove {_listed(keys)} from its service.toml"
+
+    def _rows(self, file: str, member: str) -> list[Any]:
+        return list(_document(self.state / file).get(member, []))
+
+    def _runbooks(self) -> list[Any]:
+        return [row["definition"] for row in self._rows("runbooks.json", "runbooks")]
+
+    def _uses_of_1_3(self) -> dict[str, list[str]]:
+        own_variables = [row for path in self.state.glob("nodes/*/own-vars.json") for row in _document(path)]
+        return {
+            "ignores these variables and secrets":
+                [row["name"] for row in self._rows("vars.json", "vars") + own_variables if not row["removed"]],
+            "ignores these runbooks": [runbook["name"] for runbook in self._runbooks()],
+            "ignores these schedules": [runbook["name"] for runbook in self._runbooks() if runbook.get("schedule")],
+            "ignores these receivers of notifications": [row["name"] for row in self._rows("notify.json", "receivers")],
+            "ignores the stores of these services": [path.stem for path in self.state.glob("stores/*.json")],
+            "does not know these deployments with --copies":
+                [row["service"] for row in self._rows("deployments.json", "deployments") if row.get("copies")],
+            "ignores these values of `config set`": list(self._managed_keys()),
+            "ignores the rules for runbooks, and those that expire, of these users":
+                [user["name"] for user in self._rows("access.json", "users")
+                 if any(rule["action"].startswith(("runbook:", "until:")) for rule in user.get("rules", []))],
+        }
+
+    def _uses_of_1_4(self) -> dict[str, list[str]]:
+        return {
+            "ignores --replace-unhealthy of these deployments": list(_document(self.state / "deployment-options.json")),
+            "does not run these runbooks, because of keep_available or ignore_services":
+                [runbook["name"] for runbook in self._runbooks() if {"keep_available", "ignore_services"} & set(runbook["job"])],
+        }

@@ -1,0 +1,59 @@
+"""What a rollback says about settings that the earlier release refuses. tests/machines/going_back_test.py uses real state."""
+
+import re
+import sys
+import tempfile
+import tomllib
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).parents[2]
+sys.path.insert(0, str(ROOT / "packaging/upgrade"))
+from downgrade import NODE_SETTINGS, Downgrade  # noqa: E402
+from toml_keys import keys_in  # noqa: E402
+
+
+def parsed_keys(table, prefix=""):
+    for key, value in table.items():
+        yield prefix + key
+        for each in value if isinstance(value, list) else [value]:
+            if isinstance(each, dict):
+                yield from parsed_keys(each, f"{prefix}{key}.")
+
+
+class Downgrades(unittest.TestCase):
+    def machine(self, version, files, runs=True):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, text in files.items():
+            (folder / name).write_text(text)
+        return Downgrade(version, "known=4\n", folder, folder, {folder: runs})
+
+    def test_keys_are_found_in_every_spelling_but_not_in_comments_or_texts(self):
+        for text in ('[ "a" ]  # [b]\r\nc = 1.5\r\n# d = 1\r\n', "a . 'b' = '#'\nc = {d = [1, 2], e = {f = \"=\"}, g = 1}",
+                     'a = """\n[b]\nc = \\"""\n"""\nd = [\n ["e"], # ]\n {f = 1}, {g = 2}\n]\n[[h.i]]\nj = ""\n[k]'):
+            self.assertEqual(keys_in(text), set(parsed_keys(tomllib.loads(text))), text)
+
+    def test_every_setting_that_release_1_2_lacks_is_listed(self):
+        documented = set(re.findall(r"(?m)^\| `([a-z_.]+)", (ROOT / "docs/reference/settings.md").read_text()))
+        self.assertEqual(len(documented - set(NODE_SETTINGS)), 67, "add new settings to packaging/upgrade/downgrade.py")
+
+    def test_a_value_of_config_set_is_ignored_by_1_2_and_refused_by_1_3(self):
+        files = {"managed-worker.json": '{"values": {"audit.service_calls": "summary"}}'}
+        for version, obstacles, losses in (("1.2.0-1", 0, 1), ("1.3.0", 1, 0), ("1.4.0", 0, 0), ("1.10.0", 0, 0)):
+            machine = self.machine(version, files)
+            self.assertEqual((len(machine.obstacles()), len(machine.losses())), (obstacles, losses), version)
+
+    def test_only_a_running_service_forbids_the_rollback(self):
+        files = {"service.toml": "exclusive = true\n[health]\nwarm_up = '1m'"}
+        self.assertIn("remove health.warm_up from", self.machine("1.3.0", files).obstacles()[0])
+        stopped = self.machine("1.3.0", files, runs=False)
+        self.assertEqual((stopped.obstacles(), len(stopped.losses())), ([], 1))
+
+    def test_a_damaged_table_is_named_and_does_not_forbid_the_rollback(self):
+        machine = self.machine("1.3.0", {"runbooks.json": "{"})
+        self.assertEqual(machine.obstacles(), [])
+        self.assertIn("runbooks.json is damaged", machine.losses()[0])
+
+
+if __name__ == "__main__":
+    unittest.main()
