@@ -199,6 +199,7 @@ ROUTES = [
     ("POST", "/admin/ca/finish", "admin"),
     ("POST", "/auth/ca", "viewer"),
     ("GET", "/cluster/coordinators", "viewer"),
+    ("POST", "/admin/coordinators/dismiss", "admin"),
     ("POST", "/admin/coordinators/recover", "admin"),
     ("POST", "/rpc/probe/echo", "viewer"),
     ("POST", "/rpc/probe.echo", "viewer"),
@@ -256,7 +257,7 @@ DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/ad
                        "/admin/tokens/revoke", "/admin/keys/rotate", "/admin/nodes/nobody/remove",
                        "/cluster/coordinators", "/admin/coordinators/recover", "/admin/coordinators/handover",
                        "/admin/ca", "/admin/ca/rotate", "/admin/ca/finish", "/auth/ca",
-                       "/admin/hubs/nobody", "/admin/hubs/nobody/remove",
+                       "/admin/hubs/nobody", "/admin/hubs/nobody/remove", "/admin/coordinators/dismiss",
                        "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can"), 503)
 RANK = {"open": 0, "viewer": 1, "operator": 2, "admin": 3}
 

@@ -1,4 +1,4 @@
-// The file that tells a coordinator that its state comes from a backup, so that it pauses all schedules.
+// The files that tell a coordinator that its state may be outdated, so that it pauses all schedules or warns.
 #pragma once
 
 #include "state/state_dir.hpp"
@@ -6,6 +6,9 @@
 namespace p2p {
 
 inline constexpr std::string_view restore_mark_file = "schedules.restored";
+/// Begins the content of that file if `recover --pause-schedules` has written it.
+inline constexpr std::string_view recovery_mark_prefix = "recovery ";
+inline constexpr std::string_view recovery_notice_file = "recovery-notice.json";
 
 /// `id` differs for each restore. False: the cluster has never had a schedule, so nothing was written.
 [[nodiscard]] inline Result<bool> mark_schedules_as_restored(const StateDir& state, std::string_view id) {

@@ -15,6 +15,7 @@
 
 #include "access/access_control.hpp"
 #include "access/node_tls.hpp"
+#include "access/recovery_notice.hpp"
 #include "feature/feature.hpp"
 #include "store/etcd_store.hpp"
 
@@ -65,7 +66,10 @@ class Coordinators {
   /// On the writer of three or more: lets another one take over, unless `from` names a writer that was replaced already.
   [[nodiscard]] Result<Value> hand_over(const Value& from = {});
   /// Makes this node the only coordinator. conflict while the cluster has a writer.
-  void recover(NodeDone done);
+  void recover(bool pauses_schedules, NodeDone done);
+  /// Empty unless this node has a RecoveryNotice.
+  [[nodiscard]] std::string recovery_warning() const;
+  [[nodiscard]] Result<Value> dismiss_recovery_warning();
 
   /// The response of GET /cluster/coordinators, as far as this node knows it.
   [[nodiscard]] Value report() const;
@@ -84,13 +88,15 @@ class Coordinators {
   void retire(const std::string& other);
   void update_addresses();
   [[nodiscard]] Result<void> check_recovery() const;
-  void replace_others(NodeDone done);
+  [[nodiscard]] Result<void> mark_recovery(bool pauses_schedules);
+  void replace_others(bool pauses_schedules, NodeDone done);
   [[nodiscard]] std::vector<std::string> voters() const;
   [[nodiscard]] bool has_majority() const;
   [[nodiscard]] Value quorum() const;
   [[nodiscard]] std::vector<std::string> problems_of_group() const;
 
   Parts parts_;
+  RecoveryNotice recovery_{parts_.node.state};
   Instant ask_at_{}, hand_over_at_{};
   std::string with_majority_;  // a coordinator that had one when it was last asked
   bool is_asking_ = false, has_started_ = false, has_retired_ = false;

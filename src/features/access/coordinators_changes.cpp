@@ -8,6 +8,7 @@
 #include "access/coordinators.hpp"
 #include "access/earlier_nodes.hpp"
 #include "state/cluster_keys.hpp"
+#include "state/restore_mark.hpp"
 
 namespace p2p {
 namespace {
@@ -125,29 +126,52 @@ Result<void> Coordinators::check_recovery() const {
 }
 
 /// The others may have newer tables, or a majority that this node is cut off from.
-void Coordinators::recover(NodeDone done) {
+void Coordinators::recover(bool pauses_schedules, NodeDone done) {
   with_majority_.clear();
   // After a start or a failure, it takes a few seconds to know that no majority forms.
   if (is_shared() && !parts_.etcd->has_majority() && !parts_.etcd->is_down()) {
     parts_.node.loop.post_at(parts_.node.clock.now() + std::chrono::milliseconds(250),
-                             [this, done = std::move(done)]() mutable { recover(std::move(done)); });
+                             [this, pauses_schedules, done = std::move(done)]() mutable {
+                               recover(pauses_schedules, std::move(done));
+                             });
     return;
   }
   if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
-  if (!is_shared()) return replace_others(std::move(done));
-  ask_all(parts_.node.peers, partners(), [this, done = std::move(done)]() mutable {
+  if (!is_shared()) return replace_others(pauses_schedules, std::move(done));
+  ask_all(parts_.node.peers, partners(), [this, pauses_schedules, done = std::move(done)]() mutable {
     if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
-    replace_others(std::move(done));
+    replace_others(pauses_schedules, std::move(done));
   });
 }
 
-void Coordinators::replace_others(NodeDone done) {
+std::string Coordinators::recovery_warning() const {
+  return recovery_.text(parts_.node.facts.node_id, parts_.store.table()->roster.term,
+                        parts_.node.clock.wall());
+}
+
+Result<Value> Coordinators::dismiss_recovery_warning() {
+  const bool has_warning = !recovery_warning().empty();
+  if (auto saved = has_warning ? recovery_.dismiss() : Result<void>(); !saved) return fail(saved.error());
+  return Value{{"node_id", parts_.node.facts.node_id}, {"dismissed", has_warning}};
+}
+
+/// Before this node becomes the writer, so that no schedule starts first and a crash loses neither mark. If the recovery fails, the
+/// scheduler drops its mark once it has caught up with a writer.
+Result<void> Coordinators::mark_recovery(bool pauses_schedules) {
+  NodeContext& node = parts_.node;
+  if (auto saved = recovery_.save(parts_.store.table()->roster.term, node.clock.wall()); !saved) return saved;
+  if (!pauses_schedules) return {};
+  return node.state.write(restore_mark_file, fmt::format("{}{}", recovery_mark_prefix, node.random.next()));
+}
+
+void Coordinators::replace_others(bool pauses_schedules, NodeDone done) {
   NodeContext& node = parts_.node;
   const std::string& self = node.facts.node_id;
   const std::vector<std::string> others = node.leadership.other_coordinators();
   const bool was_shared = is_shared();
   // The lost coordinators may have accepted any of the tokens.
   if (auto voided = parts_.enrolment->forget_tokens(); !voided) return done(fail(std::move(voided.error())));
+  if (auto marked = mark_recovery(pauses_schedules); !marked) return done(fail(marked.error()));
   // With a second gossip key in the same version, AccessControl::resume finishes the key change after a crash.
   const Result<void> promoted = parts_.store.change([&](AccessTable& table) {
     table.gossip_keys = {table.gossip_keys.front(), std::string(random_key(node.random).reveal())};
@@ -163,8 +187,9 @@ void Coordinators::replace_others(NodeDone done) {
                   "the deployments could not be given a new version: {}; if a removed coordinator has "
                   "changed them, check them with: p2p_admin deploy ls",
                   issued.error().message());
-  parts_.control.rotate_key(Value{{"key", "gossip"}}, [self, others, done = std::move(done)](
-                                                          Result<Value> rotated) mutable {
+  parts_.control.rotate_key(Value{{"key", "gossip"}}, [self, others, pauses_schedules,
+                                                       done =
+                                                           std::move(done)](Result<Value> rotated) mutable {
     if (!rotated)
       return done(fail(partly_done(
           rotated.error(),
@@ -176,7 +201,9 @@ void Coordinators::replace_others(NodeDone done) {
     Value result{{"writer", self},
                  {"removed", Array(others.begin(), others.end())},
                  {"confirmed", (*rotated)["confirmed"]},
-                 {"unreachable", std::move(unreachable)}};
+                 {"unreachable", std::move(unreachable)},
+                 {"warning", outdated_copy_text(self)},
+                 {"pause_schedules", pauses_schedules}};
     for (const char* member : {"unsaved", "slow"})
       if (const Value* const nodes = rotated->find(member)) result.set(member, *nodes);
     done(std::move(result));

@@ -43,16 +43,39 @@ void hand_over_writing(Coordinators* coordinators, ApiContext& api, const Reques
                                   responder(api, request, exchange));
 }
 
+Result<bool> read_pause_schedules(ApiContext& api, const Request& request) {
+  const Result<Value> body = request.http.body.empty() ? Value::object() : read_body(api, request);
+  if (!body) return fail(body.error());
+  const Value& given = (*body)["pause_schedules"];
+  if (given.is_null() || given.kind() == Value::Kind::boolean) return given == Value(true);
+  return fail(Errc::invalid_params, "pause_schedules: expected true or false");
+}
+
 void recover_coordinator(Coordinators* coordinators, ApiContext& api, const Request& request,
                          HttpExchange& exchange) {
   constexpr const char* action = "coordinators.recover";
   if (coordinators == nullptr) return list_coordinators(coordinators, api, request, exchange);
   const std::string& self = api.settings.self.node_id;
+  const Result<bool> pauses = read_pause_schedules(api, request);
+  if (!pauses) return respond_error(api, request, exchange, pauses.error());
   if (!is_start_recorded(api, request, exchange, action, self)) return;
-  coordinators->recover([&api, respond = responder(api, request, exchange),
-                         event = make_audit_event(request, action, self)](Result<Value> done) {
-    api.node.audit().record_outcome(event, with_change_outcome(std::move(done)), respond);
-  });
+  AuditEvent event = make_audit_event(request, action, self);
+  event.params = Value{{"pause_schedules", *pauses}};
+  coordinators->recover(
+      *pauses, [&api, respond = responder(api, request, exchange), event](Result<Value> done) {
+        api.node.audit().record_outcome(event, with_change_outcome(std::move(done)), respond);
+      });
+}
+
+void dismiss_recovery(Coordinators* coordinators, ApiContext& api, const Request& request,
+                      HttpExchange& exchange) {
+  constexpr const char* action = "coordinators.dismiss";
+  if (coordinators == nullptr) return list_coordinators(coordinators, api, request, exchange);
+  const std::string& self = api.settings.self.node_id;
+  if (!is_start_recorded(api, request, exchange, action, self)) return;
+  api.node.audit().record_outcome(make_audit_event(request, action, self),
+                                  coordinators->dismiss_recovery_warning(),
+                                  responder(api, request, exchange));
 }
 
 }  // namespace
@@ -124,6 +147,8 @@ Value Coordinators::report() const {
     rows.push_back(state.is_null() ? row : row.set("votes", votes));
   }
   Value document{{"coordinators", std::move(rows)}};
+  if (!partners().empty() && (state["state"] == Value("no_majority") || !is_alive(writer)))
+    document.set("can_pause_schedules", true);
   return state.is_null() ? document : document.set("quorum", state);
 }
 
@@ -222,6 +247,7 @@ void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
                  "node_id": {"type": "string"}, "address": {"type": "string"},
                  "role": {"type": "string", "enum": ["writer", "standby", "voter"]},
                  "status": {"type": "string", "enum": ["running", "off"]}, "votes": {"type": "boolean"}}}},
+                 "can_pause_schedules": {"type": "boolean", "description": "Present without a writer, if this node's `recover` knows `pause_schedules`."},
                  "quorum": {"type": "object", "description": "Only with three or more coordinators.",
                  "required": ["state", "members", "voters", "needed", "may_fail"], "properties": {
                  "state": {"type": "string", "enum": ["starting", "ok", "no_majority"]}, "members": {"type": "integer"},
@@ -240,12 +266,21 @@ void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
        .policy = policies::manage_access,
        .doc = {.id = "recoverCoordinator", .tag = "Access", .summary = "Make this coordinator the only one, after the writer or the majority is lost",
                .description = "It removes all other coordinators from the cluster.",
+               .body = R"({"type": "object", "properties": {"pause_schedules": {"type": "boolean",
+                 "description": "Pause all schedules before any of them can start."}}})", .example = R"({"pause_schedules": true})",
                .response = R"({"type": "object", "required": ["writer", "removed", "confirmed", "unreachable"],
                  "properties": {"writer": {"type": "string"}, "removed": {"type": "array", "items": {"type": "string"}},
                  "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},
                  "slow": {"type": "array", "items": {"type": "string"}},
+                 "warning": {"type": "string"}, "pause_schedules": {"type": "boolean"},
                  "unsaved": {"type": "array", "items": {"type": "object"}}}})",
                .errors = {Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      {.verb = "POST", .pattern = "/admin/coordinators/dismiss", .handler = bound(&dismiss_recovery, coordinators),
+       .policy = policies::manage_access,
+       .doc = {.id = "dismissRecoveryWarning", .tag = "Access", .summary = "End this coordinator's warning that it was recovered from a copy that may be outdated",
+               .response = R"({"type": "object", "required": ["node_id", "dismissed"],
+                 "properties": {"node_id": {"type": "string"}, "dismissed": {"type": "boolean"}}})",
+               .errors = {Errc::unavailable, Errc::audit_unavailable}}},
   });
   // clang-format on
 }

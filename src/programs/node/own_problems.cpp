@@ -62,8 +62,10 @@ Value OwnProblems::document() const {
     problems.push_back(Value{{"kind", "config"},
                              {"reason", "the configuration was refused (" + config +
                                             "), so the node would fail to start if it were restarted"}});
-  for (const FeatureProblem& problem : of_features)
-    problems.push_back(Value{{"kind", problem.kind}, {"reason", problem.reason}});
+  for (const FeatureProblem& problem : of_features) {
+    Value& rows = problem.kind == "boot" || problem.kind == "recovery" ? warnings : problems;
+    rows.push_back(Value{{"kind", problem.kind}, {"reason", problem.reason}});
+  }
   for (const std::string& problem : of_folder)
     problems.push_back(Value{{"kind", "folder"}, {"reason", problem}});
   for (const auto& [name, service] : services.as_object()) {

@@ -187,6 +187,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/admin/hubs/{id}", "----y-"},
     {"POST", "/admin/hubs/{id}/remove", "----y-"},
     {"GET", "/peer/hub", "-----y"},
+    {"POST", "/admin/coordinators/dismiss", "----y-"},
     {"POST", "/admin/coordinators/recover", "----y-"},
     {"POST", "/peer/drain", "-----y"},
     {"POST", "/peer/service", "-----y"},

@@ -190,6 +190,11 @@ Problem ProblemTexts::text_of(const Value& problem) const {
   if (kind == "deployment") return {reason, "p2p_admin deploy ls"};
   if (kind == "coordinators")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin coordinators"};
+  if (kind == "recovery")
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
+            "p2p_admin coordinators dismiss" + coord_option(nodes, ids)};
+  if (kind == "boot")
+    return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin nodes " + cell_text(ids[0])};
   if (kind == "notify") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin notify ls"};
   if (kind == "schedule" || kind == "scheduled_run" || kind == "runbook")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin runbook ls"};

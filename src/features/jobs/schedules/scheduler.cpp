@@ -17,8 +17,13 @@ constexpr TableSpec schedule_table_spec{
     .tag = {},
     .logger = "Jobs",
     .is_for_coordinators = true};
-constexpr std::string_view paused_by_restore = "a restore";  // no user has such a name
-constexpr std::size_t max_run_reason = 400;                  // bytes
+constexpr std::string_view paused_by_restore = "a restore",
+                           paused_by_recovery = "a recovery";  // no user has such a name
+constexpr std::size_t max_run_reason = 400;                    // bytes
+
+bool awaits_pause(const ScheduleTable& table, const std::string& mark) {
+  return !mark.empty() && std::ranges::count(table.restores, mark) == 0;
+}
 
 bool is_job_of_schedule(const Value& job, const std::string& name) {
   return job["automatic"] == Value(true) && text_in(job["by"]) == "schedule:" + name;
@@ -39,8 +44,13 @@ Scheduler::Scheduler(NodeContext& node, const Jobs& jobs, List list)
     : node_(node),
       jobs_(jobs),
       list_(std::move(list)),
-      table_(node.peers, node.leadership, node.log, node.state, schedule_table_spec, "schedules") {
-  if (const Result<Secret> mark = node.state.read(restore_mark_file)) restore_ = mark->reveal();
+      table_(node.peers, node.leadership, node.log, node.state, schedule_table_spec, "schedules") {}
+
+/// Names the restore or recovery that wants the schedules paused. A recovery writes it while the node runs.
+std::string Scheduler::restore_mark() const {
+  if (node_.leadership.is_networked() && node_.facts.role != "coordinator") return {};
+  const Result<Secret> mark = node_.state.read(restore_mark_file);
+  return mark ? std::string(mark->reveal()) : std::string();
 }
 
 std::int64_t Scheduler::now() const { return WallTime::clock::to_time_t(node_.clock.wall()); }
@@ -65,7 +75,7 @@ void Scheduler::tick() {
   if (node_.is_stopping) return;
   table_.tick();
   if (!node_.leadership.is_leader()) {
-    if (!restore_.empty()) forget_restore();
+    if (!restore_mark().empty()) forget_restore();
     watches_.clear();
     return stalled_.clear();
   }
@@ -87,7 +97,7 @@ void Scheduler::tick() {
 /// Once this node has caught up with coordinators that have continued, its restore has taken nothing back.
 void Scheduler::forget_restore() {
   const auto forget = [this] {
-    if (node_.state.write(restore_mark_file, "")) restore_.clear();
+    (void)node_.state.write(restore_mark_file, "");  // after a failure, the next tick tries again
   };
   const Leadership& leadership = node_.leadership;
   if (leadership.store().has_majority()) return forget();
@@ -110,11 +120,13 @@ void Scheduler::changed() {
 
 /// The claims of a removed schedule stay while there is room, since it may be set again.
 void Scheduler::adopt(ScheduleTable& table, const Schedules& schedules) const {
-  const bool is_restored = !restore_.empty() && std::ranges::count(table.restores, restore_) == 0;
-  if (is_restored) table.restores.push_back(restore_);
+  const std::string mark = restore_mark();
+  const bool is_restored = awaits_pause(table, mark);
+  if (is_restored) table.restores.push_back(mark);
   for (const auto& [name, spec] : schedules) {
     ScheduleState& state = table.schedules[name];
-    if (is_restored && state.paused_by.empty()) state.paused_by = paused_by_restore;
+    if (is_restored && state.paused_by.empty())
+      state.paused_by = mark.starts_with(recovery_mark_prefix) ? paused_by_recovery : paused_by_restore;
     if (state.expression == spec.cron && state.zone == spec.zone) continue;
     if (state.expression.empty()) state.writer = writer();
     state.change(spec.cron, spec.zone, now());
@@ -312,6 +324,7 @@ ScheduleState Scheduler::state_of(const std::string& name) const {
 
 Value Scheduler::describe(const std::string& name, const ScheduleSpec& spec) {
   const auto readable = table_.read();
+  if (node_.leadership.is_leader() && awaits_pause(table_.snapshot(), restore_mark())) changed();
   const ScheduleState state = state_of(name);
   const Result<Cron> cron = Cron::parse(spec.cron, spec.zone);
   const bool is_paused = !state.paused_by.empty();
@@ -336,8 +349,9 @@ std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& s
   if (!cron)
     return "this node cannot run it without the time zone " + spec.zone + "; install or update tzdata";
   const ScheduleState state = state_of(name);
-  if (state.paused_by == paused_by_restore)
-    return "paused by a restore; check the runbook, and then run `p2p_admin runbook resume " + name + '`';
+  if (state.paused_by == paused_by_restore || state.paused_by == paused_by_recovery)
+    return "paused by " + state.paused_by + "; check the runbook, and then run `p2p_admin runbook resume " +
+           name + '`';
   const std::int64_t from = std::max(now(), state.cursor), due = state.next_due(*cron, from);
   if (!state.paused_by.empty() || due == cron->next(from)) return {};
   return "the clock was set back, and no due time runs twice; it resumes at " + cron->time_text(due);

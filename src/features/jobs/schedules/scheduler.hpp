@@ -52,6 +52,7 @@ class Scheduler {
   [[nodiscard]] bool knows_machines() const;
   [[nodiscard]] std::string problem_of(const std::string& name, const ScheduleSpec& spec) const;
   [[nodiscard]] ScheduleState state_of(const std::string& name) const;
+  [[nodiscard]] std::string restore_mark() const;
   void forget_restore();
   void adopt(ScheduleTable& table, const Schedules& schedules) const;
   [[nodiscard]] std::vector<RunKey> decide(ScheduleTable& table, const Schedules& schedules);
@@ -65,7 +66,6 @@ class Scheduler {
   const Jobs& jobs_;
   const List list_;
   CoordinatorTable<ScheduleTable> table_;
-  std::string restore_;  // names the restore that has made this state directory
   std::string stalled_;  // why the last change was not saved
   std::map<RunKey, Watch> watches_;
   const Instant started_ = node_.clock.now();

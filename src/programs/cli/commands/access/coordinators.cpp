@@ -1,8 +1,9 @@
-// coordinators, coordinators rm | recover.
+// coordinators, coordinators rm | recover | dismiss.
 #include <algorithm>
 
 #include <fmt/format.h>
 
+#include "access/recovery_notice.hpp"
 #include "base/interrupted.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
@@ -10,6 +11,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/errors.hpp"
+#include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/quorum_text.hpp"
 
@@ -153,6 +155,12 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
   const Result<std::string> survivor =
       state.is_null() ? cell_text(rows[1]["node_id"]) : connected_coordinator(session, rows);
   if (!survivor) return fail(survivor.error());
+  const bool pauses = args.has("pause-schedules");
+  if (pauses && (*document)["can_pause_schedules"] != Value(true))
+    return fail(Errc::conflict,
+                "--pause-schedules: the connected node is not the remaining coordinator, or its release is "
+                "too old; nothing was changed",
+                Value{{"hint", "omit the option, and afterwards run: p2p_admin runbook pause NAME"}});
   Array others;
   for (const Value& row : rows)
     if (row["node_id"] != Value(*survivor)) others.push_back(row["node_id"]);
@@ -163,18 +171,40 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
       "{} will become the writer, {} will be removed from the cluster, and unused join and claim tokens will "
       "stop working",
       *survivor, cell_text(others));
-  cli.terminal.err("warning: if services use their stores, recent writes that " + *survivor +
-                   " has not copied will be lost\n");
+  cli.terminal.err("warning: " + outdated_copy_text(*survivor) +
+                   (pauses ? "\n" : "; --pause-schedules pauses all schedules\n"));
   if (auto agreed = confirm_risk(args, cli, effect); !agreed) return fail(agreed.error());
   session.client().set_timeout(session.timeout());
-  const Result<Value> recovered = session.client().post("/admin/coordinators/recover", Value::object());
+  const Result<Value> recovered =
+      session.client().post("/admin/coordinators/recover", Value{{"pause_schedules", pauses}});
   if (!recovered) return fail(recovered.error());
   const int status = report_change(cli, *recovered,
                                    fmt::format("{} is the writer, and {} {} removed", *survivor,
                                                cell_text(others), others.size() == 1 ? "is" : "are"));
   cli.terminal.note(
       "the cluster has one coordinator now; to add others: p2p_admin token join --coordinator\n");
+  if (pauses)
+    cli.terminal.note("all schedules are paused; check each, and then run: p2p_admin runbook resume NAME\n");
+  if ((*recovered)["warning"].is_string())
+    cli.terminal.note(
+        "check the runbooks and variables, and then end the warning in `status`: p2p_admin coordinators "
+        "dismiss\n");
   return status;
+}
+
+Result<int> dismiss_recovery_warning(const Invocation& /*args*/, CliContext& cli, NodeSession& session) {
+  const Result<Value> done = session.client().post("/admin/coordinators/dismiss", Value::object());
+  if (!done) return fail(done.error());
+  const std::string node = cell_text((*done)["node_id"]);
+  if ((*done)["dismissed"] != Value(true))
+    return fail(
+        Errc::not_found, node + " has no warning of a recovery",
+        Value{{"hint", "if `p2p_admin status` shows one on another coordinator, add --coord HOST:PORT"}});
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, *done);
+  else
+    cli.terminal.out(node + " no longer warns of its recovery\n");
+  return 0;
 }
 
 }  // namespace
@@ -206,19 +236,29 @@ Command coordinators_command() {
       .name = "recover",
       .purpose = "continue alone, after the writer or the majority is lost",
       .run = &connected<recover_writer>,
+      .options = {{.names = "--pause-schedules",
+                   .purpose = "pause all schedules, since they may be outdated"}},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin coordinators recover"},
+      .examples = {"p2p_admin coordinators recover", "p2p_admin coordinators recover --pause-schedules"},
       .description =
           "Makes the connected coordinator the writer, and removes all others from the cluster. If one of "
           "them starts again, it hands over its "
           "changes to users and revocations, and exits. Unused join and claim tokens stop working.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
+  const Command dismiss{.name = "dismiss",
+                        .purpose = "end the warning that `status` shows after a recovery",
+                        .run = &connected<dismiss_recovery_warning>,
+                        .option_sets = request_options,
+                        .examples = {"p2p_admin coordinators dismiss"},
+                        .description =
+                            "Run it when you have checked the schedules, runbooks and variables. Paused "
+                            "schedules stay paused."};
   return {.name = "coordinators",
           .purpose = "list the coordinators, and how many may fail (also rm, recover)",
           .run = &connected<show_coordinators>,
           .option_sets = request_options,
           .examples = {"p2p_admin coordinators", "p2p_admin coordinators recover"},
-          .subcommands = {ls, rm, recover},
+          .subcommands = {ls, rm, recover, dismiss},
           .description =
               "The writer changes users, labels and deployments, and admits machines. A second coordinator "
               "is its standby, which serves commands "
