@@ -50,7 +50,7 @@ class Restoring(NetworkCase):
                                  env={"PATH": PATH, "HOME": str(net.folder)}, capture_output=True, text=True, timeout=60,
                                  check=False)
             self.assertEqual(ran.stdout, "64100:64101 600\n64100:64101 700\n", ran.stderr)
-            self.assertIn("next: systemctl start p2p-admin@coordinator", ran.stderr)
+            self.assertIn("next: systemctl enable --now p2p-admin@coordinator", ran.stderr)
             self.assertIn("backed up /var/lib/p2p_admin", ran.stderr)
 
 

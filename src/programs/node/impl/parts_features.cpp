@@ -13,6 +13,7 @@
 #include "jobs/jobs_feature.hpp"
 #include "leases/leases_feature.hpp"
 #include "model/machine_credential.hpp"
+#include "node/boot_warning.hpp"
 #include "node/impl/parts.hpp"
 #include "node/problem_metrics.hpp"
 #include "node/reachability_feature.hpp"
@@ -74,6 +75,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
                                                                 hubs,
                                                                 events,
                                                                 notify,
+                                                                install_boot_warning,
                                                                 install_problem_metrics};
   for (const auto& install : all) {
     Installed feature = install(*context);

@@ -129,9 +129,13 @@ std::string steps_after_restore(const backup::Restored& restored, const std::fil
   const std::string role = restored.is_networked && !restored.has_ca_key ? "worker" : "coordinator";
   std::string text = "next: " +
                      (folder == packaged_state_dir
-                          ? "systemctl start p2p-admin@" + role
+                          ? "systemctl enable --now p2p-admin@" + role
                           : "p2p_admin " + role + (is_named ? " --state-dir " + shell_quote(folder) : "")) +
                      '\n';
+  if (folder == packaged_state_dir)
+    text +=
+        "      If the machine was set up with --allow-root, also run: systemctl enable --now "
+        "p2p-admin-root.socket\n";
   if (restored.has_ca_key)
     text +=
         "      Do not start the old coordinator again. Check 'p2p_admin status' until the workers are back.\n"
