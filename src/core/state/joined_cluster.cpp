@@ -39,9 +39,13 @@ Result<Files> files_of_joined(const JoinedCluster& joined, Random& random) {
 
 /// What only coordinators hold, and each node's own variables.
 std::vector<std::string> private_tables(const StateDir& state) {
-  std::vector<std::string> names{"vars.json",      "runbooks.json",
-                                 "schedules.json", std::string(restore_mark_file),
-                                 "notify.json",    "notify-queue.json"};
+  std::vector<std::string> names{"vars.json",
+                                 "runbooks.json",
+                                 "schedules.json",
+                                 std::string(restore_mark_file),
+                                 "notify.json",
+                                 "notify-queue.json",
+                                 std::string(recovery_notice_file)};
   std::error_code ignored;
   for (const std::string& node : state.names_in("nodes").value_or(std::vector<std::string>()))
     if (std::filesystem::exists(state.path() / node / "own-vars.json", ignored))
@@ -49,10 +53,15 @@ std::vector<std::string> private_tables(const StateDir& state) {
   return names;
 }
 
-/// Whatever belongs to a cluster and not to the machine: keys, certificates, join tokens, addresses of members.
+/// Whatever belongs to a cluster and not to the machine: keys, certificates, join tokens, tables, addresses of members.
 Result<Files> files_of_own_cluster(const StateDir& state) {
-  std::vector<std::string> names{"cluster.json", "cluster.key", "gossip.keys", std::string(enrolment_file),
-                                 std::string(access_file)};
+  std::vector<std::string> names{"cluster.json",
+                                 "cluster.key",
+                                 "gossip.keys",
+                                 std::string(enrolment_file),
+                                 std::string(access_file),
+                                 "deployments.json",
+                                 "deployment-options.json"};
   for (std::size_t number = 1; number <= max_other_access_files; ++number)
     names.push_back(other_access_file(number));
   for (const std::string_view folder : {"jwt", "tls", "nodes"}) {

@@ -238,6 +238,12 @@ Result<JoinOrder> join_order(const Config& config, Secret token, std::string nod
   return order;
 }
 
+bool leads_to_other_cluster(const Secret& token, const StateDir& state) {
+  const Result<EnrolmentToken> parsed = EnrolmentToken::parse(token.reveal());
+  return parsed && parsed->purpose == EnrolmentToken::Purpose::join && read_ca(state) &&
+         !is_cluster_of(state, *parsed);
+}
+
 std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state, const Clock& clock) {
   const std::optional<TlsCertificate> own = own_tls_certificate(state, order.node_id);
   const Result<CaFiles> ca = read_ca(state);

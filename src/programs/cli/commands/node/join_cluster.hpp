@@ -36,6 +36,9 @@ struct JoinOrder {
 [[nodiscard]] Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state,
                                                            CliContext& cli);
 
+/// Whether it is a join token of another cluster than the one that the state directory has joined.
+[[nodiscard]] bool leads_to_other_cluster(const Secret& token, const StateDir& state);
+
 /// Asks the coordinators whether this machine was removed from the cluster. Nothing if none of them responds.
 [[nodiscard]] std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state,
                                               const Clock& clock);

@@ -90,10 +90,10 @@ Result<void> check_other_workers(const Config& config) {
                      "TOKEN --node-id NAME to this command"}});
 }
 
-/// By the access table that the worker has saved.
-bool is_hub(const Config& config) {
+/// By the access table that the worker has saved, unless the token makes it leave that cluster.
+bool is_hub(const Config& config, const Secret& token) {
   const Result<StateDir> state = StateDir::open(config.state_dir);
-  if (!state) return false;
+  if (!state || leads_to_other_cluster(token, *state)) return false;
   const Result<CaFiles> ca = read_ca(*state);
   const Result<Secret> document = state->read(access_file);
   const std::optional<SavedStart> last = read_saved_start(*state, "worker").value_or(std::nullopt);
@@ -271,14 +271,14 @@ void NetworkSettings::complete(Config& config) const {
   if (!is_configured(config, "join.site")) config.dial_out.site = dial_out.site;
 }
 
-Result<void> check_dial_out_options(const Config& config) {
+Result<void> check_dial_out_options(const Config& config, const Secret& token) {
   const auto is_flag = [&config](std::string_view key) {
     return is_configured(config, key) && config.origins.find(key)->second.starts_with("flag");
   };
   if (config.dials_out() && is_flag("join.coordinators"))
     return fail(Errc::invalid_params, "--coord: this worker dials out, because of " +
                                           config.origins.at("join.hubs") + "; use one of the two");
-  if (config.dials_out() && is_flag("join.hubs") && is_hub(config))
+  if (config.dials_out() && is_flag("join.hubs") && is_hub(config, token))
     return fail(Errc::invalid_params,
                 "--hub: this node is a hub, which other nodes must reach; nothing was changed",
                 Value{{"hint", "first run `p2p_admin hub rm NODE` while this node is running"}});

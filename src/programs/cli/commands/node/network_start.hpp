@@ -41,7 +41,7 @@ struct NetworkSettings {
 };
 
 /// invalid_params for options that contradict the worker's way of joining. Call it after `add_network_defaults`.
-[[nodiscard]] Result<void> check_dial_out_options(const Config& config);
+[[nodiscard]] Result<void> check_dial_out_options(const Config& config, const Secret& token);
 
 /// --hub, --proxy, --roaming and --site, and the settings that they give.
 [[nodiscard]] std::vector<Option> dial_out_options();

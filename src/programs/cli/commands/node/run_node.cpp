@@ -91,7 +91,7 @@ Result<int> start_node(const Invocation& args, CliContext& cli, ManagedFile& man
     print_error(cli.terminal, cli.output, there.error());
     return exit_try_again;
   }
-  if (auto fits = check_dial_out_options(*config); !fits) return fail(fits.error());
+  if (auto fits = check_dial_out_options(*config, join_token); !fits) return fail(fits.error());
   if (auto joined = join_if_ordered(Secret(std::string(join_token.reveal())), *config, cli); !joined)
     return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
                                                              : fail(joined.error());

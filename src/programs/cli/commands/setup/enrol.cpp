@@ -12,6 +12,7 @@
 #include "cli/commands/backup/state_owner.hpp"
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/commands/node/network_start.hpp"
+#include "cli/commands/setup/node_start.hpp"
 #include "cli/settings/config_edit.hpp"
 #include "config/dial_out.hpp"
 #include "config/managed_settings.hpp"
@@ -31,7 +32,7 @@ struct Assignment {
 struct EnrolPlan {
   std::vector<Assignment> assignments;
   EnrolResult result;
-  ManagedSettings inherited;
+  std::optional<ManagedSettings> inherited;
 };
 
 enum class Membership { none, worker, coordinator };
@@ -47,8 +48,9 @@ std::string certificate_text(const StateDir& state, const std::string& node_id) 
 }
 
 /// A variable of the unit has priority over the file, so that writing the setting there would have no effect.
-Result<void> check_not_overridden(const PackagedUnit& unit, const std::vector<FlagSetting>& settings) {
-  const Result<Config> current = unit.sources().read();
+Result<void> check_not_overridden(const PackagedUnit& unit, const ConfigSources& sources,
+                                  const std::vector<FlagSetting>& settings) {
+  const Result<Config> current = sources.read();
   if (!current) return fail(current.error());
   for (const FlagSetting& setting : settings) {
     const std::string_view origin = origin_of(*current, *find_config_key(setting.key));
@@ -152,7 +154,7 @@ Result<void> plan_dial_out(Config& config, const EnrolOrder& order, EnrolPlan& p
     config.dial_out.hubs.clear();
     plan.assignments.push_back({"join.hubs", Value::array()});
   }
-  if (auto fits = check_dial_out_options(config); !fits) return fits;
+  if (auto fits = check_dial_out_options(config, order.token); !fits) return fits;
   if (!is_given("join.hubs") || !config.dial_out.proxy.empty()) return {};
   Config of_caller;
   of_caller.role = config.role;
@@ -185,34 +187,45 @@ Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config
   return plan.result.has_changed ? Result<void>() : check_changes_of_member(state, config, order, cli.clock);
 }
 
-/// A worker that becomes a coordinator keeps its values of `config set`, except those that the order replaces.
-Result<ManagedSettings> settings_of_promoted(const EnrolOrder& order) {
+/// A worker that changes its role or its cluster keeps its values of `config set`, except those that the order replaces.
+Result<ManagedSettings> inherited_settings(const PackagedUnit& unit, const EnrolOrder& order) {
+  const auto is_address = [](std::string_view key) {
+    return key == "join.coordinators" || key == "join.hubs";
+  };
+  const bool has_address = std::ranges::any_of(order.settings, is_address, &FlagSetting::key);
   Result<ManagedSettings> own = ManagedSettings::read(packaged_managed_file("worker"));
   if (!own) return own;
   for (ManagedSettings::Texts* texts : {&own->values, &own->proven})
     std::erase_if(*texts, [&](const auto& entry) {
-      return entry.first.starts_with("join.") ||
+      return (unit.role == "coordinator" && entry.first.starts_with("join.")) ||
+             (has_address && is_address(entry.first)) ||
              std::ranges::count(order.settings, entry.first, &FlagSetting::key) > 0;
     });
   return own;
 }
 
-Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, CliContext& cli) {
+Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, bool is_moving, CliContext& cli) {
   const ActingAsNode acting;
   if (!acting.status()) return fail(acting.status().error());
-  if (auto free = check_not_overridden(unit, order.settings); !free) return fail(free.error());
+  EnrolPlan plan;
   ConfigSources sources = unit.sources();
+  if (is_moving && ::access(sources.managed_file.c_str(), F_OK) == 0) {
+    const Result<ManagedSettings> own = inherited_settings(unit, order);
+    if (!own) return fail(own.error());
+    plan.inherited = *own;
+    sources.managed_values = own->values;
+  }
+  if (auto free = check_not_overridden(unit, sources, order.settings); !free) return fail(free.error());
   sources.flags = order.settings;
   Result<Config> config = sources.read();
   if (!config) return fail(config.error());
   if (auto checked = P2PAdminSystem::check(*config); !checked) return fail(checked.error());
   const Result<StateDir> state = StateDir::open(config->state_dir);
   if (!state) return fail(state.error());
-  EnrolPlan plan;
   if (unit.role == "coordinator" && membership_of(*state) == Membership::worker) {
-    const Result<ManagedSettings> own = settings_of_promoted(order);
+    const Result<ManagedSettings> own = inherited_settings(unit, order);
     if (!own) return fail(own.error());
-    plan.inherited = *own;
+    if (!own->values.empty()) plan.inherited = *own;
     sources.managed_values = own->values;
     if (config = sources.read(); !config) return fail(config.error());
   }
@@ -279,18 +292,59 @@ Result<bool> write_assignments(const std::vector<Assignment>& assignments, CliCo
   return true;
 }
 
+/// The state directory of a worker whose token is for another cluster. Errors are left to `plan_as_node`.
+std::optional<std::string> state_of_moving_worker(const PackagedUnit& unit, const Secret& token) {
+  const ActingAsNode acting;
+  if (unit.role != "worker" || !acting.status()) return std::nullopt;
+  const Result<Config> config = unit.sources().read();
+  const Result<StateDir> state = config ? StateDir::open(config->state_dir) : fail(config.error());
+  if (!state || membership_of(*state) != Membership::worker || !leads_to_other_cluster(token, *state))
+    return std::nullopt;
+  return std::filesystem::absolute(config->state_dir).string();
+}
+
+/// With such a token, each start of the unit would try to join the earlier cluster again.
+Result<void> set_stored_tokens_aside(CliContext& cli) {
+  for (const char* folder : {"/etc/credstore", "/etc/credstore.encrypted"}) {
+    const std::string path = std::string(folder) + "/p2p_admin.join_token", aside = path + ".earlier";
+    if (::access(path.c_str(), F_OK) != 0) continue;
+    if (::rename(path.c_str(), aside.c_str()) != 0) return system_failure(path, "renaming");
+    cli.terminal.note(fmt::format("{}: no longer needed, and renamed to {}\n", path, aside));
+  }
+  return {};
+}
+
+/// The worker runs again if it cannot join.
+Result<EnrolPlan> plan_move(const PackagedUnit& unit, EnrolOrder& order, const std::string& state_dir,
+                            CliContext& cli) {
+  if (auto stopped = stop_orphaned_worker(unit, state_dir, cli.clock); !stopped) return fail(stopped.error());
+  Result<EnrolPlan> plan = plan_as_node(unit, order, /*is_moving=*/true, cli);
+  if (!plan && (unit.is_active() || unit.state == "activating"))
+    if (auto started = systemctl({"start", "--no-block", unit.name}); !started)
+      cli.terminal.err("warning: " + unit.name + " stays stopped: " + started.error().message() + '\n');
+  if (!plan) return plan;
+  if (auto renamed = set_stored_tokens_aside(cli); !renamed) return fail(renamed.error());
+  cli.terminal.note("the keys, deployments and variables of its earlier cluster are kept in " + state_dir +
+                    "/earlier; its services stay installed, so set their variables and deploy them again\n");
+  return plan;
+}
+
 }  // namespace
 
 Result<EnrolResult> enrol_packaged_node(const PackagedUnit& unit, EnrolOrder order, CliContext& cli) {
   if (auto made = backup::prepare_packaged_state_dir(packaged_state_dir); !made) return fail(made.error());
-  Result<EnrolPlan> plan = plan_as_node(unit, order, cli);
+  const std::optional<std::string> moving = state_of_moving_worker(unit, order.token);
+  Result<EnrolPlan> plan =
+      moving ? plan_move(unit, order, *moving, cli) : plan_as_node(unit, order, /*is_moving=*/false, cli);
   if (!plan) return fail(plan.error());
-  if (!plan->inherited.values.empty()) {
+  if (plan->inherited) {
     if (auto kept =
-            write_atomically(packaged_managed_file(unit.role), plan->inherited.text(), {.mode = 0644});
+            write_atomically(packaged_managed_file(unit.role), plan->inherited->text(), {.mode = 0644});
         !kept)
       return fail(kept.error());
-    cli.terminal.note("the coordinator keeps the worker's values of `config set`, except join.*\n");
+    cli.terminal.note(
+        moving ? "the worker keeps its values of `config set`, except those that these options replace\n"
+               : "the coordinator keeps the worker's values of `config set`, except join.*\n");
   }
   const Result<bool> is_written = write_assignments(plan->assignments, cli);
   if (!is_written) return fail(is_written.error());

@@ -23,6 +23,7 @@ struct EnrolResult {
   bool has_changed = false;  ///< a running node must be restarted
 };
 
+/// A worker leaves a cluster that has lost its coordinators if the token is for another one.
 /// config.toml is written last, so it stays as it is when a setting is invalid or the machine cannot join.
 [[nodiscard]] Result<EnrolResult> enrol_packaged_node(const PackagedUnit& unit, EnrolOrder order,
                                                       CliContext& cli);

@@ -137,6 +137,27 @@ Result<void> start_packaged_node(const PackagedUnit& unit, bool has_changed, con
   return {};
 }
 
+Result<void> stop_orphaned_worker(const PackagedUnit& unit, const std::string& state_dir,
+                                  const Clock& clock) {
+  constexpr std::chrono::seconds time_to_notice_loss{15};
+  Loop loop(clock, nullptr);
+  const auto client = connect_to_unit(loop, unit, state_dir);
+  const auto has_coordinator = [&client] {
+    const Value found = (*client)->get("/cluster/nodes?role=coordinator&status=alive").value_or(Value());
+    return found["nodes"].size() > 0;
+  };
+  const Instant deadline = clock.now() + time_to_notice_loss;
+  while (client && has_coordinator())
+    if (clock.now() >= deadline || !(*client)->wait(join_poll_interval))
+      return fail(
+          Errc::conflict,
+          "setup worker: this machine belongs to another cluster, whose coordinator is running; nothing was "
+          "changed",
+          Value{{"hint", "to move it to the token's cluster, first run: systemctl stop " + unit.name}});
+  if (auto stopped = systemctl({"stop", unit.name}); !stopped) return fail(stopped.error());
+  return {};
+}
+
 Result<StartedNode> wait_until_joined(const PackagedUnit& unit, const std::string& state_dir,
                                       std::chrono::milliseconds timeout, CliContext& cli) {
   const Instant began = cli.clock.now();

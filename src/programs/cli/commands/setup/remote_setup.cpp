@@ -22,7 +22,7 @@ exec sudo -n "$@")sh";
 
 // An installed program is kept, because only `upgrade` can roll back. An archive needs a folder that allows execution.
 constexpr std::string_view remote_setup_script = R"sh(
-set -eu; kind=$1 hash=$2 coordinators=$3; shift 3;
+set -eu; kind=$1 hash=$2 coordinators=$3 cluster=$4; shift 4;
 read -r token;
 PATH=$PATH:/usr/local/bin:/usr/sbin:/sbin;
 [ "$kind" = tar.gz ] && parent=/opt || parent=/var/tmp;
@@ -47,7 +47,13 @@ elif [ "$kind" = none ]; then echo "p2p_admin is not installed there; add --pack
 elif [ "$(sha256sum <"$file")" = "$hash  -" ]; then
   install_package >"$folder/log" 2>&1 || { tail -n 20 "$folder/log" >&2; echo "the package could not be installed" >&2; exit 1; };
 else echo "the package did not arrive intact" >&2; exit 1; fi;
-[ -z "$coordinators" ] || systemctl -q is-enabled p2p-admin@worker 2>/dev/null || set -- "$@" --coord="$coordinators";
+is_member() {
+  joined=/var/lib/p2p_admin/cluster.json;
+  systemctl -q is-enabled p2p-admin@worker 2>/dev/null || return 1;
+  [ -f $joined ] || return 0;
+  grep -qF -e "$cluster" $joined;
+};
+[ -z "$coordinators" ] || is_member || set -- "$@" --coord="$coordinators";
 result=$(echo "$token" | "$program" setup worker --join-token-file - -o json "$@") || { echo "$result" >&2; exit 1; };
 set -f; echo; echo p2p-setup-result $result)sh";
 
@@ -102,11 +108,12 @@ Result<void> check_ssh_host(const std::string& host) {
 }
 
 std::vector<std::string> ssh_setup_command(const std::string& host, const RemotePackage& package,
-                                           const std::string& coordinators,
+                                           const std::string& coordinators, const std::string& cluster_id,
                                            const std::vector<std::string>& options) {
   std::string line = "sh -c " + remote_word(as_root_script) + " sh sh -c " +
                      remote_word(remote_setup_script) + " sh " + remote_word(package.kind) + ' ' +
-                     remote_word(package.sha256) + ' ' + remote_word(coordinators);
+                     remote_word(package.sha256) + ' ' + remote_word(coordinators) + ' ' +
+                     remote_word(cluster_id);
   for (const std::string& option : options) line += ' ' + remote_word(option);
   return {"ssh", "-T", "-oBatchMode=yes", "-oConnectTimeout=30", "-oServerAliveInterval=15",
           "--",  host, std::move(line)};

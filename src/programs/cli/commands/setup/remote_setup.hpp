@@ -22,10 +22,12 @@ struct RemotePackage {
 [[nodiscard]] Result<void> check_ssh_host(const std::string& host);
 
 /// The words of the ssh command. Its standard input must be the join token, a line end, and the package's bytes.
-/// `coordinators`: unless it is empty, the --coord of a machine whose worker is not enabled yet. `options`: those of `setup worker` on the machine.
+/// `coordinators`: unless it is empty, the --coord of a machine that has no enabled worker of the cluster `cluster_id`.
+/// `options`: those of `setup worker` on the machine.
 [[nodiscard]] std::vector<std::string> ssh_setup_command(const std::string& host,
                                                          const RemotePackage& package,
                                                          const std::string& coordinators,
+                                                         const std::string& cluster_id,
                                                          const std::vector<std::string>& options);
 
 /// The id of the machine's node. An error has the cause in its message, and the last lines of output in the detail `output`.

@@ -38,6 +38,7 @@ struct EnrolmentPlan {
   RemotePackage package;
   Value token_request;
   std::string coordinators{};  // empty: the options say how to reach the cluster
+  std::string cluster_id{};
 };
 
 Result<std::vector<std::string>> hosts_to_enrol(const Invocation& args) {
@@ -137,7 +138,7 @@ class SshEnrolment {
     const Result<UniqueFd> input = ssh_input(string_or_empty((*token)["token"]), plan_.package);
     if (!input) return fail(input.error());
     ChildSpec spec;
-    spec.argv = ssh_setup_command(host, plan_.package, plan_.coordinators, plan_.options);
+    spec.argv = ssh_setup_command(host, plan_.package, plan_.coordinators, plan_.cluster_id, plan_.options);
     for (char** variable = environ; *variable != nullptr; ++variable)
       spec.environment.emplace_back(*variable);
     spec.input = input->get();
@@ -295,6 +296,9 @@ Result<int> enrol_over_ssh(const Invocation& args, CliContext& cli) {
   const Result<Value> nodes = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!nodes) return fail(nodes.error());
   if (const Result<Value> allowed = client.get("/admin/join-tokens"); !allowed) return fail(allowed.error());
+  const Result<Value> cluster = client.get("/cluster/status");
+  if (!cluster) return fail(cluster.error());
+  plan->cluster_id = string_or_empty((*cluster)["cluster_id"]);
   if (!args.has("coord") && !args.has("hub")) plan->coordinators = join_addresses(client);
   cli.terminal.note(fmt::format("setting up {} over SSH\n", quantity(plan->hosts.size(), "machine")));
   SshEnrolment enrolment(cli, client, *plan, (*nodes)["nodes"]);
