@@ -6,6 +6,14 @@
 #include <p2p/convert.hpp>
 
 namespace p2p {
+namespace {
+
+/// Keys sort as their names do, because the space after the name sorts before all of its characters.
+auto vars_named(const VarEntries& entries, const std::string& name) {
+  return std::ranges::equal_range(entries, name, {}, &VarEntry::name);
+}
+
+}  // namespace
 
 bool VarEntry::is_for(std::string_view service) const {
   return !is_removed && (service.empty() || std::ranges::count(services, service) > 0);
@@ -64,10 +72,9 @@ std::string var_names_text(const VarEntries& entries) {
 }
 
 const VarEntry* find_var(const VarEntries& entries, const VarEntry& like) {
-  const auto found = std::ranges::find_if(entries, [&](const VarEntry& entry) {
-    return entry.name == like.name && entry.selection.is_like(like.selection);
-  });
-  return found == entries.end() ? nullptr : &*found;
+  for (const VarEntry& entry : vars_named(entries, like.name))
+    if (entry.selection.is_like(like.selection)) return &entry;
+  return nullptr;
 }
 
 void put_var(VarEntries& entries, VarEntry entry) {
@@ -80,14 +87,14 @@ void put_var(VarEntries& entries, VarEntry entry) {
 Result<const VarEntry*> choose_var(const VarEntries& entries, const std::string& machine,
                                    const std::string& name, const std::string& service) {
   const VarEntry *best = nullptr, *rival = nullptr;
-  for (const VarEntry& entry : entries) {
-    if (entry.name != name || !entry.is_for(service)) continue;
+  for (const VarEntry& entry : vars_named(entries, name)) {
+    if (!entry.is_for(service)) continue;
     const int lead = best == nullptr ? 1 : entry.rank_on(machine) - best->rank_on(machine);
     if (lead >= 0) rival = lead == 0 ? &entry : nullptr;
     if (lead > 0) best = &entry;
   }
-  for (const VarEntry& entry : entries)
-    if (best == nullptr && entry.name == name && !entry.is_removed)
+  for (const VarEntry& entry : vars_named(entries, name))
+    if (best == nullptr && !entry.is_removed)
       return fail(Errc::not_found,
                   fmt::format("the variable {0} has no value for {1}; set {2} again, and add {1} to --for",
                               name, service, entry.key()));

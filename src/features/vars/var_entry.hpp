@@ -44,6 +44,9 @@ using VarEntries = std::vector<VarEntry>;
 
 /// For entries with one selection: "DB_HOST,DB_USER --label env=prod".
 [[nodiscard]] std::string var_names_text(const VarEntries& entries);
+
+// The functions below require entries that are sorted by key, as `put_var` leaves them.
+
 [[nodiscard]] const VarEntry* find_var(const VarEntries& entries, const VarEntry& like);
 /// Adds the entry, or replaces the one with its key.
 void put_var(VarEntries& entries, VarEntry entry);

@@ -42,13 +42,13 @@ Value describe_var_use(const VarReport::Use& use, const VarEntries& own, const s
 Value var_listing(const VarTable& table, const std::vector<RuleMachine>& machines, const VarReports& reports,
                   const std::string& service, bool explains) {
   Array vars, uses, silent;
+  const VarEntries explained = explains ? table.entries_on(machines.front()) : VarEntries();
   for (const VarEntry& entry : table.entries) {
     if (!entry.is_for(service)) continue;
     const auto count = std::ranges::count_if(machines, std::bind_front(&Rule::selects, &entry.selection));
     if (explains && count == 0) continue;
     vars.push_back(entry.describe().set("machines", count));
-    if (explains)
-      vars.back().set("readers", explain_var(entry, table.entries_on(machines.front()), machines.front().id));
+    if (explains) vars.back().set("readers", explain_var(entry, explained, machines.front().id));
   }
   for (const RuleMachine& machine : machines) {
     const VarEntries own = table.entries_on(machine);

@@ -106,7 +106,8 @@ Result<VarRequest> VarRequest::read(const Value& body) {
     if (!name.is_string() || !is_var_name(name.as_string()))
       return invalid_var(fmt::format("variable number {}: expected a name of {}", i + 1, var_name_rule));
     entry.name = name.as_string();
-    if (find_var(request.entries, entry) != nullptr) return invalid_var(entry.name + " is given twice");
+    if (std::ranges::count(request.entries, entry.name, &VarEntry::name) > 0)
+      return invalid_var(entry.name + " is given twice");
     if (auto valid = entry.is_removed ? Result<void>() : read_var_value(set[i], entry); !valid)
       return fail(valid.error());
     request.entries.push_back(std::move(entry));
