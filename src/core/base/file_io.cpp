@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <system_error>
 
 #include <fcntl.h>
@@ -9,7 +10,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/disk_wait.hpp"
 #include "base/process_limits.hpp"
+#include "base/unique_fd.hpp"
 
 namespace p2p {
 namespace {
@@ -51,19 +54,31 @@ Result<std::string> read_at(int fd, std::uint64_t offset, std::size_t max_bytes,
   return bytes;
 }
 
-Result<void> sync_file(int fd, std::string_view path) {
+static Result<void> sync_on_this_thread(int fd, std::string_view path) {
+  const DiskWait wait(path);
   while (::fsync(fd) != 0) {
     if (errno != EINTR) return system_failure(path, "fsync");
   }
   return {};
 }
 
+Result<void> sync_file(int fd, std::string_view path) {
+  // The caller closes `fd` even if the sync is left behind.
+  UniqueFd copy(LimitedDiskWaits::apply() ? ::fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1);
+  if (!copy) return sync_on_this_thread(fd, path);
+  return LimitedDiskWaits::wait_for(
+      [copy = std::move(copy), name = std::string(path)] { return sync_on_this_thread(copy.get(), name); });
+}
+
 bool lock_file(int fd, std::chrono::milliseconds timeout, LockKind kind) {
   // Most holders need a millisecond. The pauses grow, so that many waiting processes leave the CPU to the holder.
   constexpr std::chrono::milliseconds first_pause{1}, longest_pause{32};
+  std::optional<DiskWait> wait;
   for (auto pause = first_pause;; pause = std::min(2 * pause, longest_pause)) {
     if (::flock(fd, (kind == LockKind::shared ? LOCK_SH : LOCK_EX) | LOCK_NB) == 0) return true;
     if ((errno != EWOULDBLOCK && errno != EINTR) || timeout < pause) return false;
+    if (!LimitedDiskWaits::check()) return false;
+    if (!wait) wait.emplace();
     ::poll(nullptr, 0, static_cast<int>(pause.count()));
     timeout -= pause;
   }

@@ -8,6 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/disk_wait.hpp"
+
 namespace p2p {
 namespace {
 
@@ -25,6 +27,20 @@ TEST(BlockingPoolThreads, refuses_jobs_when_its_queue_is_full) {
   EXPECT_FALSE(pool.submit([] {}));
   EXPECT_EQ(pool.waiting(), 2U);
   open.set_value();
+}
+
+TEST(BlockingPoolThreads, jobs_that_wait_for_the_disk_do_not_hold_up_others) {
+  std::latch disk(1);
+  std::promise<void> ran;
+  BlockingPool pool(2);
+  for (int i = 0; i < 6; ++i)
+    EXPECT_TRUE(pool.submit([&] {
+      const DiskWait wait("file");
+      disk.wait();
+    }));
+  EXPECT_TRUE(pool.submit([&] { ran.set_value(); }, BlockingFor::service));
+  EXPECT_EQ(ran.get_future().wait_for(std::chrono::seconds(20)), std::future_status::ready);
+  disk.count_down();
 }
 
 TEST(BlockingPoolThreads, runs_every_job_it_took) {

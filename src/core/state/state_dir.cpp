@@ -7,8 +7,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/disk_wait.hpp"
 #include "base/file_io.hpp"
 #include "base/staged_file.hpp"
+#include "base/write_queue.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {
@@ -77,6 +79,7 @@ Result<UniqueFd> open_part(int folder, const fs::path& part, const fs::path& so_
 }
 
 std::unexpected<Error> lock_timed_out(const std::string& path) {
+  if (const Result<void> responds = check_disk_responds(); !responds) return fail(responds.error());
   return fail(Errc::unavailable,
               path + ": locked by another process for more than " +
                   std::to_string(StateDir::lock_timeout.count()) + " s; run: fuser -v " + shell_quote(path),
@@ -102,6 +105,7 @@ Result<StateDir> StateDir::open(const fs::path& path) {
 }
 
 Result<UniqueFd> StateDir::lock(LockKind kind) const {
+  if (auto earlier = WriteQueue::finish_all(); !earlier) return fail(std::move(earlier.error()));
   const std::string path = path_ / ".lock";
   UniqueFd file(::openat(folder_.get(), ".lock", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return system_failure(path, "open");
@@ -112,6 +116,7 @@ Result<UniqueFd> StateDir::lock(LockKind kind) const {
 
 /// A write waits for the disk twice, and must not hold up writes in other directories meanwhile.
 Result<StateDir::FileLock> StateDir::lock_for_one_file(std::string_view name) const {
+  if (auto earlier = WriteQueue::finish_all(); !earlier) return fail(std::move(earlier.error()));
   auto at = locate(name, true);
   if (!at) return fail(at.error());
   const bool has_folder =

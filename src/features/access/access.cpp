@@ -100,10 +100,14 @@ void AccessFeature::expire_rules() {
   const std::vector<std::string> expired = expired_rules_in(*store_->table(), node_.clock.wall());
   if (expired != expired_rules_) apply_table();
   if (expired.empty() || node_.clock.now() < prune_rules_at_ || !node_.leadership.check_may_write()) return;
-  if (!sync_->table().commit(std::bind_front(&remove_rules_from, expired)))
-    prune_rules_at_ = node_.clock.now() + retry_interval;
-  else
-    for (const std::string& id : expired) node_.audit.record_own("rule.expire", id);
+  sync_->table().commit_later(std::bind_front(&remove_rules_from, expired),
+                              [this, expired, retry_interval](const Result<void>& removed) {
+                                if (!removed)
+                                  prune_rules_at_ = node_.clock.now() + retry_interval;
+                                else
+                                  for (const std::string& id : expired)
+                                    node_.audit.record_own("rule.expire", id);
+                              });
 }
 
 std::shared_ptr<const Rights> AccessFeature::rights(const AccessTable& table) const {

@@ -242,7 +242,8 @@ void AccessControl::drop_expired() {
   const bool has_expired =
       std::ranges::any_of(keys, [now](const auto& key) { return key.until && *key.until <= now; });
   if (is_writer() && has_expired)
-    change([](AccessTable&) { return Result<void>(); }, [](const Result<Confirmations>&) {});
+    parts_.table.propose_later([](AccessTable&) { return Result<void>(); },
+                               [](const Result<Confirmations>&) {});
 }
 
 }  // namespace p2p

@@ -275,6 +275,7 @@ void AccessFeature::make_control() {
   };
   hooks.hold_requests = hooks_.hold_requests;
   hooks.was_removed = [this] { node_.on_removal(); };
+  store_->writes().use(node_.loop);
   sync_.emplace(node_.peers, node_.leadership, node_.log, *store_, std::move(hooks));
   control_.emplace(AccessControl::Parts{
       .table = sync_->table(),

@@ -78,34 +78,44 @@ void AccessStore::publish() {
 }
 
 /// Together with the gossip keys, which the next start needs.
-Result<void> AccessStore::write(const Copy& first) {
-  if (ca_ != nullptr && first.table.has_series())
-    if (auto raised = raise_format_for_copies(state_); !raised) return raised;
+WriteQueue::Write AccessStore::write_of(const Copy& first) {
   std::vector<Secret> keys;
   keys.reserve(first.table.gossip_keys.size());
   for (const std::string& key : first.table.gossip_keys) keys.emplace_back(key);
   Result<FileChange> gossip = gossip_keys_file(keys);
-  if (!gossip) return fail(std::move(gossip.error()));
+  if (!gossip) return [error = gossip.error()] { return Result<void>(fail(error)); };
   std::vector<FileChange> files;
   files.push_back({std::string(access_file), first.document.clone()});
   files.push_back(*std::move(gossip));
-  if (ca_ != nullptr && !first.table.roster.members.empty()) {
-    Result<FileChange> format = format_with_several_coordinators(state_, first.table.uses_etcd());
-    if (!format) return fail(std::move(format.error()));
-    files.push_back(*std::move(format));
-  }
   const std::size_t others = copies_.size() - 1;
-  for (std::size_t number = 1; number <= std::max(others, other_files_); ++number)
+  other_files_ = std::max(others, other_files_);
+  for (std::size_t number = 1; number <= other_files_; ++number)
     files.push_back({other_access_file(number),
                      number <= others ? std::optional(copies_[number].document.clone()) : std::nullopt});
-  if (auto written = state_.write_together(files); !written) return written;
-  other_files_ = others;
+  return [&state = state_, files = std::move(files), has_series = ca_ != nullptr && first.table.has_series(),
+          has_roster = ca_ != nullptr && !first.table.roster.members.empty(),
+          uses_etcd = first.table.uses_etcd()]() mutable -> Result<void> {
+    if (auto raised = has_series ? raise_format_for_copies(state) : Result<void>(); !raised) return raised;
+    if (has_roster) {
+      Result<FileChange> format = format_with_several_coordinators(state, uses_etcd);
+      if (!format) return fail(std::move(format.error()));
+      files.push_back(*std::move(format));
+    }
+    return state.write_together(files);
+  };
+}
+
+void AccessStore::note_saved() {
+  if (!writes().is_busy()) other_files_ = copies_.size() - 1;
   save_error_.clear();
-  return {};
 }
 
 void AccessStore::save() {
-  if (auto written = write(copies_.front()); !written) save_error_ = written.error().message();
+  writes().replace(write_of(copies_.front()), [this](const Result<void>& written) {
+    if (written) return note_saved();
+    save_error_ = written.error().message();
+    if (control_ != nullptr) (void)control_->saved(shared_name, written);  // which applies the table again
+  });
 }
 
 /// The table is read back, since no node could start with a version that is over a limit.
@@ -120,7 +130,12 @@ Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) con
   return Copy{*std::move(document), *std::move(read)};
 }
 
-Result<void> AccessStore::change(const Edit& edit, std::span<const std::uint64_t>) {
+/// A recovery is the one change that does not.
+bool AccessStore::needs_majority(const AccessTable& next) const {
+  return control_ != nullptr && next.roster.term == table()->roster.term;
+}
+
+Result<AccessStore::Copy> AccessStore::commit_next(const Edit& edit) {
   if (ca_ == nullptr)
     return fail(
         Errc::unavailable,
@@ -128,20 +143,37 @@ Result<void> AccessStore::change(const Edit& edit, std::span<const std::uint64_t
   AccessTable next = *table();
   next.begin_version(writer_);
   next.drop_expired(clock_.wall());
-  if (auto edited = edit(next); !edited) return edited;
+  if (auto edited = edit(next); !edited) return fail(std::move(edited.error()));
   next.drop_expired(clock_.wall());
   Result<Copy> copy = signed_copy(next);
   if (!copy) return fail(std::move(copy.error()));
-  // A recovery is the one change that needs no majority.
-  const bool is_shared = control_ != nullptr && next.roster.term == table()->roster.term;
-  if (auto committed = is_shared ? control_->commit(shared_name, copy->document.reveal()) : Result<void>();
-      !committed)
-    return committed;
-  if (auto written = write(*copy); !written)
-    return is_shared ? control_->saved(shared_name, written) : written;
+  if (needs_majority(next))
+    if (auto committed = control_->commit(shared_name, copy->document.reveal()); !committed)
+      return fail(std::move(committed.error()));
+  return copy;
+}
+
+Result<void> AccessStore::change(const Edit& edit, std::span<const std::uint64_t>) {
+  if (auto earlier = WriteQueue::finish_all(); !earlier) return earlier;  // they may raise the state format
+  Result<Copy> copy = commit_next(edit);
+  if (!copy) return fail(std::move(copy.error()));
+  if (auto written = write_of(*copy)(); !written)
+    return needs_majority(copy->table) ? control_->saved(shared_name, written) : written;
+  note_saved();
   copies_.front() = *std::move(copy);
   publish();
   return {};
+}
+
+void AccessStore::change_later(const Edit& edit, std::span<const std::uint64_t>, Job used,
+                               WriteQueue::Done done) {
+  Result<Copy> copy = commit_next(edit);
+  if (!copy) return done(fail(std::move(copy.error())));
+  copies_.front() = *std::move(copy);
+  publish();
+  save();
+  used();
+  done({});
 }
 
 Result<bool> AccessStore::accept(std::string_view document) {

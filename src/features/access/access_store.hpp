@@ -77,6 +77,10 @@ class AccessStore final : public TableStore {
   /// Makes the next version, which is on disk when this returns. After an error nothing has changed. The versions that
   /// other nodes announce do not matter, since tables are merged.
   [[nodiscard]] Result<void> change(const Edit& edit, std::span<const std::uint64_t> announced = {});
+  /// For the upkeep that timers repeat: the version is enforced at once, and saved as by `save`. Both callbacks run inside the
+  /// call. If a crash loses the version, the copies of other nodes are merged.
+  void change_later(const Edit& edit, std::span<const std::uint64_t> announced, Job used,
+                    WriteQueue::Done done);
   /// Takes over another node's table; false when it has nothing new. It is enforced even if it cannot be saved.
   [[nodiscard]] Result<bool> accept(std::string_view document) override;
   /// On the coordinator, while `has_diverged`: merges one of the diverged tables into a new version, which is enforced
@@ -84,7 +88,7 @@ class AccessStore final : public TableStore {
   [[nodiscard]] Result<std::vector<std::string>> merge();
 
   [[nodiscard]] std::string_view save_error() const override { return save_error_; }
-  /// Tries again after a `save_error`.
+  /// Writes the table in the background. Call it again after a `save_error`.
   void save();
 
   /// A signed table, as `document`.
@@ -106,7 +110,10 @@ class AccessStore final : public TableStore {
   [[nodiscard]] Result<void> load(const std::string& file);
   [[nodiscard]] bool add(Copy copy);
   [[nodiscard]] Result<Copy> signed_copy(const AccessTable& table) const;
-  [[nodiscard]] Result<void> write(const Copy& first);
+  [[nodiscard]] bool needs_majority(const AccessTable& next) const;
+  [[nodiscard]] Result<Copy> commit_next(const Edit& edit);
+  [[nodiscard]] WriteQueue::Write write_of(const Copy& first);
+  void note_saved();
   void publish();
 
   const StateDir& state_;

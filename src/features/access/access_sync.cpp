@@ -61,11 +61,14 @@ AccessSync::AccessSync(Peers& peers, const Leadership& leadership, Log& log, Acc
   table_.on_change([this](bool is_foreign) {
     hooks_.find_writer();
     if (is_foreign) merge();
-    if (std::exchange(save_error_, store_.save_error()).empty() && !save_error_.empty())
-      log_.error("Access",
-                 "the access table (users and revocations) is in effect, but could not be saved to disk: {}; "
-                 "the node keeps retrying",
-                 save_error_);
+    store_.writes().after_writes([this](const Result<void>&) {
+      if (std::exchange(save_error_, store_.save_error()).empty() && !save_error_.empty())
+        log_.error(
+            "Access",
+            "the access table (users and revocations) is in effect, but could not be saved to disk: {}; "
+            "the node keeps retrying",
+            save_error_);
+    });
     hooks_.apply(is_foreign);
   });
 }
@@ -132,9 +135,11 @@ void AccessSync::tick() {
   poll_at_ = now + Replication::poll_interval;
   if (!store_.save_error().empty()) {
     store_.save();
-    save_error_ = store_.save_error();
-    if (save_error_.empty())
-      log_.info("Access", "the access table (users and revocations) has now been saved");
+    store_.writes().after_writes([this](const Result<void>&) {
+      save_error_ = store_.save_error();
+      if (save_error_.empty())
+        log_.info("Access", "the access table (users and revocations) has now been saved");
+    });
   }
   const bool is_coordinator = leadership_.signer().may_sign();
   const bool is_cut_off =

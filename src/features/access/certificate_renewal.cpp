@@ -10,14 +10,6 @@ namespace {
 
 constexpr std::size_t max_logged_refusal = 300;  // bytes
 
-Result<void> store_renewal(NodeTls& tls, const StateDir& state, const Value& response) {
-  const Value &certificate = response["certificate"], &ca = response["ca_certificate"];
-  if (!certificate.is_string())
-    return fail(Errc::unavailable,
-                "the coordinator's response to the renewal request contains no certificate");
-  return tls.renewed(state, certificate.as_string(), ca.is_string() ? ca.as_string() : std::string());
-}
-
 /// Names the claimed hosts that the new certificate lacks. True when the coordinator has refused one.
 bool report_missing_hosts(const HostClaim& claim, const CertificateInfo& certificate, const Value& refused,
                           Log& log) {
@@ -49,7 +41,7 @@ void CertificateRenewal::tick() {
   if (!is_due && hosts == tls_.certificate().hosts) return;
   if (!tls_.schedule().begin_check({{}, hosts, is_due}, 1, node_.clock.now())) return;
   const std::string earlier_ca = tls_.ca_certificate();
-  const Result<void> issued = tls_.issue(node_.state, hosts, node_.clock.wall());
+  const Result<std::string> issued = tls_.next_certificate(node_.state, hosts, node_.clock.wall());
   if (tls_.ca_certificate() != earlier_ca) {
     if (enrolment_ != nullptr) enrolment_->use_ca(tls_.ca()->clone());
     node_.log.info("Main",
@@ -57,8 +49,11 @@ void CertificateRenewal::tick() {
                    rfc3339(tls_.ca_validity().until));
   }
   if (!issued) return on_failure(issued.error());
-  tls_.schedule() = {};
-  on_renewed();
+  tls_.renewed_later(node_.state, *issued, {}, writes_, [this](const Result<void>& stored) {
+    if (!stored) return on_failure(stored.error());
+    tls_.schedule() = {};
+    on_renewed();
+  });
 }
 
 /// Asks the coordinator for the next certificate.
@@ -68,17 +63,26 @@ void CertificateRenewal::request_certificate() {
   HostClaim claimed = claim();
   Value body{{"certificate_request", *request}};
   claimed.add_to(body);
-  node_.leadership.forward_to_leader(
-      route, {.body = std::move(body), .purpose = "certificate"},
-      [this, claimed = std::move(claimed)](const Result<Value>& document) {
-        const Result<void> stored =
-            document ? store_renewal(tls_, node_.state, *document) : fail(document.error());
-        if (!stored) return on_failure(stored.error());
-        on_renewed();
-        const bool has_refusals =
-            report_missing_hosts(claimed, tls_.certificate(), (*document)["refused"], node_.log);
-        tls_.schedule().renewed(has_refusals, node_.clock.now());
-      });
+  node_.leadership.forward_to_leader(route, {.body = std::move(body), .purpose = "certificate"},
+                                     [this, claimed = std::move(claimed)](const Result<Value>& document) {
+                                       if (!document) return on_failure(document.error());
+                                       take_response(*document, claimed);
+                                     });
+}
+
+void CertificateRenewal::take_response(const Value& response, const HostClaim& claimed) {
+  const Value &certificate = response["certificate"], &ca = response["ca_certificate"];
+  if (!certificate.is_string())
+    return on_failure(
+        {Errc::unavailable, "the coordinator's response to the renewal request contains no certificate"});
+  tls_.renewed_later(node_.state, certificate.as_string(), ca.is_string() ? ca.as_string() : std::string(),
+                     writes_, [this, claimed, refused = response["refused"]](const Result<void>& stored) {
+                       if (!stored) return on_failure(stored.error());
+                       on_renewed();
+                       const bool has_refusals =
+                           report_missing_hosts(claimed, tls_.certificate(), refused, node_.log);
+                       tls_.schedule().renewed(has_refusals, node_.clock.now());
+                     });
 }
 
 /// Reads the coordinator's clock from the Date header of a response, and renews the certificate if it is due by that.

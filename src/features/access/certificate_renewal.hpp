@@ -41,6 +41,7 @@ class CertificateRenewal {
                                     : own_host_claim(node_.advertised(), node_.config.advertise);
   }
   void request_certificate();
+  void take_response(const Value& response, const HostClaim& claimed);
   void on_renewed();
   void on_failure(const Error& error);
 
@@ -49,6 +50,7 @@ class CertificateRenewal {
   const PeerIdentity& identity_;
   Enrolment* const enrolment_;
   const std::function<void()> use_;
+  WriteQueue writes_{&node_.loop};
 };
 
 }  // namespace p2p

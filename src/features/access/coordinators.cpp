@@ -155,11 +155,12 @@ void Coordinators::update_addresses() {
         known != nullptr && is_alive(member.node_id))
       member.address = known->endpoint.text();
   if (members == parts_.store.table()->roster.members) return;
-  (void)parts_.table.commit([&members](AccessTable& table) {  // the next call tries again
+  const auto edit = [&members](AccessTable& table) {
     table.roster.members = members;
     ++table.roster.serial;
     return Result<void>();
-  });
+  };
+  parts_.table.commit_later(edit, [](const Result<void>&) {});  // the next call tries again
 }
 
 }  // namespace p2p

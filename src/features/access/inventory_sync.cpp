@@ -227,7 +227,8 @@ Result<void> InventorySync::adopt_changes() {
       view_ = before;
     adopted_changes_ += added;
   }
-  return is_unsaved_ ? write(inventory_) : Result<void>();
+  if (is_unsaved_) save_later();
+  return save_error_.empty() ? Result<void>() : fail(Errc::unavailable, save_error_);
 }
 
 void InventorySync::begin_journal_when_due() {
@@ -271,7 +272,7 @@ Result<void> InventorySync::share(const Inventory& inventory, const std::string&
   return committed;
 }
 
-Result<void> InventorySync::write(Inventory& inventory, bool is_whole) {
+Result<WriteQueue::Write> InventorySync::prepare_write(const Inventory& inventory, bool is_whole) {
   begin_journal_when_due();
   const bool is_part =
       !is_whole && uses_journal_ && inventory.unsaved_count() < inventory.machines().size() / 2;
@@ -284,24 +285,53 @@ Result<void> InventorySync::write(Inventory& inventory, bool is_whole) {
     return fail(Errc::too_large,
                 "the inventory exceeds 16 MiB and cannot be saved; remove machines that no longer exist: "
                 "p2p_admin forget NODE");
-  const bool is_shared = parts_.is_coordinator && parts_.store != nullptr && parts_.store->is_shared();
-  if (auto committed = is_shared ? share(inventory, change) : Result<void>(); !committed) return committed;
-  if (auto written = appends ? journal_.append(std::move(change)) : journal_.replace(std::move(whole));
-      !written)
-    return is_shared ? parts_.store->saved(shared_name, written) : written;
+  if (auto committed = shares() ? share(inventory, change) : Result<void>(); !committed)
+    return fail(std::move(committed.error()));
+  if (!appends) saved_at_ = parts_.clock.now();
+  return WriteQueue::Write(
+      [&journal = journal_, appends, text = std::move(appends ? change : whole)]() mutable {
+        return appends ? journal.append(std::move(text)) : journal.replace(std::move(text));
+      });
+}
+
+Result<void> InventorySync::write(Inventory& inventory, bool is_whole) {
+  if (auto earlier = WriteQueue::finish_all(); !earlier) return earlier;
+  Result<WriteQueue::Write> prepared = prepare_write(inventory, is_whole);
+  if (!prepared) return fail(std::move(prepared.error()));
+  if (auto written = (*prepared)(); !written)
+    return shares() ? parts_.store->saved(shared_name, written) : written;
   inventory.mark_saved();
   is_unsaved_ = false;
-  if (!appends) saved_at_ = parts_.clock.now();
   save_error_.clear();
   return {};
 }
 
-void InventorySync::save(bool is_whole) {
-  const Result<void> written = write(inventory_, is_whole);
-  if (written) return;
+void InventorySync::save() {
+  if (auto written = write(inventory_, true); !written) note_failure(written.error());
+}
+
+void InventorySync::save_later(bool is_whole) {
+  is_save_due_ = writes_.is_busy();
+  if (is_save_due_) return;
+  Result<WriteQueue::Write> prepared = prepare_write(inventory_, is_whole);
+  if (!prepared) return note_failure(prepared.error());
+  inventory_.mark_saved();  // after a failure the journal has no room, so that all is written again
+  is_unsaved_ = false;
+  writes_.push(*std::move(prepared), [this](const Result<void>& written) {
+    if (!written) {
+      note_failure(written.error());
+      if (parts_.store != nullptr) (void)parts_.store->saved(shared_name, written);  // a writer steps down
+      return;
+    }
+    save_error_.clear();
+    if (is_save_due_ && is_unsaved_) save_later();
+  });
+}
+
+void InventorySync::note_failure(const Error& error) {
   is_unsaved_ = true;
-  if (is_store_error(written.error())) return;  // the next writer makes the same observations
-  if (std::exchange(save_error_, written.error().message()).empty())
+  if (is_store_error(error)) return;  // the next writer makes the same observations
+  if (std::exchange(save_error_, error.message()).empty())
     parts_.log.error("Inventory", "{}; retrying every second", problem());
 }
 
@@ -362,7 +392,7 @@ void InventorySync::tick() {
     request_when_due();
   }
   if (const bool is_due = parts_.clock.now() - saved_at_ >= save_interval; is_due || is_unsaved_)
-    save(is_due);
+    save_later(is_due);
 }
 
 std::chrono::seconds InventorySync::spacing() const {
@@ -379,7 +409,7 @@ void InventorySync::observe() {
   inventory_.set_issuer(parts_.node_id, issuer_);
   inventory_.set_reads_journals(parts_.node_id, uses_journal_);
   if (inventory_.revision() != before) changed();
-  if (has_entered) save(false);  // at once: a machine that was listed must not be lost by a crash
+  if (has_entered) save_later();  // at once: a machine that was listed must not be lost by a crash
 }
 
 void InventorySync::announce_when_due() {
@@ -613,7 +643,7 @@ void InventorySync::finish_request(const Result<Value>& response, const std::str
     // A standby may have to work with this copy after a crash.
     if (const AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
         is_unsaved_ && table != nullptr && table->is_coordinator(parts_.node_id) && !table->uses_etcd())
-      save(false);
+      save_later();
     return;
   }
   parts_.log.debug(

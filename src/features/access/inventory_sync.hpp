@@ -23,6 +23,7 @@
 #include "base/clock.hpp"
 #include "base/executor.hpp"
 #include "base/log.hpp"
+#include "base/write_queue.hpp"
 #include "fleet/control_store.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_signer.hpp"
@@ -99,7 +100,7 @@ class InventorySync {
   /// Another coordinator follows the writer as a worker does, until it becomes the writer.
   void set_coordinator(bool is_writer) noexcept { parts_.is_coordinator = is_writer; }
   /// Writes the file; a failure becomes the `problem`, and `tick` tries again.
-  void save(bool is_whole = true);
+  void save();
 
   [[nodiscard]] const Inventory& inventory() const noexcept { return inventory_; }
   /// Inventory::complete for the current members. The pointer changes only when the content does.
@@ -135,6 +136,14 @@ class InventorySync {
  private:
   [[nodiscard]] LabelNotary notary() const;
   [[nodiscard]] static std::string shared_text_of(const Inventory& inventory);
+  /// Commits it to a shared store, and returns the write of this node's file. No other write may be under way.
+  [[nodiscard]] Result<WriteQueue::Write> prepare_write(const Inventory& inventory, bool is_whole);
+  [[nodiscard]] bool shares() const {
+    return parts_.is_coordinator && parts_.store != nullptr && parts_.store->is_shared();
+  }
+  /// As `save`, without waiting for the disk.
+  void save_later(bool is_whole = false);
+  void note_failure(const Error& error);
   [[nodiscard]] Result<void> write(Inventory& inventory, bool is_whole = false);
   [[nodiscard]] Result<void> share(const Inventory& inventory, const std::string& change);
   [[nodiscard]] std::string_view shared_changes() const;
@@ -162,6 +171,7 @@ class InventorySync {
       view_source_;                    // the result of `view`, and the gossip view that it was made from
   mutable AccessTablePtr view_table_;  // its epochs decide which labels count
   bool is_unsaved_ = false;
+  bool is_save_due_ = false;              // as soon as the running write has ended
   bool is_from_earlier_release_ = false;  // the file that `load` has read
   std::string save_error_, issuer_;
   Instant saved_at_{};
@@ -176,6 +186,7 @@ class InventorySync {
   Instant current_at_{};      // when the last successful request was sent
   LabelsByMachine verified_;  // the genuine labels of the response that is being merged
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
+  WriteQueue writes_{parts_.loop};  // they use `journal_`
 };
 
 }  // namespace p2p

@@ -127,7 +127,13 @@ bool NodeTls::is_due(WallTime now) const {
 }
 
 Result<void> NodeTls::issue(const StateDir& state, const std::vector<std::string>& hosts, WallTime now) {
-  if (auto current = renew_ca(state, now); !current) return current;
+  const Result<std::string> certificate = next_certificate(state, hosts, now);
+  return certificate ? renewed(state, *certificate) : fail(certificate.error());
+}
+
+Result<std::string> NodeTls::next_certificate(const StateDir& state, const std::vector<std::string>& hosts,
+                                              WallTime now) {
+  if (auto current = renew_ca(state, now); !current) return fail(std::move(current.error()));
   if (private_key_.empty()) {
     Result<Secret> key = make_private_key();
     if (!key) return fail(std::move(key.error()));
@@ -135,9 +141,7 @@ Result<void> NodeTls::issue(const StateDir& state, const std::vector<std::string
   }
   const Result<std::string> request = make_certificate_request(private_key_);
   if (!request) return fail(request.error());
-  const Result<std::string> certificate = ca_->issue(*request, self_, hosts, now, epoch_);
-  if (!certificate) return fail(certificate.error());
-  return renewed(state, *certificate);
+  return ca_->issue(*request, self_, hosts, now, epoch_);
 }
 
 Result<void> NodeTls::use(const std::string& certificate) {
@@ -208,8 +212,9 @@ Result<CertificateIdentity> NodeTls::identify(const TlsPeer& peer) const {
 
 Result<std::string> NodeTls::renewal_request() const { return make_certificate_request(private_key_); }
 
-Result<void> NodeTls::renewed(const StateDir& state, const std::string& certificate,
-                              const std::string& ca_certificate) {
+/// Also takes over a renewed certificate of the CA.
+Result<void> NodeTls::check_renewal(const StateDir& state, const std::string& certificate,
+                                    const std::string& ca_certificate) {
   const Result<CertificateInfo> info = read_certificate(certificate);
   if (!info) return fail(info.error());
   if (info->identity != self_)
@@ -225,6 +230,26 @@ Result<void> NodeTls::renewed(const StateDir& state, const std::string& certific
     if (auto written = write_ca(state, {ca_certificate, {}}); !written) return written;
     if (auto loaded = load_ca(state); !loaded) return loaded;
   }
+  return {};
+}
+
+void NodeTls::renewed_later(const StateDir& state, const std::string& certificate,
+                            const std::string& ca_certificate, WriteQueue& writes, WriteQueue::Done done) {
+  if (auto checked = check_renewal(state, certificate, ca_certificate); !checked) return done(checked);
+  writes.push(
+      [&state, id = self_.node_id, certificate, key = private_key_.clone()] {
+        return write_node_certificate(state, id, {certificate, key.clone()});
+      },
+      [this, certificate, before = certificate_,
+       done = std::move(done)](const Result<void>& written) mutable {
+        if (certificate_ != before) return done(fail(Errc::conflict, "the CA has changed meanwhile"));
+        done(written ? use(certificate) : written);
+      });
+}
+
+Result<void> NodeTls::renewed(const StateDir& state, const std::string& certificate,
+                              const std::string& ca_certificate) {
+  if (auto checked = check_renewal(state, certificate, ca_certificate); !checked) return checked;
   if (auto written = write_node_certificate(state, self_.node_id, {certificate, private_key_.clone()});
       !written)
     return written;

@@ -12,6 +12,7 @@
 
 #include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/write_queue.hpp"
 #include "net/connect.hpp"
 #include "pki/certificate.hpp"
 #include "pki/cluster_ca.hpp"
@@ -81,12 +82,20 @@ class NodeTls {
   [[nodiscard]] Result<void> renewed(const StateDir& state, const std::string& certificate,
                                      const std::string& ca_certificate = {});
 
+  /// The steps of `issue` and `renewed` for a running node, which writes its certificate through `writes`.
+  [[nodiscard]] Result<std::string> next_certificate(const StateDir& state,
+                                                     const std::vector<std::string>& hosts, WallTime now);
+  void renewed_later(const StateDir& state, const std::string& certificate, const std::string& ca_certificate,
+                     WriteQueue& writes, WriteQueue::Done done);
+
  private:
   NodeTls() = default;
   [[nodiscard]] Result<void> load_ca(const StateDir& state);
   [[nodiscard]] Result<void> write_bundle(const StateDir& state, const std::string& certificates,
                                           std::string retired) const;
   [[nodiscard]] Result<void> renew_ca(const StateDir& state, WallTime now);
+  [[nodiscard]] Result<void> check_renewal(const StateDir& state, const std::string& certificate,
+                                           const std::string& ca_certificate);
   [[nodiscard]] Result<void> use(const std::string& certificate);
   [[nodiscard]] Result<TlsServerPtr> make_server(const TlsCertificate& own,
                                                  const TlsCertificate* others) const;

@@ -70,6 +70,7 @@ Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies
              "deploy rm SERVICE"),
       table_(node.peers, node.leadership, node.log, deployments_spec, store_),
       reports_(node.peers, node.leadership) {
+  store_.writes().use(node.loop);
   table_.set_tag_suffix(folder_);
   table_.on_change([this](bool) { table_changed(); });
   share_table();
@@ -84,10 +85,7 @@ void Deployments::share_table() {
     refresh_table();
     return std::string(store_.document());
   };
-  const auto apply = [this](std::string_view text) {
-    const Result<bool> accepted = table_.accept(text);
-    return accepted ? Result<void>() : fail(accepted.error());
-  };
+  const auto apply = [this](std::string_view text) { return table_.adopt(text); };
   const auto reissue = [this] {
     // After `recover`, the lost majority may have made placements that this table does not have.
     if (highest_epoch_ > 0 && was_shared_ && !node_.leadership.store().is_shared()) ++highest_epoch_;
@@ -120,11 +118,10 @@ bool Deployments::refresh_table() {
   if (!newer && std::exchange(problem_, newer.error().message()) != newer.error().message())
     node_.log.error("Deploy", "{}; no service is deployed from this file until it is fixed or removed",
                     problem_);
-  const bool is_signed_now =
-      store_.lacks_signature() && save([](DeploymentTable&) { return Result<void>(); });
-  if (!is_signed_now && !newer.value_or(false)) return false;
+  if (store_.lacks_signature()) save([](DeploymentTable&) { return Result<void>(); });
+  if (!newer.value_or(false)) return false;
   problem_.clear();
-  if (!is_signed_now) table_.changed(true);
+  table_.changed(true);
   return true;
 }
 
@@ -207,9 +204,13 @@ void Deployments::table_changed() {
   const DeploymentTable before = std::exchange(applied_, table);
   highest_epoch_ = std::max(highest_epoch_, table.last_epoch);
   stalled_.clear();
-  if (auto kept = node_.leadership.signer().may_sign() ? keep_options(node_.state, table) : Result<void>();
-      !kept)
-    node_.log.error("Deploy", "{}; a downgrade would lose --replace-unhealthy", kept.error().message());
+  if (node_.leadership.signer().may_sign() && !table.may_lack_options)
+    option_writes_.replace([&state = node_.state, table] { return keep_options(state, table); },
+                           [this](const Result<void>& kept) {
+                             if (!kept)
+                               node_.log.error("Deploy", "{}; a downgrade would lose --replace-unhealthy",
+                                               kept.error().message());
+                           });
   for (const Deployment& deployment : table.deployments) {
     node_.services.set_interchangeable(deployment.service, deployment.has_number());
     node_.services.set_always_retried(deployment.service, deployment.copies.has_value());
@@ -301,8 +302,10 @@ void Deployments::run_rollouts() {
   nodes.erase(std::ranges::unique(nodes).begin(), nodes.end());
   is_asking_ = true;
   reports_.refresh(std::move(nodes), fresh, table_.snapshot().version, {}, [this] {
-    is_asking_ = false;
-    advance_rollouts();
+    store_.writes().after_writes([this](const Result<void>&) {
+      is_asking_ = false;
+      if (!store_.writes().is_busy()) advance_rollouts();
+    });
   });
 }
 
@@ -325,29 +328,31 @@ void Deployments::advance_rollouts() {
     if (node_.report_failure && !deployment.rollout.error.empty() &&
         !before.find(deployment.service)->rollout.is_rolling_back)
       (void)node_.report_failure(failed_rollout(deployment));
-  const bool is_saved = save([&](DeploymentTable& table) -> Result<void> {
+  const auto ends = std::make_shared<std::vector<AuditRecord>>();
+  const auto edit = [&](DeploymentTable& table) -> Result<void> {
     for (const Deployment& deployment : changed) {
       Deployment* const known = table.find(deployment.service);
       // An administrator may have changed it meanwhile.
-      if (known != nullptr && known->at == deployment.at &&
-          known->rollout.is_rolling_back == before.find(deployment.service)->rollout.is_rolling_back)
+      if (known == nullptr || known->at != deployment.at) continue;
+      if (known->rollout.is_rolling_back == before.find(deployment.service)->rollout.is_rolling_back)
         *known = deployment;
+      if (!known->is_rolling()) ends->push_back(rollout_end_record(*known));
     }
     return {};
+  };
+  save(edit, [this, ends] {
+    for (AuditRecord& record : *ends) node_.audit.append(std::move(record));
   });
-  if (!is_saved) return;
-  for (const Deployment& deployment : changed)
-    if (const Deployment* const now = table_.snapshot().find(deployment.service);
-        now != nullptr && now->at == deployment.at && !now->is_rolling())
-      node_.audit.append(rollout_end_record(*now));
 }
 
-bool Deployments::save(const Store::Edit& edit) {
-  const Result<void> saved = commit(edit);
-  if (!saved && is_store_error(saved.error())) return false;  // the next writer continues
-  const std::string why = saved ? "" : saved.error().message() + "; rollouts wait until it can be written";
-  if (std::exchange(stalled_, why) != why && !saved) node_.log.error("Deploy", "{}", why);
-  return saved.has_value();
+void Deployments::save(const Store::Edit& edit, Job then) {
+  table_.commit_later(with_epochs(edit), [this, then = std::move(then)](const Result<void>& saved) mutable {
+    // The next writer continues, or the next tick.
+    if (!saved && (is_store_error(saved.error()) || saved.error().code() == Errc::conflict)) return;
+    const std::string why = saved ? "" : saved.error().message() + "; rollouts wait until it can be written";
+    if (std::exchange(stalled_, why) != why && !saved) node_.log.error("Deploy", "{}", why);
+    if (saved) then();
+  });
 }
 
 NodeProgress Deployments::progress_of(const std::string& node, const std::string& service) const {

@@ -103,8 +103,8 @@ class Deployments final : public Placements {
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.
   [[nodiscard]] Result<Value> change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
                                      const Caller& by, const Plan& plan);
-  /// As ReplicatedTable::commit, for what this node does by itself. A failure is logged once and kept in `stalled_`.
-  [[nodiscard]] bool save(const Store::Edit& edit);
+  /// As ReplicatedTable::commit_later; `then` runs after a success. A failure is logged once and kept in `stalled_`.
+  void save(const Store::Edit& edit, Job then = [] {});
   /// Reads the table's file if it has changed, and returns whether the table has. Requests begin with this: in local mode
   /// another node may have written the file since the last `tick`.
   bool refresh_table();
@@ -117,8 +117,9 @@ class Deployments final : public Placements {
   [[nodiscard]] NodeProgress reported_progress(const std::string& node, const std::string& service) const;
   [[nodiscard]] std::vector<Value> neighbours_of(const ClusterMember& member) const;
 
-  /// As ReplicatedTable::commit, with epochs for new placements.
-  [[nodiscard]] Result<void> commit(const Store::Edit& edit);
+  /// Also assigns epochs to new placements.
+  [[nodiscard]] Store::Edit with_epochs(Store::Edit edit);
+  [[nodiscard]] Result<void> commit(const Store::Edit& edit) { return table_.commit(with_epochs(edit)); }
   [[nodiscard]] Result<void> raise_format();
   [[nodiscard]] Result<void> check_copies_survive(const Copies& copies, const FleetNodes& nodes) const;
   /// Whether the rules with which the copies were deployed allow that node.
@@ -148,6 +149,7 @@ class Deployments final : public Placements {
   const std::string folder_;  // the same on all nodes with this services folder, and on no others
   Store store_;
   ReplicatedTable<Store> table_;
+  WriteQueue option_writes_{&node_.loop}, format_writes_{&node_.loop};
   DeploymentTable applied_;  // as of the last `table_changed`
   NodeReports reports_;
   std::map<std::string, RolloutWatch> watches_;  // by service

@@ -44,15 +44,15 @@ std::function<bool(const std::string&)> Deployments::placed_so_far() const {
   return [known](const std::string& folder) { return known.contains(folder); };
 }
 
-Result<void> Deployments::commit(const Store::Edit& edit) {
-  return table_.commit([&](DeploymentTable& table) {
+Deployments::Store::Edit Deployments::with_epochs(Store::Edit edit) {
+  return [this, edit = std::move(edit)](DeploymentTable& table) {
     if (const Result<bool> restored = restore_options(node_.state, table); !restored)
       node_.log.error("Deploy", "{}; deploy services again with --replace-unhealthy if they had it",
                       restored.error().message());
     Result<void> edited = edit(table);
     if (edited) table.assign_epochs(highest_epoch_, node_.clock.wall());
     return edited;
-  });
+  };
 }
 
 Result<void> Deployments::raise_format() {
@@ -85,13 +85,17 @@ void Deployments::keep_copies() {
   was_shared_ = node_.leadership.store().is_shared();
   placer_.tick(node_.leadership.is_leader(), now);
   const DeploymentTable& table = table_.snapshot();
-  if (table.last_epoch > 0 && node_.leadership.signer().may_sign())
-    if (auto raised = raise_format(); !raised) stalled_ = raised.error().message();
+  if (table.last_epoch > 0 && node_.leadership.signer().may_sign() && !has_raised_format_)
+    format_writes_.replace([&state = node_.state] { return raise_format_for_copies(state); },
+                           [this](const Result<void>& raised) {
+                             has_raised_format_ = raised.has_value();
+                             if (!raised) stalled_ = raised.error().message();
+                           });
   const auto has_copies = [](const Deployment& deployment) { return deployment.copies.has_value(); };
   if (!node_.leadership.is_leader() || std::ranges::none_of(table.deployments, has_copies)) return;
   restore_dropped_options();
   FleetNodes nodes = fleet();
-  if (placer_.has_settled(now)) replace_copies(nodes, now);
+  if (placer_.has_settled(now) && !store_.writes().is_busy()) replace_copies(nodes, now);
   const bool has_relays = !node_.leadership.other_coordinators().empty();
   for (const FleetNode& node : nodes)
     if (node.is_off ? node.copies > 0 && has_relays
@@ -118,7 +122,7 @@ void Deployments::restore_dropped_options() {
   if (!table_.snapshot().may_lack_options || options_checked_ == table_.snapshot().version) return;
   DeploymentTable table = table_.snapshot();
   if (restore_options(node_.state, table).value_or(true))
-    (void)save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again
+    save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again
   else
     options_checked_ = table.version;
 }
@@ -136,19 +140,19 @@ void Deployments::replace_copies(FleetNodes& nodes, Instant now) {
       std::ranges::move(placement_warnings(known, next, nodes), std::back_inserter(warnings));
   }
   if (changed.empty() && table_.snapshot().last_epoch >= highest_epoch_) return;
-  bool is_current = false;  // in local mode, another node may have changed the table
-  const bool is_saved = save([&](DeploymentTable& table) -> Result<void> {
-    is_current = table.version == table_.snapshot().version;
-    if (is_current)
-      for (const Deployment& deployment : changed) *table.find(deployment.service) = deployment;
+  const auto edit = [&](DeploymentTable& table) -> Result<void> {
+    if (table.version != table_.snapshot().version)
+      return fail(Errc::conflict, "another node of this machine has changed the deployments");
+    for (const Deployment& deployment : changed) *table.find(deployment.service) = deployment;
     return {};
+  };
+  save(edit, [this, lines, warnings] {
+    for (const std::string& line : lines) {
+      node_.log.info("Deploy", "placed {}", line);
+      node_.audit.record_own("deploy.place", line);
+    }
+    for (const std::string& warning : warnings) node_.log.warn("Deploy", "{}", warning);
   });
-  if (!is_saved || !is_current) return;
-  for (const std::string& line : lines) {
-    node_.log.info("Deploy", "placed {}", line);
-    node_.audit.record_own("deploy.place", line);
-  }
-  for (const std::string& warning : warnings) node_.log.warn("Deploy", "{}", warning);
 }
 
 /// Removing the folder takes ten seconds, in which a replaced copy would accept calls without having a store.

@@ -1,4 +1,5 @@
 // Deployments: planned work. The survey of all copies, the writer's reservations, and the drain of this node.
+#include "base/disk_wait.hpp"
 #include "deploy/deployments.hpp"
 
 namespace p2p {
@@ -93,6 +94,9 @@ void Deployments::begin_claim_round() {
 }
 
 void Deployments::end_claim_round(std::size_t count) {
+  // The version that is being written may stop a copy on which a clearance would rely.
+  if (store_.writes().is_busy() && check_disk_responds())
+    return store_.writes().after_writes([this, count](const Result<void>&) { end_claim_round(count); });
   const Instant now = node_.clock.now();
   placer_.tick(node_.leadership.is_leader(), now);
   std::optional<Availability> copies;

@@ -197,7 +197,7 @@ bool JobFiles::may_append(const JobRecord& job) const {
 bool JobFiles::mark_stopped(const std::string& job) const {
   const UniqueFd mark(::open(mark_of(job).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   const UniqueFd folder(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return mark && folder && ::fsync(folder.get()) == 0;
+  return mark && folder && sync_file(folder.get(), path_.native());
 }
 
 void JobFiles::remove(const std::string& job, JobLog& log) const {

@@ -157,9 +157,9 @@ void Jobs::report_failures() {
   if (parts_.loop.clock().now() < next_report_) return;
   for (JobRun& run : std::views::reverse(runs_)) {
     if (!awaits_report(run)) continue;
-    if (parts_.report_failure(run.job()))
+    if (const Result<void> reported = parts_.report_failure(run.job()))
       run.settle_report();
-    else
+    else if (reported.error().detail()["reason"] != Value("being_saved"))
       next_report_ = parts_.loop.clock().now() + pause_after_error;
   }
 }

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/disk_wait.hpp"
 #include "feature/job_spec.hpp"
+#include "fleet/conditional_write.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -36,29 +38,55 @@ void LedgerSharing::flush(Job done) {
   fan_out(
       node_.loop, node_.leadership.other_coordinators(), {},
       [this](std::size_t, const std::string& id, NodeDone pushed) { push(id, std::move(pushed)); },
-      [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
+      [this, done = std::move(done)](const std::vector<FanOutRow>&) mutable {
+        writes_.after_writes([done = std::move(done)](const Result<void>&) mutable { done(); });
+      });
+}
+
+Result<void> LedgerSharing::load_file() {
+  const Result<Secret> file = node_.state.read(ledger_file);
+  if (!file && file.error().code() != Errc::not_found) return fail(file.error());
+  const std::string_view text = file ? file->reveal() : std::string_view();
+  if (!text.empty() && text != file_text_)
+    if (auto merged = ledger_.merge(json::parse(text).value_or(Value())); !merged) return merged;
+  file_text_ = text;
+  return {};
 }
 
 void LedgerSharing::sync_file() {
-  const auto load = [this](std::string_view text) -> Result<void> {
-    if (text.empty() || text == file_text_) return {};
-    if (auto merged = ledger_.merge(json::parse(text).value_or(Value())); !merged) return merged;
-    file_text_ = text;
-    return {};
-  };
-  if (is_changed()) {
+  if (writes_.is_busy()) {
+    if (queued_change_ != ledger_.changes() && check_disk_responds()) write_file();
+  } else if (!is_changed()) {
+    if (file_text_.empty() || !node_.leadership.is_networked()) saved_ = load_file();
+    saved_change_ = ledger_.changes();
+  } else {
     ledger_.prune();
-    saved_ = node_.state.update(ledger_file, [&](std::string_view old) -> Result<Secret> {
-      if (auto loaded = load(old); !loaded) return fail(loaded.error());
-      std::string text = json::dump(ledger_.changes_after(0));
-      if (text.size() > StateDir::max_file_bytes) return fail(Errc::too_large, "it is larger than 16 MiB");
-      file_text_ = text;
-      return Secret(std::move(text));
-    });
-  } else if (file_text_.empty() || !node_.leadership.is_networked()) {
-    if (const Result<Secret> file = node_.state.read(ledger_file)) saved_ = load(file->reveal());
+    if (Result<void> loaded = load_file())
+      write_file();
+    else
+      saved_ = std::move(loaded);
   }
-  saved_change_ = ledger_.changes();
+}
+
+void LedgerSharing::write_file() {
+  std::string text = json::dump(ledger_.changes_after(0));
+  if (text.size() > StateDir::max_file_bytes) {
+    saved_ = fail(Errc::too_large, "it is larger than 16 MiB");
+    return;
+  }
+  Secret expected(std::exchange(file_text_, text));
+  queued_change_ = ledger_.changes();
+  writes_.push(write_if_unchanged(node_.state, ledger_file, std::move(expected), Secret(std::move(text))),
+               [this, change = queued_change_](const Result<void>& written) {
+                 if (written) saved_change_ = change;
+                 if (written || written.error().code() != Errc::conflict)
+                   saved_ = written;  // else the next tick merges the file
+               });
+}
+
+Result<void> LedgerSharing::check_saved(std::uint64_t change) const {
+  if (!saved_ || saved_change_ >= change) return saved_;
+  return fail(Errc::unavailable, "the notification is being saved", Value{{"reason", "being_saved"}});
 }
 
 void LedgerSharing::push(const std::string& id, NodeDone done) {

@@ -81,8 +81,11 @@ Result<void> Notifier::report(const FailedWork& work) {
   for (const auto& [name, to] : table_.snapshot().receivers)
     if (to.wants_failures)
       NotifyOutbox{ledger_, name}.add(work.id, "failed", work.text, work.details, node_.clock.wall());
-  if (ledger_.changes() != before) sharing_.flush();
-  return sharing_.saved();
+  if (ledger_.changes() != before) {
+    reported_change_ = ledger_.changes();
+    sharing_.flush();
+  }
+  return sharing_.check_saved(reported_change_);
 }
 
 std::set<std::string> Notifier::muted_by(const std::vector<NotifyMute>& mutes) const {
@@ -152,10 +155,7 @@ void Notifier::send_next(const std::shared_ptr<Lane>& lane) {
   if (node_.clock.now() < lane->next_at) return;
   const NotifyOutbox outbox{ledger_, lane->to.name};
   const bool is_heartbeat = lane->to.heartbeat > 0s;
-  // The write notices a full disk on an idle coordinator.
-  if (is_heartbeat && !(node_.leadership.is_leader() && node_.audit.writable() &&
-                        node_.state.write(node_.home + "/heartbeat", "\n")))
-    return;
+  if (is_heartbeat && !(node_.leadership.is_leader() && node_.audit.writable())) return;
   const Value message =
       is_heartbeat ? own_message("heartbeat", node_.facts.node_id + " leads the cluster") : outbox.next();
   if (message.is_null()) return ledger_.remove(lane->to.name + "/error");
@@ -165,7 +165,14 @@ void Notifier::send_next(const std::shared_ptr<Lane>& lane) {
       deliver(*lane, message, std::bind_front(&Notifier::conclude, this, lane, message));
   };
   // A successor can repeat the message with the same id only if it has a copy.
-  is_heartbeat ? send() : sharing_.flush(send);
+  if (!is_heartbeat) return sharing_.flush(send);
+  // The write notices a full or stalled disk on an idle coordinator.
+  heartbeat_writes_.push(
+      [&state = node_.state, file = node_.home + "/heartbeat"] { return state.write(file, "\n"); },
+      [lane, send](const Result<void>& written) {
+        if (written) return send();
+        lane->next_at = {};
+      });
 }
 
 void Notifier::conclude(const std::shared_ptr<Lane>& lane, const Value& message,

@@ -64,6 +64,8 @@ class Notifier final : public Feature {
   CoordinatorTable<NotifyTable> table_;
   mutable NotifyLedger ledger_{node_.clock};
   LedgerSharing sharing_{node_, ledger_};
+  std::uint64_t reported_change_ = 0;  // of the ledger, by the last new failure
+  WriteQueue heartbeat_writes_{&node_.loop};
   std::map<std::string, std::shared_ptr<Lane>> lanes_;
   std::map<std::string, FailedWork> held_;  // while the table is unreadable, since rollouts report only once
   std::map<std::string, std::vector<std::string>> last_hubs_;  // of the machines that dial out

@@ -8,6 +8,7 @@
 
 #include "audit/audit_files.hpp"
 #include "audit/audit_reader.hpp"
+#include "base/disk_wait.hpp"
 #include "base/file_io.hpp"
 #include "base/pool_job.hpp"
 #include "base/unique_fd.hpp"
@@ -76,6 +77,7 @@ Result<void> append_to_copy(const std::string& path, std::string lines) {
     [[maybe_unused]] const int undone = ::ftruncate(file.get(), end);
     return written;
   }
+  const DiskWait wait(path);
   if (::fdatasync(file.get()) != 0) return system_failure(path, "fdatasync");
   return {};
 }

@@ -120,7 +120,8 @@ Result<ResolvedVar> ClusterVars::resolve(const std::string& machine, const std::
   const ClusterMember* const member = view->find(machine);
   VarEntries own;  // without those on trial, since a job cannot be undone
   for (const VarEntry& entry : (*table)->entries)
-    if (member != nullptr && entry.selection.selects({machine, member->labels})) own.push_back(entry);
+    if (member != nullptr && entry.name == name && entry.selection.selects({machine, member->labels}))
+      own.push_back(entry);
   if (is_lost(name, machine, own))
     return fail(Errc::conflict, "the coordinator has lost a change of the variable " + name +
                                     ", as after a restore; set or remove it again");
@@ -240,7 +241,7 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
                                            " does not have this change yet"));
     done(*page);
   });
-  if (table_.snapshot().version != before) record_end();
+  if (table_.snapshot().version != before) record_end(table_.snapshot().changes.back());
   drive();
 }
 

@@ -44,7 +44,7 @@ class ClusterVars {
   void drive();
   void advance(const VarReports& reports);
   [[nodiscard]] VarProgress progress_of(const VarReports& reports, const std::string& id) const;
-  void record_end() const;
+  void record_end(const VarChange& change) const;
 
   NodeContext& node_;
   MachineVars& own_;

@@ -23,7 +23,7 @@ void ClusterVars::drive() {
     rollout_ = {};
     return stalled_.clear();
   }
-  if (node_.is_stopping || std::exchange(is_asking_, true)) return;
+  if (node_.is_stopping || table_.is_writing() || std::exchange(is_asking_, true)) return;
   const std::uint64_t version = table_.snapshot().version;
   std::vector<std::string> others;
   for (const VarChange::Machine& machine : change->machines)
@@ -32,7 +32,8 @@ void ClusterVars::drive() {
     ask(others, Value::object(), [this, version, reports = std::move(watched)](VarReports more) mutable {
       is_asking_ = false;
       reports.merge(more);
-      if (version == table_.snapshot().version && !node_.is_stopping) advance(reports);
+      if (version == table_.snapshot().version && !node_.is_stopping && !table_.is_writing())
+        advance(reports);
     });
   });
 }
@@ -73,19 +74,22 @@ void ClusterVars::advance(const VarReports& reports) {
         {fmt::format("var:{}:{}", change.id, change.entries.front().stamp),
          fmt::format("the change of {} by {} {}", change.title(), change.by, first_line(why)),
          {{"kind", "variable"}, {"change_id", change.id}, {"by", change.by}}});
-  const Result<void> saved = table_.commit([&](VarTable& table) {
-    if (table.version == next.version) table = next;  // in local mode, another node may have cancelled it
-    return Result<void>();
+  const auto edit = [&](VarTable& table) -> Result<void> {
+    if (table.version != next.version)
+      return fail(Errc::conflict, "another node of this machine has changed it");
+    table = next;
+    return {};
+  };
+  table_.commit_later(edit, [this, change](const Result<void>& saved) {
+    stalled_ = saved ? "" : "a change of variables waits: " + saved.error().message();
+    if (!saved) return;
+    record_end(change);
+    drive();
   });
-  stalled_ = saved ? "" : "a change of variables waits: " + saved.error().message();
-  if (!saved) return;
-  record_end();
-  drive();
 }
 
-void ClusterVars::record_end() const {
-  if (table_.snapshot().running() != nullptr) return;
-  const VarChange& change = table_.snapshot().changes.back();
+void ClusterVars::record_end(const VarChange& change) const {
+  if (change.phase != VarChange::Phase::ended) return;
   const std::string status = change.describe()["status"].as_string();
   node_.log.info("Vars", "{}: {}{}{}", change.title(), status, change.error.empty() ? "" : "; ",
                  change.error);

@@ -46,9 +46,14 @@ void MachineVars::load() try {
 
 void MachineVars::save() {
   const std::string text = json::dump(stored_vars(settled_));
-  const Result<void> written = text == saved_ ? Result<void>() : node_.state.write(file_, text);
-  save_error_ = written ? "" : "its variables are in use, but cannot be saved: " + written.error().message();
-  if (written) saved_ = text;
+  if (text == saved_ && !writes_.is_busy()) return save_error_.clear();
+  writes_.replace([&state = node_.state, file = file_, text] { return state.write(file, text); },
+                  [this, text](const Result<void>& written) {
+                    save_error_ = written ? ""
+                                          : "its variables are in use, but cannot be saved: " +
+                                                written.error().message();
+                    if (written) saved_ = text;
+                  });
 }
 
 void MachineVars::tick() {
@@ -139,14 +144,21 @@ void MachineVars::report(const Value& request, NodeDone done) {
   using Kind = VarProgress::Kind;
   if (request["version"].is_null())
     return done(report_with({node_.services.is_settled() ? Kind::fine : Kind::busy}));
-  const auto judge = [this, reply = std::make_shared<NodeDone>(std::move(done))] {
+  if (request["version"] == Value(table_version_)) return judge(std::move(done));
+  fetch([this, done = std::move(done)]() mutable { judge(std::move(done)); });
+}
+
+void MachineVars::judge(NodeDone done) {
+  using Kind = VarProgress::Kind;
+  const auto reply = std::make_shared<NodeDone>(std::move(done));
+  writes_.after_writes([this, reply, version = table_version_](const Result<void>& ended) {
     if (!fetch_error_.empty()) return (*reply)(report_with({Kind::busy, fetch_error_}));
+    if (!ended) return (*reply)(report_with({Kind::busy, ended.error().message()}));
     if (!save_error_.empty()) return (*reply)(report_with({Kind::failed, save_error_}));
-    services_.judge([this, reply, version = table_version_](const VarProgress& progress) {
+    services_.judge([this, reply, version](const VarProgress& progress) {
       (*reply)(report_with(version == table_version_ ? progress : VarProgress()));
     });
-  };
-  request["version"] == Value(table_version_) ? judge() : fetch(judge);
+  });
 }
 
 std::vector<FeatureProblem> MachineVars::problems() const {

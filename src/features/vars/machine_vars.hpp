@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "base/write_queue.hpp"
 #include "vars/service_vars.hpp"
 
 namespace p2p {
@@ -35,6 +36,7 @@ class MachineVars {
   void fetch(Job done);
   [[nodiscard]] Result<void> take(const Value& response, const RuleMachine& self);
   void keep_newer(VarEntries& entries, const RuleMachine& self);
+  void judge(NodeDone done);
   void save();
   [[nodiscard]] Value report_with(VarProgress progress) const;
 
@@ -49,6 +51,7 @@ class MachineVars {
   std::int64_t table_version_ = 0;
   Instant fetch_at_{};
   std::vector<Job> waiting_;  // for the running fetch
+  WriteQueue writes_{&node_.loop};
 };
 
 }  // namespace p2p

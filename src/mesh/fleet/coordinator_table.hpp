@@ -26,10 +26,8 @@ class CoordinatorTable {
         file_(state, name + ".json", spec.format, leadership.signer(),
               "the table of " + name_ + " is full; remove those that you no longer need"),
         table_(peers, leadership, log, spec, file_) {
-    const auto apply = [this](std::string_view text) {
-      const Result<bool> accepted = table_.accept(text);
-      return accepted ? Result<void>() : fail(accepted.error());
-    };
+    const auto apply = [this](std::string_view text) { return table_.adopt(text); };
+    file_.writes().use(peers.loop());
     file_.share(leadership.store(), name);
     leadership.store().add(
         name, {[this] { return std::string(file_.document()); }, apply, [this] { return reissue(); }});
@@ -57,11 +55,18 @@ class CoordinatorTable {
 
   void tick() {
     if (!leadership_.signer().may_sign() || !read()) return;
-    if (file_.lacks_signature()) (void)reissue();  // the next tick tries again
+    if (file_.lacks_signature())
+      table_.commit_later(&skip_versions, [](const Result<void>&) {});  // the next tick tries again
     table_.cluster_changed(*peers_.members());
   }
   /// As in ReplicatedTable. A standby copies the table after the next tick.
   [[nodiscard]] Result<void> commit(const Edit& edit) { return table_.commit(edit); }
+  /// For timers, which skip their turn while `is_writing`.
+  void commit_later(const Edit& edit, WriteQueue::Done done) { table_.commit_later(edit, std::move(done)); }
+  void propose_later(const Edit& edit, Replication::Confirmed done) {
+    table_.propose_later(edit, std::move(done));
+  }
+  [[nodiscard]] bool is_writing() { return file_.writes().is_busy(); }
   /// For the changes of users: also waits for the other coordinators. `is_urgent`: one of an earlier release does not
   /// prevent the change, and counts as unreachable.
   void propose(const Edit& edit, Replication::Confirmed done, bool is_urgent = false) {
@@ -79,13 +84,13 @@ class CoordinatorTable {
   }
 
  private:
-  [[nodiscard]] Result<void> reissue() {
+  static Result<void> skip_versions(Table& table) {
     constexpr std::uint64_t versions_to_skip = 1000;  // more than a writer that was cut off has made
-    if (file_.version() == 0) return {};
-    return table_.commit([](Table& table) {
-      table.version += versions_to_skip;
-      return Result<void>();
-    });
+    table.version += versions_to_skip;
+    return {};
+  }
+  [[nodiscard]] Result<void> reissue() {
+    return file_.version() == 0 ? Result<void>() : table_.commit(&skip_versions);
   }
 
   Peers& peers_;

@@ -89,8 +89,16 @@ void Replication::changed(bool is_foreign) {
 
 // ---------------------------------------------------------------- tables of other nodes
 
-Result<bool> Replication::accept(std::string_view document) {
-  Result<bool> accepted = store_.accept(document);
+Result<bool> Replication::accept(std::string_view document) { return note_accepted(store_.accept(document)); }
+
+void Replication::accept_later(std::string_view document, TableStore::Accepted done) {
+  store_.accept_later(document,
+                      [this, alive = alive_, done = std::move(done)](Result<bool> accepted) mutable {
+                        if (*alive) done(note_accepted(std::move(accepted)));
+                      });
+}
+
+Result<bool> Replication::note_accepted(Result<bool> accepted) {
   has_received_ = has_received_ || accepted.has_value();
   if (accepted.value_or(false)) {
     compared_tag_.clear();
@@ -181,12 +189,15 @@ void Replication::fetch(const std::string& node, Peers::TextDone done) {
       spec_.read_route(), {.node = node},
       [this, node, alive = alive_, done = std::move(done)](Result<std::string> document) mutable {
         if (!*alive) return;
-        const Result<bool> accepted = document ? accept(*document) : fail(document.error());
-        if (accepted) return done(std::move(document));
-        log_.warn(spec_.logger,
-                  "cannot update the {} from node {}: {}; this node continues with its own copy",
-                  spec_.format.name, node, accepted.error().message());
-        done(fail(accepted.error()));
+        auto finish = [this, node, document, done = std::move(done)](const Result<bool>& accepted) mutable {
+          if (accepted) return done(std::move(document));
+          log_.warn(spec_.logger,
+                    "cannot update the {} from node {}: {}; this node continues with its own copy",
+                    spec_.format.name, node, accepted.error().message());
+          done(fail(accepted.error()));
+        };
+        if (!document) return finish(fail(document.error()));
+        accept_later(*document, std::move(finish));
       });
 }
 
@@ -275,12 +286,14 @@ void Replication::on_notice(const PeerCall& call, NodeDone reply) {
   auto respond = [this, is_earlier = !hash.is_string() && !document.is_string(),
                   reply = std::move(reply)](const auto& taken) mutable {
     if (!taken) return reply(fail(taken.error()));
-    const std::string error(store_.save_error());
-    if (error.empty()) return reply(own_version());
-    reply(is_earlier ? Result<Value>(fail(Errc::unavailable, error))
-                     : own_version().set("save_error", error));
+    store_.writes().after_writes(
+        [this, is_earlier, own = own_version(), reply = std::move(reply)](const Result<void>& ended) mutable {
+          const std::string error = ended ? std::string(store_.save_error()) : ended.error().message();
+          if (error.empty()) return reply(own);
+          reply(is_earlier ? Result<Value>(fail(Errc::unavailable, error)) : own.set("save_error", error));
+        });
   };
-  if (document.is_string()) return respond(accept(document.as_string()));
+  if (document.is_string()) return accept_later(document.as_string(), std::move(respond));
   if (version.kind() != Value::Kind::integer || version.as_int() < 0)
     return respond(
         Result<void>(fail(Errc::invalid_request,

@@ -112,6 +112,8 @@ class Replication {
   [[nodiscard]] Result<void> check_may_commit() const {
     return leadership_.signer().may_sign() ? leadership_.check_may_write() : Result<void>();
   }
+  /// Takes the result of offering the store a foreign table, and returns it.
+  Result<bool> note_accepted(Result<bool> accepted);
   /// Notifies all other nodes. `done` runs when each has confirmed or failed.
   void confirm(Confirmed done);
   [[nodiscard]] std::vector<std::uint64_t> announced_versions() const;
@@ -122,6 +124,7 @@ class Replication {
   [[nodiscard]] std::string tag_value() const;
   [[nodiscard]] std::uint64_t version_of(const ClusterMember& member) const;
   [[nodiscard]] const ClusterMember* choose_source(const ClusterView& view) const;
+  void accept_later(std::string_view document, TableStore::Accepted done);
   void compare_with_coordinators(const ClusterView& view);
   void pull(const std::string& node, std::uint64_t version, std::string coordinators_tag);
   void fetch(const std::string& node, Peers::TextDone done);
@@ -167,6 +170,24 @@ class ReplicatedTable : public Replication {
   void propose(const typename Store::Edit& edit, Confirmed done) {
     if (auto committed = commit(edit); !committed) return done(fail(std::move(committed.error())));
     confirm(std::move(done));
+  }
+
+  /// As `commit` and `propose`, for timers: the loop does not wait for the disk. See the store's `change_later`.
+  void commit_later(const typename Store::Edit& edit, WriteQueue::Done done) {
+    if (auto allowed = check_may_commit(); !allowed) return done(allowed);
+    typed_store_.change_later(edit, announced_versions(), [this] { changed(false); }, std::move(done));
+  }
+  void propose_later(const typename Store::Edit& edit, Confirmed done) {
+    commit_later(edit, [this, done = std::move(done)](const Result<void>& committed) mutable {
+      if (!committed) return done(fail(committed.error()));
+      confirm(std::move(done));
+    });
+  }
+  /// For ControlStore::Document::apply.
+  [[nodiscard]] Result<void> adopt(std::string_view document) {
+    if (auto accepted = note_accepted(typed_store_.adopt(document)); !accepted) return fail(accepted.error());
+    if (typed_store_.save_error().empty()) return {};
+    return fail(Errc::unavailable, std::string(typed_store_.save_error()));
   }
 
  private:

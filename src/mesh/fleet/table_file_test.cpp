@@ -4,6 +4,8 @@
 
 #include "fleet/fleet_kit_test.hpp"
 #include "state/state_test_kit.hpp"
+#include "testing/manual_clock.hpp"
+#include "testing/manual_executor.hpp"
 
 namespace p2p {
 namespace {
@@ -39,6 +41,35 @@ TEST_F(TableFileTest, nodes_with_one_state_directory_see_each_others_changes) {
   ASSERT_TRUE(one.change(&add_web)) << "without a refresh";
   EXPECT_EQ(one.table().entries.size(), 3U);
   EXPECT_EQ(one.table().version, 3U);
+}
+
+TEST_F(TableFileTest, a_queued_change_takes_effect_once_written_and_a_users_change_continues_from_it) {
+  ManualClock clock;
+  ManualExecutor loop{clock};
+  auto store = open();
+  store.writes().use(loop);
+  std::string outcomes;
+  const auto queue_change = [&] {
+    store.change_later(
+        &add_web, {}, [] {}, [&](const Result<void>& written) { outcomes += written ? '+' : '-'; });
+  };
+  const auto settle = [&] {
+    loop.run_pool();
+    loop.run_ready();
+  };
+  queue_change();
+  EXPECT_EQ(store.table().entries, "");
+  settle();
+  EXPECT_EQ(store.table().entries, "w");
+  queue_change();
+  ASSERT_TRUE(store.change(&add_web));
+  settle();
+  EXPECT_EQ(store.table().entries, "www");
+  queue_change();
+  const test_state::Blocked full(folder_ / "state" / "letters.json");
+  settle();
+  EXPECT_EQ(store.table().entries, "www");
+  EXPECT_EQ(outcomes, "++-");
 }
 
 TEST_F(TableFileTest, a_new_version_is_above_all_that_others_have) {

@@ -9,17 +9,25 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "base/write_queue.hpp"
 
 namespace p2p {
 
 class TableStore {
  public:
+  using Accepted = std::move_only_function<void(Result<bool>)>;
+
+  /// Its writes in the background. The owner gives it a loop.
+  [[nodiscard]] WriteQueue& writes() noexcept { return writes_; }
+
   [[nodiscard]] virtual std::uint64_t version() const = 0;
   /// The signed table, for other nodes.
   [[nodiscard]] virtual std::string_view document() const = 0;
   /// Takes over another node's table; false when it has nothing new. If it is refused because it cannot be written, the
   /// error has the reason "not_stored".
   [[nodiscard]] virtual Result<bool> accept(std::string_view document) = 0;
+  /// The same without waiting for the disk. `done` may run inside the call.
+  virtual void accept_later(std::string_view document, Accepted done) { done(accept(document)); }
   /// Whether the table in `document` is valid and has all changes of that in `other`.
   [[nodiscard]] virtual bool includes(std::string_view document, std::string_view other) const = 0;
 
@@ -36,6 +44,9 @@ class TableStore {
 
  protected:
   ~TableStore() = default;
+
+ private:
+  WriteQueue writes_;
 };
 
 }  // namespace p2p

@@ -7,6 +7,8 @@
 
 #include "access/certificate_files.hpp"
 #include "auth/secret_check.hpp"
+#include "base/disk_wait.hpp"
+#include "base/write_queue.hpp"
 #include "config/gossip_timing.hpp"
 #include "config/written_path.hpp"
 #include "hosting/crash_line.hpp"
@@ -129,8 +131,12 @@ int P2PAdminSystem::run() {
   p.loop.post([&p] { p.write_ready_line(p.live.current().ready_fd); });
   p.start_loops();
   p.watchdog->start();
-  p.loop.run();
+  {
+    const LimitedDiskWaits limited;
+    p.loop.run();
+  }
   p.watchdog->main_loop_ended();
+  (void)WriteQueue::finish_all();  // cannot fail without the limit
   p.access->save();
   p.cluster->stop();
   p.audit_log->stop();

@@ -42,6 +42,7 @@ std::string_view logger_of(std::string_view kind) {
   if (kind == "history") return "History";
   if (kind == "facts") return "Facts";
   if (kind == "network") return "Cluster";
+  if (kind == "stalled_disk") return "Disk";
   return kind == "access" ? "Access" : "";
 }
 

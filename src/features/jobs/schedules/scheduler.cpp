@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/disk_wait.hpp"
 #include "jobs/job_keepers.hpp"
 #include "jobs/job_output_rows.hpp"
 #include "jobs/schedules/cron.hpp"
@@ -27,6 +28,10 @@ bool awaits_pause(const ScheduleTable& table, const std::string& mark) {
 
 bool is_job_of_schedule(const Value& job, const std::string& name) {
   return job["automatic"] == Value(true) && text_in(job["by"]) == "schedule:" + name;
+}
+
+std::string schedule_save_problem(const auto& saved) {
+  return saved ? "" : "the schedules cannot be saved, so nothing starts: " + saved.error().message();
 }
 
 /// Without the zone, the time is shown with the offset of UTC.
@@ -79,6 +84,12 @@ void Scheduler::tick() {
     watches_.clear();
     return stalled_.clear();
   }
+  advance(false);
+}
+
+void Scheduler::advance(bool is_disk_checked) {
+  if (node_.is_stopping || !node_.leadership.is_leader()) return;
+  if (table_.is_writing()) return;
   const Result<Schedules> schedules = list_();
   if (!schedules || !table_.read()) return;
   ScheduleTable next = table_.snapshot();
@@ -86,18 +97,16 @@ void Scheduler::tick() {
   const std::vector<RunKey> claimed = decide(next, *schedules);
   // A writer with a full disk notices it only after the majority has committed, and steps down. If that happened with the
   // claim, the run would be lost.
-  if (!claimed.empty() && node_.leadership.store().is_shared()) {
-    save(ScheduleTable(table_.snapshot()), {});
-    if (!stalled_.empty()) return;
-    ++next.version;
-  }
+  if (!claimed.empty() && node_.leadership.store().is_shared() && !is_disk_checked)
+    return save(ScheduleTable(table_.snapshot()), {}, [this] { advance(true); });
   next == table_.snapshot() ? stalled_.clear() : save(next, claimed);
 }
 
 /// Once this node has caught up with coordinators that have continued, its restore has taken nothing back.
 void Scheduler::forget_restore() {
   const auto forget = [this] {
-    (void)node_.state.write(restore_mark_file, "");  // after a failure, the next tick tries again
+    mark_writes_.replace([&state = node_.state] { return state.write(restore_mark_file, ""); },
+                         [](const Result<void>&) {});  // after a failure, the next tick tries again
   };
   const Leadership& leadership = node_.leadership;
   if (leadership.store().has_majority()) return forget();
@@ -115,7 +124,11 @@ void Scheduler::changed() {
   if (!schedules || !table_.read()) return;
   ScheduleTable next = table_.snapshot();
   adopt(next, *schedules);
-  if (next != table_.snapshot()) save(next, {});
+  if (next == table_.snapshot()) return;
+  stalled_ = schedule_save_problem(table_.commit([&](ScheduleTable& table) {
+    adopt(table, *schedules);
+    return Result<void>();
+  }));
 }
 
 /// The claims of a removed schedule stay while there is room, since it may be set again.
@@ -180,26 +193,38 @@ std::vector<Scheduler::RunKey> Scheduler::decide(ScheduleTable& table, const Sch
   return claimed;
 }
 
-void Scheduler::save(const ScheduleTable& next, const std::vector<RunKey>& claimed) {
+void Scheduler::save(const ScheduleTable& next, const std::vector<RunKey>& claimed, Job then) {
   const auto edit = [&](ScheduleTable& table) -> Result<void> {
     if (table.version != next.version)
       return fail(Errc::conflict, "another node of this machine has changed them");
     table = next;
     return {};
   };
-  const auto saved = [this, claimed, alive = std::weak_ptr(alive_)](const auto& result) {
+  auto saved = [this, claimed, then = std::move(then),
+                alive = std::weak_ptr(alive_)](const auto& result) mutable {
     if (alive.expired()) return;
-    stalled_ = result ? "" : "the schedules cannot be saved, so nothing starts: " + result.error().message();
+    stalled_ = schedule_save_problem(result);
     for (const RunKey& key : claimed) result ? start(key) : void(watches_.erase(key));
+    if (result) then();
   };
   for (const RunKey& key : claimed) watches_[key] = {.seen = node_.clock.now(), .is_submitting = true};
   const bool tells_standby = !claimed.empty() && !node_.leadership.store().is_shared();
-  tells_standby ? table_.propose(edit, saved, /*is_urgent=*/true) : saved(table_.commit(edit));
+  if (tells_standby) return table_.propose_later(edit, std::move(saved));
+  table_.commit_later(edit, std::move(saved));
 }
 
 // ---------------------------------------------------------------- runs
 
 void Scheduler::start(const RunKey& key) {
+  const Schedules schedules = list_().value_or(Schedules());
+  const auto watch = watches_.find(key);
+  const bool was_held_up =
+      watch != watches_.end() && node_.clock.now() - watch->second.seen > 2 * disk_stall_limit;
+  if (was_held_up && schedules.contains(key.first) &&
+      std::chrono::seconds(now() - key.second) > schedules.at(key.first).late) {
+    watch->second = {.seen = node_.clock.now(), .error = "the coordinator could not save its start in time"};
+    return;
+  }
   node_.jobs->run_runbook(
       key.first, "schedule:" + key.first, {},
       [this, key, alive = std::weak_ptr(alive_)](const Result<Value>& job) {

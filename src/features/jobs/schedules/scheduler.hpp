@@ -56,7 +56,8 @@ class Scheduler {
   void forget_restore();
   void adopt(ScheduleTable& table, const Schedules& schedules) const;
   [[nodiscard]] std::vector<RunKey> decide(ScheduleTable& table, const Schedules& schedules);
-  void save(const ScheduleTable& next, const std::vector<RunKey>& claimed);
+  void advance(bool is_disk_checked);
+  void save(const ScheduleTable& next, const std::vector<RunKey>& claimed, Job then = [] {});
   void start(const RunKey& key);
   [[nodiscard]] bool follow(const std::string& name, const ScheduleState& state, ScheduledRun& run);
   void ask_for_job(const RunKey& key, const std::string& job);
@@ -68,6 +69,7 @@ class Scheduler {
   CoordinatorTable<ScheduleTable> table_;
   std::string stalled_;  // why the last change was not saved
   std::map<RunKey, Watch> watches_;
+  WriteQueue mark_writes_{&node_.loop};
   const Instant started_ = node_.clock.now();
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -17,6 +17,7 @@
 #include "node/impl/parts.hpp"
 #include "node/problem_metrics.hpp"
 #include "node/reachability_feature.hpp"
+#include "node/stall_feature.hpp"
 #include "node/system_settings.hpp"
 #include "notify/notify_feature.hpp"
 #include "records/records.hpp"
@@ -76,6 +77,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
                                                                 events,
                                                                 notify,
                                                                 install_boot_warning,
+                                                                install_stall_report,
                                                                 install_problem_metrics};
   for (const auto& install : all) {
     Installed feature = install(*context);

@@ -1,5 +1,6 @@
 #include "auth/bearer.hpp"
 #include "base/json.hpp"
+#include "base/write_queue.hpp"
 #include "fleet/routed_broadcast.hpp"
 #include "net/http_head.hpp"
 #include "node/impl/parts.hpp"
@@ -238,10 +239,16 @@ PeerHealth P2PAdminSystem::Parts::peer_health(const ClusterView& view, std::stri
 void P2PAdminSystem::Parts::load_deployed_names() {
   const std::string file = node_folder(listen.port) + "/service-names.json";
   const Result<Secret> saved = state->read(file);
-  deployed.emplace(saved ? saved->reveal() : std::string_view(), [this, file](const std::string& text) {
-    if (const auto written = state->write(file, text); !written)
-      log.warn("Cluster", "service-names.json: the names of deployed services could not be saved: {}",
-               written.error().message());
+  const auto writes = std::make_shared<WriteQueue>(&loop);
+  deployed.emplace(saved ? saved->reveal() : std::string_view(), [this, file,
+                                                                  writes](const std::string& text) {
+    writes->replace([this, file, text] { return state->write(file, text); },
+                    [this](const Result<void>& written) {
+                      if (!written)
+                        log.warn("Cluster",
+                                 "service-names.json: the names of deployed services could not be saved: {}",
+                                 written.error().message());
+                    });
   });
 }
 
