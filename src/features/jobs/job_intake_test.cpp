@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 class MemoryStore final : public ControlStore {
  public:
-  [[nodiscard]] std::string_view group() const override { return "three"; }
+  [[nodiscard]] std::string_view group() const override { return name_of_group; }
   [[nodiscard]] bool has_majority() const override { return is_up; }
   [[nodiscard]] const StoredDocuments& documents() const override { return records_; }
   void replace(const std::string& name, std::optional<std::string> text, Confirmed done) override {
@@ -30,6 +30,7 @@ class MemoryStore final : public ControlStore {
   }
 
   bool is_up = true;
+  std::string name_of_group = "three";
 
  private:
   StoredDocuments records_;
@@ -225,6 +226,82 @@ TEST(WaitingJob, is_shared_before_it_is_acknowledged_or_as_soon_as_there_is_a_ma
   keeper.pass(2s);
   EXPECT_EQ(store.documents().size(), 2U);
   EXPECT_EQ(keeper.row()["status"], Value("waiting"));
+}
+
+/// A shared job for web-1 and then web-2, whose coordinator has lost its majority while it starts the first.
+struct CutOffJob : testing::Test {
+  CutOffJob() {
+    JobSpec spec = trim_disks;
+    spec.select = selection_of({"web-1", "web-2"});
+    spec.batch = Amount{1};
+    spec.max_failures = Amount{0};
+    id = text_in(keeper.submit(spec).value()["job_id"]);
+    store.is_up = false;
+  }
+  std::string logged_rows() const {
+    return std::string(keeper.state->read("jobs/" + id + ".0.rows").value().reveal());
+  }
+  void expect_no_outcome() {
+    keeper.pass(2s);
+    const Value job = keeper.jobs->find(id);
+    EXPECT_EQ(job["status"], Value("running"));
+    EXPECT_EQ(job["failed_count"], Value(0));
+    for (const Value& row : job["nodes"].as_array()) EXPECT_EQ(row["outcome"], Value());
+    EXPECT_EQ(keeper.jobs->list({}, "web-2").at(0)["nodes"][0]["outcome"], Value());
+    EXPECT_FALSE(logged_rows().contains("not_run"));
+    EXPECT_THAT(keeper.reported, testing::IsEmpty());
+  }
+
+  MemoryStore store;
+  TestKeeper keeper{"node-1", &store};
+  std::string id;
+};
+
+TEST_F(CutOffJob, reports_no_outcome_after_a_restart_for_a_machine_that_its_successor_then_starts) {
+  keeper.restart();
+  keeper.pass();
+  keeper.respond(fail(Errc::not_found, "the start has not arrived"));
+  ASSERT_EQ(keeper.jobs->record_of(id)->nodes[1].outcome(), "not_run");
+  expect_no_outcome();
+  store.is_up = true;
+  TestKeeper successor("node-2", &store);
+  successor.pass(4s);
+  successor.respond(Value{{"ended", Value{{"status", "done"}}}});
+  EXPECT_THAT(successor.cluster.remote.nodes(), testing::HasSubstr("web-2"));
+  keeper.pass(3s);
+  EXPECT_FALSE(keeper.jobs->has(id));
+  EXPECT_THAT(keeper.reported, testing::IsEmpty());
+}
+
+TEST_F(CutOffJob, reports_not_run_when_a_majority_knows_it) {
+  keeper.respond(fail(Errc::forbidden, "no"));
+  expect_no_outcome();
+  keeper.restart();
+  expect_no_outcome();
+  store.is_up = true;
+  keeper.pass(2s);
+  EXPECT_EQ(keeper.jobs->find(id)["status"], Value("failed"));
+  EXPECT_EQ(keeper.row()["outcome"], Value("not_run"));
+  EXPECT_TRUE(logged_rows().contains("not_run"));
+}
+
+TEST_F(CutOffJob, reports_unknown_when_the_store_is_lost) {
+  keeper.respond(fail(Errc::forbidden, "no"));
+  store.name_of_group = "recovered";
+  keeper.pass(2s);
+  EXPECT_EQ(keeper.jobs->find(id)["unknown_count"], Value(2));
+  EXPECT_FALSE(logged_rows().contains("not_run"));
+}
+
+TEST(SharedJob, stores_and_reports_a_refused_start_while_other_machines_run) {
+  MemoryStore store;
+  TestKeeper keeper("node-1", &store);
+  JobSpec spec = trim_disks;
+  spec.select = selection_of({"web-1", "web-2"});
+  const std::string id = text_in(keeper.submit(spec).value()["job_id"]);
+  keeper.respond(fail(Errc::forbidden, "no"));
+  EXPECT_EQ(keeper.jobs->find(id)["nodes"][1]["outcome"], Value("not_run"));
+  EXPECT_EQ(keeper.jobs->shared_documents().at(0)["nodes"][1]["outcome"], Value("not_run"));
 }
 
 TEST(JobRetry, warns_that_a_restored_job_may_have_succeeded_since) {

@@ -49,6 +49,8 @@ JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_p
       revocation_(calls.peers.revocations().watch(job_.by.credential, [this] { on_revoked(); })),
       commands_(job_.nodes.size()),
       is_end_published_(!job_.ended_at.empty() && job_.group.empty()) {
+  for (std::size_t i = 0; i < job_.nodes.size(); ++i)  // the file does not say which ones were shared
+    if (successor_may_differ(job_.nodes[i])) provisional_[i] = Sharing::unsent;
   if (is_end_published_) feed_->end(document(true));
 }
 
@@ -158,6 +160,7 @@ void JobRun::remove_files() {
 
 Value JobRun::document(bool with_nodes) const {
   Value document = job_.to_value(with_nodes);
+  hide_provisional_outcomes(document);
   if (is_running()) document.set("status", "running").set("ended_at", nullptr);
   const bool has_lost_rows = !is_writing_ && log_->end() < job_.log_end;
   document.set("output_complete", log_->begin() == log_->origin() && !has_lost_rows &&
@@ -257,6 +260,11 @@ void JobRun::update(std::size_t index) {
 void JobRun::changed(std::size_t index) {
   update(index);
   needs_save_ = needs_publishing_ = true;
+  if (successor_may_differ(job_.nodes[index])) {
+    provisional_[index] = Sharing::unsent;
+    return;
+  }
+  provisional_.erase(index);
   add_state_row(job_.nodes[index], pending_);
 }
 

@@ -6,6 +6,8 @@
 // for machines continues afterwards.
 //
 // A job that other coordinators could continue also starts a command only after they have the record (job_run_sharing.cpp).
+// An outcome that no machine has reported, such as "not run", is *provisional* until they have it too: readers do not see it,
+// because a successor could still run the command.
 //
 // After the end it still follows the commands of lost nodes, and corrects the record when they return.
 //
@@ -85,7 +87,10 @@ class JobRun final : private RemoteCommandListener {
   /// It counts as running until readers can find all of its output.
   [[nodiscard]] bool is_running() const noexcept { return !is_end_published_; }
   [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
+  [[nodiscard]] bool has_provisional_outcomes() const noexcept { return !provisional_.empty(); }
   [[nodiscard]] Value document(bool with_nodes) const;
+  /// The row of one node in `document`.
+  [[nodiscard]] Value shown_row(std::size_t index) const;
   [[nodiscard]] const std::shared_ptr<JobFeed>& feed() const noexcept { return feed_; }
 
  private:
@@ -109,6 +114,8 @@ class JobRun final : private RemoteCommandListener {
     CommandEnd end;
     Instant deadline;
   };
+
+  enum class Sharing { unsent, sent };
 
   void on_revoked();
   void fail_nodes_without_env();
@@ -159,6 +166,9 @@ class JobRun final : private RemoteCommandListener {
   // job_run_sharing.cpp
   void share();
   void on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool is_last);
+  [[nodiscard]] bool successor_may_differ(const JobNode& node) const;
+  void show_shared_outcomes();
+  void hide_provisional_outcomes(Value& document) const;
   void join_group();
   void leave_group();
   void give_up_unstarted(const std::vector<std::size_t>& starts);
@@ -197,6 +207,7 @@ class JobRun final : private RemoteCommandListener {
   std::vector<std::size_t> releasable_;  // the same, saved here but perhaps not at the other coordinators
   std::vector<std::size_t>
       unshared_;  // marked as running and saved, but the other coordinators do not know yet
+  std::map<std::size_t, Sharing> provisional_;
   std::map<std::size_t, Recall> recalls_;
   std::map<std::size_t, Hold> holds_;
   std::uint64_t hold_count_ = 0;  // after each, the other coordinators must learn which nodes really run

@@ -34,9 +34,10 @@ void JobRun::share() {
   const bool is_stored = known_ == SharedJobs::Known::stored,
              withdraws = is_stored && job_.ended_at.empty() && hooks_.shared->must_withdraw(job_);
   if (is_stored && unshared_.empty() && !has_ended && !withdraws && job_.group == hooks_.shared->group() &&
-      (stop_state() == shared_stop_state_ || !job_.ended_at.empty()))
+      ((stop_state() == shared_stop_state_ && provisional_.empty()) || !job_.ended_at.empty()))
     return;
   is_sharing_ = true;
+  for (auto& [index, sharing] : provisional_) sharing = Sharing::sent;
   if (withdraws) shared_stop_state_ = "withdrawn";  // if that stays unconfirmed, the record is written again
   hooks_.shared->share(job_, text_, progress_, known_, withdraws,
                        [this, alive = std::weak_ptr(alive_), starts = std::exchange(unshared_, {}),
@@ -61,6 +62,7 @@ void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_
   if (outcome == Outcome::stored) {
     known_ = SharedJobs::Known::stored;
     failed_shares_ = 0;
+    show_shared_outcomes();
     send_starts(starts);
     if (is_last) leave_group();
   } else if (known_ == SharedJobs::Known::never_sent && outcome != Outcome::unconfirmed) {
@@ -88,6 +90,48 @@ void JobRun::on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_
   share();
 }
 
+/// Machines that were off when the job was planned are left out in every copy of it.
+bool JobRun::successor_may_differ(const JobNode& node) const {
+  const bool may_be_stored = !job_.group.empty() && (known_ != SharedJobs::Known::never_sent || is_sharing_);
+  const bool is_planned = node.certainty == Certainty::was_off && !job_.spec.wait_offline;
+  return may_be_stored && node.has_ended() && node.certainty != Certainty::ran && !is_planned;
+}
+
+void JobRun::show_shared_outcomes() {
+  for (const auto& [index, sharing] : std::exchange(provisional_, {})) {
+    if (sharing == Sharing::sent || job_.group.empty())
+      add_state_row(job_.nodes[index], pending_);
+    else
+      provisional_[index] = sharing;
+  }
+}
+
+Value JobRun::shown_row(std::size_t index) const {
+  if (!provisional_.contains(index)) return job_.nodes[index].to_value();
+  JobNode node = job_.nodes[index];
+  node.status = node.outcome() == "not_run" ? JobNodeStatus::waiting : JobNodeStatus::running;
+  node.certainty = Certainty::ran;
+  node.return_code.reset();
+  node.error.clear();
+  node.call = Value();
+  node.waits_for = "a majority of the coordinators has not confirmed its outcome";
+  return node.to_value();
+}
+
+void JobRun::hide_provisional_outcomes(Value& document) const {
+  std::int64_t failed = 0, unknown = 0;
+  for (const auto& [index, sharing] : provisional_) {
+    if (job_.nodes[index].has_failed()) ++failed;
+    if (job_.nodes[index].outcome() == "unknown") ++unknown;
+  }
+  for (auto& [member, value] : document.make_object()) {
+    if (member == "failed_count") value = value.as_int() - failed;
+    if (member == "unknown_count") value = value.as_int() - unknown;
+    if (member != "nodes") continue;
+    for (const auto& [index, sharing] : provisional_) value.make_array()[index] = shown_row(index);
+  }
+}
+
 /// For a job that began without a majority, or before the cluster had three coordinators.
 void JobRun::join_group() {
   if (!job_.group.empty() || hooks_.shared == nullptr || is_writing_ || !write_error_.empty() ||
@@ -104,18 +148,19 @@ void JobRun::join_group() {
 
 void JobRun::leave_group() {
   job_.group.clear();
+  show_shared_outcomes();
   needs_save_ = true;
   release_ended();
   send_starts(std::exchange(unshared_, {}));
 }
 
-/// Also those that were skipped: the other coordinators have not learnt of that.
+/// Also those that were left out without the knowledge of the other coordinators.
 void JobRun::give_up_unstarted(const std::vector<std::size_t>& starts) {
   std::set<std::size_t> marked(starts.begin(), starts.end());
   for (const std::size_t index : std::exchange(unshared_, {})) marked.insert(index);
   for (std::size_t i = 0; i < job_.nodes.size(); ++i) {
     JobNode& node = job_.nodes[i];
-    const bool is_skipped = node.certainty == Certainty::not_run && node.error.empty();
+    const bool is_skipped = node.outcome() == "not_run" && provisional_.contains(i);
     if (node.status != JobNodeStatus::waiting && !marked.contains(i) && !is_skipped) continue;
     JobRecord::give_up(
         node,
@@ -124,10 +169,11 @@ void JobRun::give_up_unstarted(const std::vector<std::size_t>& starts) {
   }
 }
 
-/// "Not run" holds only once no other coordinator can run the command.
+/// Unless the machines themselves have reported all outcomes, the end holds only once no other coordinator can continue the job.
 bool JobRun::is_end_settled() const {
+  const auto is_open = [this](const JobNode& node) { return successor_may_differ(node); };
   return std::ranges::all_of(recalls_, [](const auto& each) { return each.second.is_over; }) &&
-         (job_.group.empty() || std::ranges::count(job_.nodes, Certainty::not_run, &JobNode::certainty) == 0);
+         std::ranges::none_of(job_.nodes, is_open);
 }
 
 // ---------------------------------------------------------------- the job of another coordinator
@@ -135,6 +181,7 @@ bool JobRun::is_end_settled() const {
 void JobRun::take_over(const std::string& from, bool is_recent) {
   const auto age = std::chrono::ceil<std::chrono::milliseconds>(
       calls_.loop.clock().wall() - WallTime(std::chrono::seconds(job_.started_seconds)));
+  provisional_.clear();  // they come from the store
   shared_stop_state_ = stop_state();
   is_cancel_shared_ = job_.is_cancelled;
   add_notice_row(job_.node_id,

@@ -147,7 +147,8 @@ void Jobs::tick() {
 }
 
 bool Jobs::awaits_report(const JobRun& run) const {
-  return parts_.report_failure && (!run.is_running() || run.progress().only_awaits_machines()) &&
+  return parts_.report_failure && !run.has_provisional_outcomes() &&
+         (!run.is_running() || run.progress().only_awaits_machines()) &&
          run.progress().unsuccessful_count() != run.job().reported_count && has_unreported_failure(run.job());
 }
 
@@ -431,8 +432,8 @@ std::vector<Value> Jobs::list(const Caller& caller, const std::string& node) con
     if (!caller.rules.empty() && !is_same_user(caller, job.by.subject, job.by.user_id)) continue;
     if (node.empty())
       all.push_back(run.document(false));
-    else if (const auto row = std::ranges::find(job.nodes, node, &JobNode::id); row != job.nodes.end())
-      all.push_back(run.document(false).set("nodes", Value::array({row->to_value()})));
+    else if (const auto index = run.progress().find(node))
+      all.push_back(run.document(false).set("nodes", Value::array({run.shown_row(*index)})));
   }
   return all;
 }

@@ -270,7 +270,8 @@ bool Scheduler::follow(const std::string& name, const ScheduleState& state, Sche
     watch.seen = node_.clock.now();
     return true;
   };
-  if (const JobRecord* const own = jobs_.record_of(run.job)) return take(own->to_value(false));
+  if (const JobRecord* const own = jobs_.record_of(run.job))  // its end may still be provisional
+    return take(own->ended_at.empty() ? own->to_value(false) : jobs_.find(run.job));
   if (node_.clock.now() >= watch.ask_at) {
     watch.ask_at = Instant::max();
     ask_for_job({name, run.due}, run.job);
