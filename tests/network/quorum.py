@@ -1,5 +1,6 @@
 """Clusters with three or more coordinators and their real etcd. P2P_LONG_TESTS=1 runs the tests of them at full size."""
 
+import collections
 import contextlib
 import http.client
 import json
@@ -9,6 +10,7 @@ import re
 import shutil
 import signal
 import ssl
+import time
 import unittest
 
 from cryptography import x509
@@ -63,18 +65,53 @@ def frozen(machine):
             os.kill(pid, signal.SIGCONT)
 
 
+class JoinAttempts:
+    """Counts and bounds the joins that one test repeats after a 503, so that repeating hides no unstable cluster."""
+
+    MAX_REPEATS = 8  # of one join, a second apart; an election takes less
+
+    def __init__(self):
+        self.refusals = {}  # by name and token: the detail of each 503
+        self.repeated = []
+
+    def before(self, join):
+        if refusals := self.refusals.setdefault(join, []):
+            self.repeated.append(refusals[-1])
+            assert len(refusals) <= self.MAX_REPEATS, f"{join[0]} got 503 too often: {refusals}"
+            assert len(self.repeated) <= 2 * self.MAX_REPEATS + len(self.refusals) // 100, self.summary()
+            time.sleep(1)
+
+    def after(self, join, response):
+        if response.status == 503:
+            self.refusals[join].append(response.json["detail"])
+
+    def summary(self):
+        return f"{len(self.refusals)} joins, {len(self.repeated)} repeats after a 503: {dict(collections.Counter(self.repeated))}"
+
+    def finish(self):
+        if self.refusals:
+            print(f"\n{self.summary()}")
+        self.refusals, self.repeated = {}, []
+
+
+JOINS = JoinAttempts()
+
+
 def join_as(name, token, source, coordinator):
     """Sends the request of a joining machine from `source`. Returns the response, or None when there is none."""
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     _, token_id, secret, _ = token.split(".")
+    JOINS.before((name, token_id))
     with network_of(source), contextlib.closing(http.client.HTTPSConnection(coordinator.address, 8001, timeout=15,
                                                                             context=context)) as to:
         try:
-            return exchange(to, "POST", "/auth/join",
-                            {"token_id": token_id, "secret": secret, "node_id": name, "certificate_request": SIGNING_REQUEST})
+            response = exchange(to, "POST", "/auth/join",
+                                {"token_id": token_id, "secret": secret, "node_id": name, "certificate_request": SIGNING_REQUEST})
         except (OSError, http.client.HTTPException):
             return None
+    JOINS.after((name, token_id), response)
+    return response
 
 
 def greeter_on(machine, word):
@@ -91,6 +128,7 @@ class QuorumCase(NetworkCase):
         self.hubs, self.workers = [self.net[name] for name in HUBS], [self.net[name] for name in workers]
         self.hub, self.hub2, self.hub3 = self.hubs
         self.laptop = self.net["laptop"]
+        self.addCleanup(JOINS.finish)
 
     def start_three(self, *workers, spare=()):
         self.start_single(*workers, spare=spare)
@@ -104,11 +142,10 @@ class QuorumCase(NetworkCase):
                       through.run("token", "join", "--coordinator", "-q").strip())
 
     def join_status(self, name, token, coordinator):
-        """Like a machine that joins, repeats a request that got 503, for example while the coordinators elect a writer."""
-        def final_status():
-            status = join_as(name, token, self.laptop, coordinator).status
-            return status != 503 and status
-        return until(final_status, self.logs)
+        """Like a machine that joins, repeats a request that got 503, as often as JoinAttempts allows."""
+        while (status := join_as(name, token, self.laptop, coordinator).status) == 503:
+            pass
+        return status
 
     def log_in(self):
         self.laptop.run("login", self.hub.at, "--claim", claim_of(self.hub.run("user", "add", "ann", "--role", "admin")))
