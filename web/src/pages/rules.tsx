@@ -22,12 +22,14 @@ const t = texts({
     title: 'Rules', about: 'A rule lets a user do one thing on some machines, in addition to what the user’s role allows.', none: 'There are no rules.', user: 'User', action: 'Action', account: 'Account', ports: 'Ports',
     selects: 'Selects', machines: 'Machines now', warnings: 'Warnings', nodes: 'Nodes', labels: 'Labels', unit: 'Unit', call: 'Method', deploy: 'Service', runbook: 'Runbook', add: 'Add rule', remove: 'Remove', removeTitle: 'Remove rule',
     addEffect: 'Allows {user} the action {action} on every machine that the rule selects, now or later.', removeEffect: 'This rule will no longer allow {user} the action {action}.', nowhere: 'The rule selects no machine at present.',
+    slow: 'These nodes have not confirmed the change, and get it as soon as they respond:',
     exists: 'This rule exists already, and now has the expiry shown above.', expires: 'Expires', ttl: 'Expires after', never: 'never', unreachable: 'These nodes could not be reached, and will be updated when they return:',
   },
   ru: {
     title: 'Правила', about: 'Правило разрешает пользователю одно действие на некоторых машинах в дополнение к его роли.', none: 'Правил нет.', user: 'Пользователь', action: 'Действие', account: 'Учётная запись', ports: 'Порты',
     selects: 'Выбор', machines: 'Машины сейчас', warnings: 'Предупреждения', nodes: 'Узлы', labels: 'Метки', unit: 'Юнит', call: 'Метод', deploy: 'Сервис', runbook: 'Сценарий', add: 'Добавить правило', remove: 'Удалить', removeTitle: 'Удалить правило',
     addEffect: 'Разрешает пользователю {user} действие {action} на всех машинах, которые правило выбирает сейчас или выберет позже.', removeEffect: 'Это правило больше не будет разрешать пользователю {user} действие {action}.', nowhere: 'Сейчас правило не выбирает ни одной машины.',
+    slow: 'Эти узлы не подтвердили изменение и получат его, как только ответят:',
     exists: 'Такое правило уже есть; его нынешний срок указан выше.', expires: 'Истекает', ttl: 'Срок действия', never: 'никогда', unreachable: 'Эти узлы недоступны и получат изменение, когда вернутся:',
   },
 });
@@ -41,6 +43,7 @@ const expiryOf = ({ expires }: Rule) => (expires ? dateAndTime(expires) : t('nev
 interface Change {
   added?: boolean;
   unreachable?: string[];
+  slow?: string[];
 }
 
 export function Rules({ users }: { users: User[] }) {
@@ -70,7 +73,7 @@ export function Rules({ users }: { users: User[] }) {
       {list.data && <Table label={t('title')} rows={list.data.rules} columns={columns} id={(rule) => rule.id} file="rules" empty={<p>{t('none')}</p>} />}
       <RuleForm users={users} changed={changed} />
       {change.added === false && <p class="note" role="status">{t('exists')}</p>}
-      {change.unreachable?.length ? <p class="note warn" role="status">{t('unreachable')} <Names of={change.unreachable} /></p> : null}
+      {change.unreachable?.length ? <p class="note warn" role="status">{t(change.slow ? 'slow' : 'unreachable')} <Names of={change.unreachable} /></p> : null}
     </section>
   );
 }

@@ -26,6 +26,7 @@ const t = texts({
     tokenEffect: 'All nodes will reject the token {name}. Actions that were already taken with it are not undone.', userEffect: 'All nodes will reject every existing token of {name}. The user can log in again.',
     machineEffect: 'The certificate of {name} will be revoked, its connections will be closed, and the other nodes will rotate their keys. The machine will need a new join token to return.',
     joinEffect: 'The token {name} can no longer be used. Machines and users that have already used it keep their access.', done: '{name} was revoked.', late: '{name} was revoked. These nodes are unreachable and will be updated when they return: {nodes}',
+    slow: '{name} was revoked. These nodes have not confirmed the change, and get it as soon as they respond: {nodes}',
   },
   ru: {
     issue: 'Выдать токен', subject: 'Кому', role: 'Роль', life: 'Срок', longest: 'наибольший', scopes: 'Области', scopesHint: 'пусто — всё, что может роль', go: 'Выдать',
@@ -36,6 +37,7 @@ const t = texts({
     tokenEffect: 'Все узлы перестанут принимать токен {name}. Сделанное с ним останется.', userEffect: 'Все узлы перестанут принимать нынешние токены {name}. Пользователь может войти снова.',
     machineEffect: 'Сертификат {name} будет отозван, соединения закроются, остальные узлы сменят ключи. Машина вернётся только с новым токеном.',
     joinEffect: 'Токен {name} станет недействительным. Машины и пользователи, которые уже им воспользовались, сохранят доступ.', done: '{name}: отозвано.', late: '{name}: отозвано. Эти узлы недоступны и получат изменение, когда вернутся: {nodes}',
+    slow: '{name}: отозвано. Эти узлы не подтвердили изменение и получат его, как только ответят: {nodes}',
   },
 });
 
@@ -175,8 +177,9 @@ function askToRevoke(known: Token[], what: Revoked, name: string, onDone: (text:
     nodes: what === 'machine' ? [name] : [],
     command: `p2p_admin ${command} ${quoted(name)}`,
     run: async (form) => {
-      const { unreachable = [] } = (await (await order(form)).json()) as { unreachable?: string[] };
-      onDone(t(unreachable.length > 0 ? 'late' : 'done', { name, nodes: unreachable.join(', ') }));
+      const { unreachable = [], slow } = (await (await order(form)).json()) as { unreachable?: string[]; slow?: string[] };
+      const partial = slow ? 'slow' : 'late';
+      onDone(t(unreachable.length > 0 ? partial : 'done', { name, nodes: unreachable.join(', ') }));
     },
   });
 }
