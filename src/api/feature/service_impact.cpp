@@ -1,6 +1,7 @@
 #include "feature/service_impact.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,6 +13,9 @@ namespace {
 
 /// Enough for a round trip to a machine that works. A removal is delayed by this much at most.
 constexpr std::chrono::milliseconds longest_urgent_survey{500};
+/// Longer than the claims of a finished change last, and than a new writer needs to learn those of jobs.
+constexpr std::chrono::seconds longest_claim_wait{10};
+constexpr std::chrono::milliseconds claim_pause{500};
 
 bool stops_copies(const ServiceLoss& loss) { return !loss.nodes.empty(); }
 
@@ -36,36 +40,132 @@ Array loss_rows(const ServiceImpact& impact) {
 }
 
 /// A copy that would move counts as lost, because the change is not undone if its replacement fails.
-Result<void> check_stays_available(const ServiceImpact& impact) {
-  const auto takes_last = [](const ServiceLoss& loss) { return stops_copies(loss) && loss.remaining == 0; };
-  if (std::ranges::none_of(impact.losses, takes_last)) return {};
-  return fail(
-      Errc::conflict, fmt::format("{}; nothing was changed", fmt::join(impact.warnings, "; ")),
-      Value{{"reason", "keep_available"},
-            {"service_losses", loss_rows(impact)},
-            {"hint", "first add a copy, or move it with `p2p_admin drain NODE`; or omit --keep-available"}});
+bool takes_last_copy(const ServiceLoss& loss) { return stops_copies(loss) && loss.remaining == 0; }
+
+Result<void> check_stays_available(const ServiceImpact& impact, const Clearance& clearance) {
+  const auto refusal = [&](const std::string& why, const char* hint) {
+    return fail(Errc::conflict, why + "; nothing was changed",
+                Value{{"reason", "keep_available"}, {"service_losses", loss_rows(impact)}, {"hint", hint}});
+  };
+  if (std::ranges::any_of(impact.losses, &takes_last_copy))
+    return refusal(fmt::to_string(fmt::join(impact.warnings, "; ")),
+                   "first add a copy, or move it with `p2p_admin drain NODE`; or omit --keep-available");
+  if (clearance.verdict != Clearance::Verdict::granted)
+    return refusal(clearance.obstacle, "try again later, or omit --keep-available");
+  return {};
 }
 
-struct Assessment {
-  const NodeContext& node;
-  ImpactQuestion question;
-  NodeDone done;  // null once it is concluded
-  std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed;
+/// The writer also knows the copies that other work is about to stop.
+ServiceImpact impact_of(Availability known, const Disruption& change, const Clearance& clearance) {
+  for (ServiceCopies& service : known.services)
+    for (KnownCopy& copy : service.copies)
+      if (copy.serves() && clearance.last_copies.contains(service.service))
+        copy.state = KnownCopy::State::starting;
+  ServiceImpact impact{losses_of(known, change), availability_warnings(known, change)};
+  for (const std::string& warning : clearance.warnings)
+    if (std::ranges::count(impact.warnings, warning) == 0) impact.warnings.push_back(warning);
+  return impact;
+}
 
-  void conclude(const Availability& now) {
-    NodeDone respond = std::exchange(done, nullptr);
+/// One change: surveys the copies, claims those that it stops, and repeats the claims while it is being made.
+class Assessment : public std::enable_shared_from_this<Assessment> {
+ public:
+  using Proceed = std::move_only_function<void(const ServiceImpact&, NodeDone)>;
+
+  Assessment(const NodeContext& node, ImpactQuestion question, NodeDone done, Proceed proceed)
+      : node_(node), question_(std::move(question)), done_(std::move(done)), proceed_(std::move(proceed)) {}
+
+  void begin() {
+    Availability placed = with_all_copies_ready(node_.placements->availability(began_));
+    if (!may_stop_copies(placed, question_.change)) {
+      known_ = std::move(placed);
+      return conclude();
+    }
+    if (is_hurried()) after(longest_urgent_survey, &Assessment::conclude_early);
+    node_.placements->survey([self = shared_from_this()](const Availability& now) { self->on_survey(now); });
+  }
+
+ private:
+  [[nodiscard]] bool is_hurried() const { return question_.is_urgent && !question_.options.keeps_available; }
+
+  void after(std::chrono::milliseconds pause, void (Assessment::*step)()) {
+    node_.loop.post_at(node_.clock.now() + pause,
+                       [self = shared_from_this(), step] { std::invoke(step, *self); });
+  }
+
+  /// Also for copies that are not ready, since they may become so.
+  [[nodiscard]] ReservationRequest reservation(bool has_begun) const {
+    ReservationRequest request{.job = "of " + node_.facts.node_id,
+                               .keeps_available = question_.options.keeps_available,
+                               .is_one_batch = true,
+                               .is_change = true};
+    if (question_.options.is_dry_run || question_.is_plan) return request;
+    std::map<std::string, std::vector<std::string>> stopped;  // by node
+    for (const ServiceLoss& loss : losses_of(with_all_copies_ready(known_), question_.change))
+      for (const std::string& id : loss.nodes) stopped[id].push_back(loss.service);
+    for (const auto& [id, services] : stopped)
+      request.claims.push_back({.node = id,
+                                .kind = MachineClaim::Kind::restart,
+                                .has_begun = has_begun,
+                                .insists = is_hurried(),
+                                .services = services});
+    return request;
+  }
+
+  void on_survey(const Availability& now) {
+    if (!done_) return;
+    known_ = now;
+    const bool is_refused = question_.options.keeps_available &&
+                            std::ranges::any_of(losses_of(now, question_.change), &takes_last_copy);
+    if (is_refused || reservation(false).claims.empty()) return conclude();
+    const std::string unanswered =
+        "the copies could not be reserved in time, so other work may stop the remaining ones";
+    clearance_ = {.verdict = Clearance::Verdict::pending, .obstacle = unanswered, .warnings = {unanswered}};
+    after(longest_claim_wait, &Assessment::conclude);
+    claim();
+  }
+
+  void claim() {
+    if (!done_) return;
+    node_.placements->reserve(reservation(false), [self = shared_from_this()](const Clearances& all) {
+      self->clearance_ = std::ranges::max(std::views::values(all), {}, &Clearance::verdict);
+      if (self->clearance_.verdict != Clearance::Verdict::pending) return self->conclude();
+      self->after(claim_pause, &Assessment::claim);
+    });
+  }
+
+  void repeat_claims() {
+    if (changing_.expired()) return;
+    if (const ReservationRequest request = reservation(true); !request.claims.empty())
+      node_.placements->reserve(request, [self = shared_from_this()](const Clearances&) {
+        self->after(claim_pause, &Assessment::repeat_claims);
+      });
+  }
+
+  void conclude_early() {
+    if (!done_) return;
+    known_ = node_.placements->availability(began_);
+    conclude();
+  }
+
+  void conclude() {
+    NodeDone respond = std::exchange(done_, nullptr);
     if (!respond) return;
-    const ImpactOptions& options = question.options;
-    if (node.peers.revocations().is_revoked(*options.by))
+    const ImpactOptions& options = question_.options;
+    if (node_.peers.revocations().is_revoked(*options.by))
       return respond(fail(Errc::unauthenticated, "revoked"));
-    ServiceImpact impact{losses_of(now, question.change), availability_warnings(now, question.change)};
-    if (auto kept = check_stays_available(impact); !kept && options.keeps_available)
+    ServiceImpact impact = impact_of(known_, question_.change, clearance_);
+    if (auto kept = check_stays_available(impact, clearance_); !kept && options.keeps_available)
       return respond(fail(kept.error()));
-    if (!question.remark.empty())
-      for (const ServiceLoss& loss : losses_of(with_all_copies_ready(now), question.change))
-        impact.warnings.push_back(loss.service + ": " + question.remark);
-    proceed(impact, [impact, is_dry_run = options.is_dry_run,
-                     respond = std::move(respond)](Result<Value> result) mutable {
+    if (!question_.remark.empty())
+      for (const ServiceLoss& loss : losses_of(with_all_copies_ready(known_), question_.change))
+        impact.warnings.push_back(loss.service + ": " + question_.remark);
+    auto changing = std::make_shared<int>();
+    changing_ = changing;
+    repeat_claims();
+    proceed_(impact, [impact, is_dry_run = options.is_dry_run, changing = std::move(changing),
+                      respond = std::move(respond)](Result<Value> result) mutable {
+      changing.reset();
       if (!result) return respond(std::move(result));
       if (is_dry_run) result->set("dry_run", true);
       if (!impact.losses.empty()) result->set("service_losses", loss_rows(impact));
@@ -74,6 +174,15 @@ struct Assessment {
       respond(std::move(result));
     });
   }
+
+  const NodeContext& node_;
+  const ImpactQuestion question_;
+  const Instant began_ = node_.clock.now();
+  NodeDone done_;  // null once it is concluded
+  Proceed proceed_;
+  Availability known_;
+  Clearance clearance_;
+  std::weak_ptr<const void> changing_;  // until `proceed_` has responded
 };
 
 }  // namespace
@@ -97,17 +206,7 @@ std::optional<ImpactOptions> ImpactOptions::read(ApiContext& api, const Request&
 
 void assess_impact(const NodeContext& node, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed) {
-  const auto assessment = std::make_shared<Assessment>(
-      Assessment{node, std::move(question), std::move(done), std::move(proceed)});
-  const ImpactQuestion& asked = assessment->question;
-  const Instant began = node.clock.now();
-  const Availability placed = with_all_copies_ready(node.placements->availability(began));
-  if (!may_stop_copies(placed, asked.change)) return assessment->conclude(placed);
-  if (asked.is_urgent && !asked.options.keeps_available)
-    node.loop.post_at(began + longest_urgent_survey, [assessment, began] {
-      if (assessment->done) assessment->conclude(assessment->node.placements->availability(began));
-    });
-  node.placements->survey([assessment](const Availability& now) { assessment->conclude(now); });
+  std::make_shared<Assessment>(node, std::move(question), std::move(done), std::move(proceed))->begin();
 }
 
 }  // namespace p2p

@@ -31,12 +31,13 @@ struct ImpactQuestion {
   /// The change revokes access, so it uses what is known about machines that are slow to respond, unless the user has asked
   /// for `keep_available`.
   bool is_urgent = false;
+  bool is_plan = false;  ///< nothing will be changed, as in a dry run
   std::string remark{};  ///< a warning for each service that has a copy, ready or not, among the stopped ones
 };
 
 /// Runs `proceed`, also for a dry run, and adds `service_losses`, `warnings` and `dry_run` to its result. With
 /// `keep_available`, a change that leaves no ready copy alone is a conflict instead. If the change stops no copy, no machine
-/// is asked, and `proceed` runs inside this call.
+/// is asked, and `proceed` runs inside this call. Otherwise the writer reserves the copies until `proceed` has responded.
 void assess_impact(const NodeContext& node, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed);
 

@@ -38,7 +38,8 @@ void plan_removal(const NodeContext& node, AccessControl* control, ApiContext& a
                                                                  Inventory::max_machines)));
   std::set<std::string> nodes;
   for (const Value& name : names.as_array()) nodes.insert(name.as_string());
-  ImpactQuestion question{.change = {.stopped = nodes}, .options = *options, .is_urgent = true};
+  ImpactQuestion question{
+      .change = {.stopped = nodes}, .options = *options, .is_urgent = true, .is_plan = true};
   Value plan = Value::object(), records = Value::array();
   if (control != nullptr) {  // in local mode, all records stay on this machine
     const AccessTablePtr table = control->table();

@@ -37,13 +37,15 @@ void run_here(NodeContext& node, ServiceAction action, const AuditEvent& event, 
   node.audit.run_recorded(event, run, std::move(done));
 }
 
+Result<void> check_may_command(const NodeContext& node, const std::vector<std::string>& ids) {
+  const auto is_other = [&](const std::string& id) { return id != node.facts.node_id; };
+  return std::ranges::any_of(ids, is_other) ? node.leadership.check_may_order() : Result<void>();
+}
+
 /// Responds with a row for each node, like a broadcast.
 void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& event,
                   std::vector<std::string> nodes, NodeDone respond) {
-  const std::string& self = node.facts.node_id;
-  const bool is_forwarded = std::ranges::any_of(nodes, [&](const std::string& id) { return id != self; });
-  if (auto allowed = node.leadership.check_may_order(); !allowed && is_forwarded)
-    return respond(fail(allowed.error()));
+  if (auto allowed = check_may_command(node, nodes); !allowed) return respond(fail(allowed.error()));
   const Value order{
       {"service", event.object}, {"act", action_name(action)}, {"actor", forwarded_actor(*event.caller)}};
   const auto run = [&node, action, event, order](std::size_t, const std::string& id, NodeDone done) {
@@ -67,6 +69,8 @@ using RunCommand = std::function<void(NodeDone)>;
 
 void disable_service(NodeContext& node, const AuditEvent& event, const std::vector<std::string>& ids,
                      const ImpactOptions& options, const RunCommand& run, const Responder& respond) {
+  if (auto allowed = check_may_command(node, ids); !allowed && !options.is_dry_run)
+    return respond(fail(allowed.error()));
   ImpactQuestion question{
       .change = {.stopped = {ids.begin(), ids.end()}, .service = event.object},
       .options = options,

@@ -70,10 +70,25 @@ void limit_by_authority(Reservations::Authority authority, bool keeps_available,
     clearance.warnings.emplace_back(unreserved);
 }
 
+/// Adds the cost of stopping the service's copies on `nodes` to `clearance`. Returns whether one of them may be serving.
+bool judge_stopped_copies(const ServiceCopies& service, const std::set<std::string>& nodes,
+                          Clearance& clearance) {
+  const std::vector<ServiceLoss> losses = losses_of({{service}}, {.stopped = nodes});
+  if (losses.empty()) return false;
+  if (losses.front().remaining > 0) return true;
+  const bool awaits_report = std::ranges::any_of(service.copies, [&](const KnownCopy& copy) {
+    return copy.state == KnownCopy::State::unheard && !nodes.contains(copy.node);
+  });
+  clearance.last_copies.insert(service.service);
+  hold_back(clearance, awaits_report ? Verdict::pending : Verdict::blocked, losses.front().text());
+  return true;
+}
+
 }  // namespace
 
 void Reservations::expire(Instant now) {
   std::erase_if(entries_, [now](const auto& each) { return each.second.until <= now; });
+  std::erase_if(changing_until_, [now](const auto& each) { return each.second <= now; });
 }
 
 void Reservations::mark(FleetNodes& fleet, Instant now) const {
@@ -232,12 +247,50 @@ std::set<std::string> Reservations::withdraw(const std::string& from, const Rese
   return were_down;
 }
 
+/// The change may fail or be undone, so other work waits for the reports that follow it.
+void Reservations::mark_changing(Availability& copies) const {
+  if (changing_until_.empty()) return;
+  for (ServiceCopies& service : copies.services)
+    for (KnownCopy& copy : service.copies)
+      if (copy.serves() && changing_until_.contains({service.service, copy.node}))
+        copy = {copy.node, KnownCopy::State::unheard, "another command is stopping it"};
+}
+
+/// All claims of a change get the same clearance.
+Clearances Reservations::decide_change(const ReservationRequest& request, Availability copies,
+                                       Authority authority, Instant now) {
+  mark(copies, now);
+  mark_changing(copies);
+  std::map<std::string, std::set<std::string>> stopped;  // by service
+  for (const MachineClaim& claim : request.claims)
+    for (const std::string& service : claim.services) stopped[service].insert(claim.node);
+  Clearance clearance;
+  bool has_loss = false;
+  for (const ServiceCopies& service : copies.services)
+    if (judge_stopped_copies(service, stopped[service.service], clearance)) has_loss = true;
+  if (has_loss && (request.keeps_available || authority == Authority::none))
+    limit_by_authority(authority, request.keeps_available, clearance);
+  const auto cannot_wait = [](const MachineClaim& claim) { return claim.has_begun || claim.insists; };
+  if (std::ranges::any_of(request.claims, cannot_wait) ||
+      (clearance.verdict == Verdict::blocked && !request.keeps_available))
+    clearance.verdict = Verdict::granted;
+  for (const ServiceCopies& service : copies.services)
+    for (const KnownCopy& copy : service.copies)
+      if (clearance.verdict == Verdict::granted && stopped[service.service].contains(copy.node))
+        changing_until_[{service.service, copy.node}] = now + change_claim_time;
+  Clearances all;
+  for (const MachineClaim& claim : request.claims) all[claim.node] = clearance;
+  return all;
+}
+
 Clearances Reservations::decide(const std::string& from, const ReservationRequest& request,
                                 Availability copies, Authority authority, Instant now) {
   expire(now);
+  if (request.is_change) return decide_change(request, std::move(copies), authority, now);
   const std::set<std::string> were_down = withdraw(from, request);
   correct_claimed_copies(request, copies);
   Clearances all = list_services(request, copies);
+  mark_changing(copies);
   for (const MachineClaim& claim : request.claims)
     if (claim.has_begun) record(request, claim, were_down.contains(claim.node), now);
   for (const MachineClaim& claim : request.claims) {

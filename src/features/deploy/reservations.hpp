@@ -16,6 +16,8 @@ class Reservations {
  public:
   /// The first outlasts the takeover of a job. The second ends when reports and gossip show the drain.
   static constexpr std::chrono::seconds job_claim_time{30}, drain_claim_time{10};
+  /// Outlasts the reports from before the change.
+  static constexpr std::chrono::seconds change_claim_time{6};
 
   enum class Authority {
     writer,
@@ -28,7 +30,7 @@ class Reservations {
                                   Availability copies, Authority authority, Instant now);
   /// Sets FleetNode::claim.
   void mark(FleetNodes& fleet, Instant now) const;
-  /// Takes the copies on reserved machines out of those that remain, for commands that make no claims.
+  /// Takes the copies on reserved machines out of those that remain, for plans and changes.
   void mark(Availability& copies, Instant now) const;
 
  private:
@@ -40,6 +42,9 @@ class Reservations {
   };
 
   void expire(Instant now);
+  void mark_changing(Availability& copies) const;
+  [[nodiscard]] Clearances decide_change(const ReservationRequest& request, Availability copies,
+                                         Authority authority, Instant now);
   void record(const ReservationRequest& request, const MachineClaim& claim, bool was_down, Instant now);
   [[nodiscard]] std::set<std::string> withdraw(const std::string& from, const ReservationRequest& request);
   [[nodiscard]] bool is_down(const std::string& node, const Entry& own) const;
@@ -53,7 +58,8 @@ class Reservations {
   [[nodiscard]] Clearance prospect(const ServiceCopies& service, const MachineClaim& claim,
                                    const Entry& own) const;
 
-  std::multimap<std::string, Entry> entries_;  // by node
+  std::multimap<std::string, Entry> entries_;                              // by node
+  std::map<std::pair<std::string, std::string>, Instant> changing_until_;  // by service and node
 };
 
 }  // namespace p2p

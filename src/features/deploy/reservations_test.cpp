@@ -22,6 +22,14 @@ class ReservedMachines : public testing::Test {
   Clearance claim(const std::string& job, const MachineClaim& machine, bool keeps_available = false) {
     return send(machine.node, {job, {machine}, keeps_available}).at(machine.node);
   }
+  Clearance disable(const std::string& node, bool keeps_available = true,
+                    const std::string& service = "shop") {
+    return send(node, {.job = "change",
+                       .claims = {{.node = node, .kind = restart, .services = {service}}},
+                       .keeps_available = keeps_available,
+                       .is_change = true})
+        .at(node);
+  }
   ServiceCopies& shop() { return copies_.services.at(0); }
 
   Availability copies_{{{.service = "shop", .copies = {{"a"}, {"b"}}}}};
@@ -39,6 +47,36 @@ TEST_F(ReservedMachines, the_second_job_or_drain_waits_until_the_first_has_relea
   const Clearance later = claim("two", {"b", restart});
   EXPECT_EQ(later.verdict, granted);
   EXPECT_THAT(later.warnings, testing::IsEmpty());
+}
+
+TEST_F(ReservedMachines, nothing_counts_on_a_copy_that_a_change_is_stopping) {
+  EXPECT_EQ(disable("a").verdict, granted);
+  EXPECT_EQ(disable("b").verdict, pending);
+  EXPECT_EQ(claim("", {"b"}).verdict, pending);
+  EXPECT_EQ(claim("one", {"b", restart}).verdict, pending);
+  shop().copies[0].state = KnownCopy::State::unready;
+  EXPECT_EQ(disable("b").verdict, blocked);
+  const Clearance warned = disable("b", false);
+  EXPECT_EQ(warned.verdict, granted);
+  EXPECT_THAT(warned.last_copies, testing::ElementsAre("shop"));
+}
+
+TEST_F(ReservedMachines, a_change_claims_only_its_services_and_only_for_a_while) {
+  copies_.services.push_back({.service = "mail", .copies = {{"a"}, {"b"}}});
+  disable("a");
+  EXPECT_EQ(disable("b", true, "mail").verdict, granted);
+  now_ += Reservations::change_claim_time;
+  EXPECT_EQ(disable("b").verdict, granted);
+}
+
+TEST_F(ReservedMachines, a_change_is_refused_beside_a_restart_or_without_a_writer_and_then_holds_nothing) {
+  claim("one", {"a", restart});
+  EXPECT_EQ(disable("b").verdict, blocked);
+  send("ctl", {"one"});
+  authority_ = Reservations::Authority::none;
+  EXPECT_EQ(disable("b").verdict, blocked);
+  authority_ = Reservations::Authority::writer;
+  EXPECT_EQ(disable("a").verdict, granted);
 }
 
 TEST_F(ReservedMachines, the_claims_of_a_lost_job_lapse) {

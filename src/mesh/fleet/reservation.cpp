@@ -30,12 +30,14 @@ Value ReservationRequest::to_value() const {
                          {"kind", claim_kinds.at(static_cast<std::size_t>(claim.kind))},
                          {"dependants", Array(claim.dependants.begin(), claim.dependants.end())},
                          {"begun", claim.has_begun},
-                         {"insists", claim.insists}});
+                         {"insists", claim.insists},
+                         {"services", Array(claim.services.begin(), claim.services.end())}});
   return {{"job", job},
           {"claims", std::move(rows)},
           {"keep_available", keeps_available},
           {"one_batch", is_one_batch},
-          {"stopped", has_stopped}};
+          {"stopped", has_stopped},
+          {"change", is_change}};
 }
 
 Result<ReservationRequest> ReservationRequest::read(const Value& value) {
@@ -43,12 +45,13 @@ Result<ReservationRequest> ReservationRequest::read(const Value& value) {
     ReservationRequest request{.job = value["job"].as_string(),
                                .keeps_available = value["keep_available"].as_bool(),
                                .is_one_batch = value["one_batch"].as_bool(),
-                               .has_stopped = value["stopped"].as_bool()};
+                               .has_stopped = value["stopped"].as_bool(),
+                               .is_change = value["change"] == Value(true)};
     for (const Value& row : value["claims"].as_array())
       request.claims.push_back({row["node"].as_string(),
                                 reservation_word<MachineClaim::Kind>(claim_kinds, row["kind"]),
                                 row["dependants"].get<std::vector<std::string>>(), row["begun"].as_bool(),
-                                row["insists"].as_bool()});
+                                row["insists"].as_bool(), row["services"].get<std::vector<std::string>>()});
     return request;
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(Errc::invalid_request, "reservation: " + error.message());
@@ -64,6 +67,7 @@ Value clearances_value(const Clearances& clearances) {
         {node, Value{{"verdict", clearance_verdicts.at(static_cast<std::size_t>(clearance.verdict))},
                      {"obstacle", clearance.obstacle},
                      {"warnings", Array(clearance.warnings.begin(), clearance.warnings.end())},
+                     {"last_copies", Array(clearance.last_copies.begin(), clearance.last_copies.end())},
                      {"services", std::move(services)}}});
   }
   return {{"machines", std::move(machines)}};
@@ -78,6 +82,8 @@ Result<Clearances> read_clearances(const Value& value) {
                               row["obstacle"].as_string(), row["warnings"].get<std::vector<std::string>>()};
       for (const auto& [service, reason] : row["services"].as_object())
         clearance.services[service] = reason.as_string();
+      for (const std::string& service : row["last_copies"].get<std::vector<std::string>>())
+        clearance.last_copies.insert(service);
     }
     return clearances;
   } catch (const Error& error) {

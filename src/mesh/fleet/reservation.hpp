@@ -1,4 +1,4 @@
-// What a job or a drain asks the writer before a machine stops serving, and how long it waits for the permission.
+// What a job, a drain or a change asks the writer before a machine stops serving, and how long it waits for the permission.
 // docs/protocol/reservations.md describes the messages.
 //
 // Pure. Threads: any.
@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,7 +33,8 @@ struct MachineClaim {
   Kind kind = Kind::drain;
   std::vector<std::string> dependants{};  ///< other nodes that go down with it
   bool has_begun = false;
-  bool insists = false;  ///< it has waited long enough
+  bool insists = false;                 ///< it has waited long enough
+  std::vector<std::string> services{};  ///< of a change: those whose copies it stops
 };
 
 /// Replaces all earlier claims of its owner.
@@ -42,6 +44,8 @@ struct ReservationRequest {
   bool keeps_available = false;
   bool is_one_batch = false;  ///< the job's machines do not wait for each other
   bool has_stopped = false;   ///< the job starts no further machines
+  /// A command such as `service disable` claims single copies. It replaces no claims; its own lapse after a few seconds.
+  bool is_change = false;
 
   [[nodiscard]] Value to_value() const;
   [[nodiscard]] static Result<ReservationRequest> read(const Value& value);
@@ -61,6 +65,7 @@ struct Clearance {
   std::vector<std::string> warnings{};
   /// For each service that belongs on the machine, why it is not ready; empty if it is.
   std::map<std::string, std::string> services{};
+  std::set<std::string> last_copies{};  ///< for a change: the services that it leaves no ready copy
 };
 
 using Clearances = std::map<std::string, Clearance>;  ///< by node
