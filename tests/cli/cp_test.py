@@ -232,8 +232,12 @@ class Copying(Fleet):
         self.assertEqual((real / "conf").read_text(), "new")
         self.assertEqual(self.cli("cp", f"{self.node}:{self.here}/", self.there, "--follow-links").code, 2)
 
+    def test_a_dollar_sign_that_begins_no_variable_is_part_of_the_name(self):
+        self.row(self.file, f":{self.there}/print$/")
+        self.assertEqual(tree(self.there), {"print$": None, "print$/app.conf": b"port 80\n"})
+
     def test_a_target_is_not_taken_literally_by_mistake(self):
-        for name in "$USER/", "*/conf/", "$USER/file":
+        for name in "$USER/", "*/conf/", "$USER/file", "${USER}/print$/":
             self.assertIn("--literal", self.row(self.file, f":{self.there}/{name}", code=7)["error"]["detail"])
         self.assertIn("no user", self.row(self.file, ":~nobody-here/", "--dry-run", code=7)["error"]["detail"])
         me = pwd.getpwuid(os.geteuid())

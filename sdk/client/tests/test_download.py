@@ -12,6 +12,7 @@ from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).absolute().parents[1]))
 from p2p_client import Channel, ConnectionLost, Forbidden, P2PError
+from p2p_client.copying import _local_target
 from p2p_client.download import Receiver
 from p2p_client.replacing import WriteOptions
 from p2p_client.target_folder import TargetFolder
@@ -49,6 +50,10 @@ class Download(unittest.TestCase):
         self.assertLessEqual(set(os.listdir(self.place)), {"target", "outside"})
         self.assertEqual([(path.name, path.read_text()) for path in self.outside.iterdir()], [("x", "old")])
         self.assertEqual([name for _, _, names in os.walk(self.place) for name in names if name.startswith(".p2p")], [])
+
+    def test_only_a_dollar_sign_that_begins_a_variable_is_refused(self):
+        self.assertEqual(_local_target(f"{self.target}/print$", True, {}), f"{self.target}/print$")
+        self.assertRaisesRegex(P2PError, "not expanded", _local_target, f"{self.target}/$USER/print$", True, {})
 
     def test_paths_that_were_not_requested_are_refused(self):
         for path in ("../../outside/x", str(self.outside / "x"), "a/../../x", ".", "a//b", ""):

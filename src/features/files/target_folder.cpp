@@ -1,6 +1,7 @@
 #include "files/target_folder.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <filesystem>
 
@@ -13,9 +14,19 @@
 namespace p2p {
 namespace {
 
+/// Where the last glob, variable or command substitution begins. The $ of `print$` is none of these.
+std::size_t last_expansion(const std::string& path) {
+  for (std::size_t at = path.size(); at-- > 0;) {
+    const auto next = static_cast<unsigned char>(path[at + 1]);
+    const bool begins_name = std::isalnum(next) != 0 || next == '_' || next == '{' || next == '(';
+    if (path[at] == '*' || (path[at] == '$' && begins_name)) return at;
+  }
+  return path.npos;
+}
+
 /// scp passes the target to a shell, so its users expect variables and globs to be expanded.
 Result<void> check_unexpanded(const std::string& folder) {
-  const std::size_t mark = folder.find_last_of("$*");
+  const std::size_t mark = last_expansion(folder);
   if (mark == folder.npos) return {};
   const std::string named = folder.substr(0, folder.find('/', mark));
   if (::access(named.c_str(), F_OK) == 0 || errno != ENOENT) return {};

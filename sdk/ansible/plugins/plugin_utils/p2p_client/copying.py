@@ -85,7 +85,7 @@ def _local_target(target: str, is_folder: bool, options: Document) -> str:
     if _IS_WINDOWS and (lacking := [name for name in ("validate", "in_place") if name in options]):
         raise InvalidParams(f"cp: {' and '.join(lacking)} cannot be used for a copy to Windows", "copy without it")
     folder = target if is_folder else os.path.dirname(target)
-    unexpanded = re.match(r".*[$*][^/]*", folder.replace(os.sep, "/"), re.DOTALL)
+    unexpanded = re.match(r".*(\*|\$[A-Za-z0-9_{(])[^/]*", folder.replace(os.sep, "/"), re.DOTALL)
     if unexpanded and "literal" not in options and not os.path.exists(unexpanded[0]):
         raise InvalidParams(f"{unexpanded[0]}: there is no such folder, and $ and * are not expanded in a target",
                             "write the full path, or add literal=True if this is the folder's name")
