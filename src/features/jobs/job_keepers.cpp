@@ -183,6 +183,10 @@ void ask_keepers(Peers& peers, const Leadership& leadership, const Caller& by, s
 }
 
 void cancel_at_keeper(const Jobs& jobs, ApiContext& api, const Request& request, NodeDone done) {
+  AuditEvent event =
+      make_audit_event(request, "job.cancel", std::string(request.path_params[0].substr(0, 300)));
+  event.outcome = "started";
+  api.node.audit().record(event);
   JobCancel::send(
       std::shared_ptr<JobCancel>(new JobCancel{jobs, api, WholeRequestCopy(request), std::move(done)}));
 }

@@ -9,6 +9,7 @@
 #include "jobs/job_list.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "jobs/patch_report.hpp"
+#include "jobs/unit_broadcast.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
@@ -99,10 +100,6 @@ void show_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange&
 }
 
 void cancel_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  AuditEvent event =
-      make_audit_event(request, "job.cancel", std::string(request.path_params[0].substr(0, 300)));
-  event.outcome = "started";
-  api.node.audit().record(event);
   cancel_at_keeper(jobs, api, request, responder(api, request, exchange));
 }
 
@@ -351,6 +348,7 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
   };
   // clang-format on
   for (Route& route : routes) route.handler = within_scopes(jobs, std::move(route.handler));
+  std::ranges::move(unit_broadcast_routes(jobs, job_policy), std::back_inserter(routes));
   return routes;
 }
 

@@ -108,6 +108,14 @@ std::vector<Route> broadcast_routes() {
                .streams = true,
                .errors = {Errc::method_not_found, Errc::node_not_found, Errc::invalid_params,
                           Errc::audit_unavailable}}},
+  };
+  // clang-format on
+}
+
+std::vector<Route> broadcast_id_routes() {
+  const RoutePolicy& policy = broadcast_with_rules;
+  // clang-format off
+  return {
       {.verb = "GET", .pattern = "/admin/broadcast/{id}", .handler = &state, .policy = policy,
        .doc = {.id = "getBroadcast", .tag = "Administration",
                .summary = "Get the results of a broadcast (kept for ten minutes)",

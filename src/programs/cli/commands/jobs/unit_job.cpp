@@ -12,27 +12,10 @@
 #include "client/response_error.hpp"
 #include "fleet/broadcast.hpp"
 #include "jobs/job_request.hpp"
+#include "jobs/unit_broadcast.hpp"
 
 namespace p2p {
 namespace {
-
-/// For a machine that was not called, or whose response the job does not have.
-Value row_without_call(const Value& node, const Value& job) {
-  const std::string id = text_in(node["node_id"]);
-  if (node["outcome"] == Value("ok")) return FanOutRow::of(id, Value::object()).take_value();
-  Error why(Errc::method_failed, why_node_failed(node, job));
-  if (node["was_off"] == Value(true))
-    why = Error(Errc::node_unreachable, why.message(), Value{{"reason", "dead"}, {"sent", false}});
-  else if (node["outcome"] == Value("not_run") && node["error"].is_null())
-    why = Error(Errc::cancelled,
-                job["stopped_by"] == Value("max_failures")
-                    ? "not called: more nodes have already failed than max_failures allows"
-                    : why.message(),
-                Value{{"started", false}});
-  else if (node["status"] == Value("unreachable"))
-    why = Error(Errc::node_unreachable, why.message(), Value{{"sent", node["outcome"] != Value("not_run")}});
-  return FanOutRow::of(id, fail(std::move(why))).take_value();
-}
 
 class UnitJobReader {
  public:
@@ -111,14 +94,9 @@ class UnitJobReader {
     return object;
   }
 
-  /// Cancelling a call does not stop systemd.
   void show_node(const Value& node) {
     if (node["outcome"].is_null()) return;
-    const Value& call = node["call"];
-    Value row = call.is_object() ? call : row_without_call(node, job_);
-    if (node["outcome"] == Value("unknown") && (call.is_null() || call["outcome"] == Value("cancelled")))
-      row.set("outcome", "unknown").set("error", Value(row["error"]).set("message", node["error"]));
-    show(row);
+    show(unit_broadcast_row(node, job_, why_node_failed(node, job_)));
   }
 
   void show(const Value& row) {

@@ -1,0 +1,106 @@
+#include "jobs/unit_broadcast.hpp"
+
+#include "base/calendar_time.hpp"
+#include "jobs/job_keepers.hpp"
+#include "jobs/job_kind.hpp"
+#include "jobs/job_request.hpp"
+#include "model/rights.hpp"
+#include "service_layer/rpc/broadcasts.hpp"
+
+namespace p2p {
+namespace {
+
+/// For a machine that was not called, or whose response the job does not have.
+Value row_without_call(const Value& node, const Value& job, std::string failure) {
+  const std::string id = text_in(node["node_id"]);
+  if (node["outcome"] == Value("ok")) return FanOutRow::of(id, Value::object()).take_value();
+  Error why(Errc::method_failed, std::move(failure));
+  if (node["was_off"] == Value(true))
+    why = Error(Errc::node_unreachable, why.message(), Value{{"reason", "dead"}, {"sent", false}});
+  else if (node["outcome"] == Value("not_run") && node["error"].is_null())
+    why = Error(Errc::cancelled,
+                job["stopped_by"] == Value("max_failures")
+                    ? "not called: more nodes have already failed than max_failures allows"
+                    : why.message(),
+                Value{{"started", false}});
+  else if (node["status"] == Value("unreachable"))
+    why = Error(Errc::node_unreachable, why.message(), Value{{"sent", node["outcome"] != Value("not_run")}});
+  return FanOutRow::of(id, fail(std::move(why))).take_value();
+}
+
+Value unit_broadcast_document(const Value& job, WallTime now) {
+  Value results = Value::array(), outcomes = Value::object();
+  for (const Value& node : job["nodes"].as_array()) {
+    if (node["outcome"].is_null()) continue;
+    const Value row =
+        unit_broadcast_row(node, job, text_in(node[node["error"].is_null() ? "status" : "error"]));
+    const std::string outcome = text_in(row["outcome"]);
+    outcomes.set(outcome, outcomes[outcome].get<std::int64_t>() + 1);
+    results.push_back(row);
+  }
+  const auto time_of = [&](const char* member) { return read_rfc3339(text_in(job[member])).value_or(now); };
+  return Value{{"broadcast_id", job["job_id"]},
+               {"job_id", job["job_id"]},
+               {"results", std::move(results)},
+               {"success_count", job["success_count"]},
+               {"total_count", job["total_count"]},
+               {"outcomes", std::move(outcomes)},
+               {"stopped_by", job["stopped_by"] == Value("cancel") ? Value("deleted") : job["stopped_by"]},
+               {"quorum_reached", nullptr},
+               {"duration_ms", milliseconds(time_of("ended_at") - time_of("started_at"))},
+               {"self_excluded", false},
+               {"target_domain", nullptr},
+               {"running", job["status"] == Value("running")},
+               {"trace_id", text_in(job["trace_id"])}};
+}
+
+Result<Value> visible_unit_job(const Caller& caller, const Result<Value>& job) {
+  if (!job && job.error().code() != Errc::node_not_found) return job;
+  if (!job || (*job)["kind"] != Value(unit_kind().name()))
+    return fail(Errc::not_found, "no broadcast or unit change has this id; GET /jobs lists the jobs");
+  if (!is_visible_to_token(caller, *job)) return fail(check_command_scopes(caller).error());
+  return job;
+}
+
+void serve_unit_job(const Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto respond = [&api, send = responder(api, request, exchange)](const Result<Value>& job) {
+    send(job ? unit_broadcast_document(*job, api.clock.wall()) : job);
+  };
+  call_keeper(
+      jobs, api, request, "get_job", Value::object(),
+      [&jobs, &api, respond, copy = std::make_unique<WholeRequestCopy>(request)](const Result<Value>& found) {
+        const Request& asked = copy->request;
+        const Result<Value> job = visible_unit_job(*asked.caller, found);
+        if (!job || asked.route->verb == "GET") return respond(job);
+        cancel_at_keeper(jobs, api, asked, respond);
+      });
+}
+
+}  // namespace
+
+/// Cancelling a call does not stop systemd.
+Value unit_broadcast_row(const Value& node, const Value& job, std::string failure) {
+  const Value& call = node["call"];
+  Value row = call.is_object() ? call : row_without_call(node, job, std::move(failure));
+  if (node["outcome"] == Value("unknown") && (call.is_null() || call["outcome"] == Value("cancelled")))
+    row.set("outcome", "unknown").set("error", Value(row["error"]).set("message", node["error"]));
+  return row;
+}
+
+std::vector<Route> unit_broadcast_routes(const Jobs& jobs, const RoutePolicy& policy_of_jobs) {
+  std::vector<Route> routes = broadcast_id_routes();
+  for (Route& route : routes)
+    route.handler = [&jobs, policy_of_jobs, of_broadcast = std::move(route.handler)](
+                        ApiContext& api, const Request& request, HttpExchange& exchange) {
+      const std::string_view id = request.path_params[0];
+      if (id.starts_with("bc-") || origin_of_job(id).empty()) return of_broadcast(api, request, exchange);
+      const Caller& caller = *request.caller;
+      if (auto allowed = check_access(policy_of_jobs, caller, api.runner.rights().actions_held(caller));
+          !allowed)
+        return respond_error(api, request, exchange, allowed.error());
+      serve_unit_job(jobs, api, request, exchange);
+    };
+  return routes;
+}
+
+}  // namespace p2p
