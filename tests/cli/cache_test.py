@@ -48,7 +48,7 @@ class Cache(CliCase):
 
     def test_invalid_arguments_and_unknown_names_fail(self):
         self.block(self.cli("cache", "invalidate"), 2, "specify exactly one of METHOD, --service, --tag and --all",
-                   "p2p_admin cache invalidate system.get_system_info")
+                   "p2p_admin help cache invalidate")
         self.assertEqual(self.cli("cache", "invalidate", "counted.get", "--tag", "stock").code, 2)
         self.assertEqual(self.cli("cache", "invalidate", "--tag", "stock", "-d", "{}").code, 2)
         self.assertEqual(self.cli("cache", "invalidate", "counted.get", "kye=a").code, 2)

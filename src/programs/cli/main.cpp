@@ -13,6 +13,7 @@
 
 #include "base/process_limits.hpp"
 #include "base/returned_memory.hpp"
+#include "cli/command_line/corrected_line.hpp"
 #include "cli/process_1.hpp"
 #include "cli/program.hpp"
 #include "net/detached_thread.hpp"
@@ -33,8 +34,7 @@ void erase_secret_arguments(std::span<char*> arguments) {
   bool is_value = false;
   for (char* const argument : arguments) {
     const std::string_view word(argument), name = word.substr(0, word.find('='));
-    const bool is_secret_option =
-        name == "--join-token" || name == "--claim" || name == "--token" || name == "--redis-url";
+    const bool is_secret_option = p2p::takes_secret(name);
     const std::size_t kept = is_secret_option ? name.size() + 1 : word.size();
     const std::size_t from = is_value ? 0 : std::min(kept, word.size());
     is_value = !is_value && is_secret_option && name == word;

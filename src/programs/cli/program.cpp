@@ -7,6 +7,7 @@
 
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/completion.hpp"
+#include "cli/command_line/corrected_line.hpp"
 #include "cli/command_line/help.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/node_files.hpp"
@@ -110,7 +111,11 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
     return print_error(
         cli.terminal, OutputFormat::table,
         Error(Errc::internal, std::string("cannot write to standard output: ") + ::strerror(error_number)));
-  return code ? *code : print_error(cli.terminal, cli.output, code.error());
+  if (code) return *code;
+  Error error = code.error();
+  if (const Command* const command = result.invocation.command)
+    error = TypedLine(words, *command, full_name(*command)).with_options_in_hint(std::move(error));
+  return print_error(cli.terminal, cli.output, error);
 }
 
 }  // namespace p2p

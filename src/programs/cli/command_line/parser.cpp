@@ -8,10 +8,10 @@
 
 #include "bridge/node_names.hpp"
 #include "cli/command_line/command.hpp"
+#include "cli/command_line/corrected_line.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/command_line/unquoted_command.hpp"
 #include "cli/output/cells.hpp"
-#include "state/ownership.hpp"
 
 namespace p2p {
 namespace {
@@ -93,6 +93,7 @@ class CommandLineParser {
   CLI::App app_;
   std::deque<CommandApp> levels_;
   CommandApp* root_;
+  std::vector<std::string> typed_;
 };
 
 CommandLineParser::CommandLineParser() {
@@ -189,8 +190,6 @@ Result<void> CommandLineParser::collect_values(Invocation& args, const CommandAp
   return {};
 }
 
-constexpr std::string_view runbook_usage = "p2p_admin run --runbook NAME PARAMETER=VALUE";
-
 std::string help_hint(const CommandApp& at) {
   return at.command == nullptr ? "p2p_admin help" : "p2p_admin help " + full_name(*at.command);
 }
@@ -211,7 +210,7 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
   if (takes_parameters && name.starts_with("--all") && close_words(name, known).empty()) {
     hint = "to call a method on all nodes, use p2p_admin broadcast";
   } else if (name == "--param" && at.command == find_command("run")) {
-    hint = runbook_usage;
+    hint = "omit --param, as in: run --runbook NAME PARAMETER=VALUE";
   } else if (takes_parameters && can_be_parameter) {
     const std::string parameter = "write " + word.substr(2) + (word.contains('=') ? "" : "=VALUE");
     hint = close_words(name, known).empty()
@@ -227,16 +226,32 @@ bool is_listing_verb(std::string_view word) {
 }
 
 /// What may be meant by `unit nginx restart` and `logs web-2`.
-std::string corrected_line(const CommandApp& at, const std::string& word) {
+std::string corrected_line(const CommandApp& at, const std::vector<std::string>& typed) {
   const auto is_missing = [](const auto& argument) {
     return argument.first->required && argument.second->count() == 0;
   };
-  const std::string line = "p2p_admin " + full_name(*at.command);
-  if (std::ranges::any_of(at.arguments, is_missing)) return line + ' ' + shell_quote(word);
+  const TypedLine line(typed, *at.command, full_name(*at.command));
+  if (std::ranges::any_of(at.arguments, is_missing)) return line.corrected(line.arguments());
   const bool chooses_nodes =
       std::ranges::any_of(at.options, [](const auto& option) { return option.first->key() == "node"; });
-  if (at.arguments.empty() && chooses_nodes) return line + " --node " + shell_quote(word);
-  return help_hint(at);
+  if (!at.arguments.empty() || !chooses_nodes || line.arguments().empty()) return help_hint(at);
+  std::vector<std::string> nodes;
+  for (const std::string& node : line.arguments()) nodes.insert(nodes.end(), {"--node", node});
+  return line.corrected(nodes);
+}
+
+/// What is meant by `service ls`, `runbook show NAME` and `runbook run NAME`; else empty.
+std::string line_for_unknown_verb(const std::string& family, const std::string& verb,
+                                  const std::vector<std::string>& typed) {
+  const bool starts_runbook = family == "runbook" && (verb == "run" || verb == "start");
+  const Command* meant = starts_runbook ? find_command("run") : nullptr;
+  if (is_listing_verb(verb)) meant = find_command(family == "runbook" ? "runbook ls" : family + 's');
+  if (meant == nullptr) return {};
+  const TypedLine line(typed, *meant, family + ' ' + verb);
+  std::vector<std::string> arguments = line.arguments();
+  if (starts_runbook && arguments.empty()) arguments.emplace_back("NAME");
+  if (starts_runbook) arguments.insert(arguments.begin(), "--runbook");
+  return line.corrected(arguments);
 }
 
 Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& extra) const {
@@ -245,20 +260,17 @@ Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& e
   if (at.command == find_command("notify set"))  // the word may be a secret URL
     return Error(
         Errc::invalid_params, "notify set: unexpected argument after the name",
-        Value{{"hint", "enter the URL at the prompt, or write: p2p_admin notify set NAME < url.txt"}});
+        Value{{"hint", "enter the URL at the prompt, or read it from a file by appending < url.txt"}});
   if (available.empty())
     return Error(Errc::invalid_params, "unexpected argument " + extra,
-                 Value{{"hint", corrected_line(at, extra)}});
+                 Value{{"hint", corrected_line(at, typed_)}});
   // In `deploy rolback web` the first word was taken as the folder that `deploy` expects.
   const bool has_argument = !at.arguments.empty() && at.arguments.front().second->count() > 0;
   const std::string word = has_argument ? at.arguments.front().second->results().front() : extra;
   const std::string family = at.command == nullptr ? "" : full_name(*at.command) + ' ';
-  if (is_listing_verb(word) && at.command != nullptr && find_command(full_name(*at.command) + 's') != nullptr)
-    return Error(Errc::invalid_params, "unknown command " + family + word,
-                 Value{{"hint", "p2p_admin " + full_name(*at.command) + 's'}});
-  if (family == "runbook " && (word == "run" || word == "start" || is_listing_verb(word)))
-    return Error(Errc::invalid_params, "unknown command " + family + word,
-                 Value{{"hint", is_listing_verb(word) ? "p2p_admin runbook ls NAME" : runbook_usage}});
+  if (at.command != nullptr)
+    if (const std::string line = line_for_unknown_verb(full_name(*at.command), word, typed_); !line.empty())
+      return Error(Errc::invalid_params, "unknown command " + family + word, Value{{"hint", line}});
   std::vector<std::string> known;
   for (const Command& command : available) known.push_back(family + std::string(command.name));
   return Error(Errc::invalid_params, "unknown command " + family + word,
@@ -290,6 +302,7 @@ ParsedCommandLine CommandLineParser::parse(std::vector<std::string> words) {
     if (std::ranges::any_of(words, [&](const std::string& word) { return word.contains(command.name); }))
       add(app_, command);
   ParsedCommandLine result;
+  typed_ = words;
   std::ranges::reverse(words);  // CLI11 expects them reversed
   std::optional<std::string> syntax_error;
   try {
@@ -338,16 +351,26 @@ std::optional<std::vector<std::string>> without_verb(std::vector<std::string> wo
   return std::nullopt;
 }
 
+/// An example has options of its own, so it is offered only if none were typed.
+std::string line_with_arguments(const Invocation& args, const std::vector<std::string>& typed) {
+  const Command& command = *args.command;
+  const TypedLine line(typed, command, full_name(command));
+  if (!line.has_options() && !command.examples.empty()) return std::string(command.examples.front());
+  std::vector<std::string> arguments = line.arguments();
+  for (const Argument& argument : command.arguments)
+    if (argument.required && !args.has(argument.name)) arguments.emplace_back(argument.name);
+  return line.corrected(arguments);
+}
+
 /// Adds an error when a required argument is missing.
-void check_required_arguments(ParsedCommandLine& result) {
+void check_required_arguments(const std::vector<std::string>& typed, ParsedCommandLine& result) {
   const Invocation& args = result.invocation;
   if (result.error || args.command == nullptr || args.help) return;
   for (const Argument& argument : args.command->arguments)
     if (argument.required && !args.has(argument.name))
-      result.error = Error(
-          Errc::invalid_params, fmt::format("{}: {} is missing", full_name(*args.command), argument.name),
-          Value{{"hint", args.command->examples.empty() ? "p2p_admin help " + full_name(*args.command)
-                                                        : std::string(args.command->examples.front())}});
+      result.error = Error(Errc::invalid_params,
+                           fmt::format("{}: {} is missing", full_name(*args.command), argument.name),
+                           Value{{"hint", line_with_arguments(args, typed)}});
 }
 
 /// `run [options] -- COMMAND`: nothing behind the dashes is ours. None for all other lines.
@@ -375,7 +398,7 @@ std::optional<ParsedCommandLine> parse_runbook_set(const std::vector<std::string
     result.error = Error(Errc::invalid_params, "unexpected argument " + args.all("COMMAND").front(),
                          Value{{"hint", "put -- before the command, and quote the value of --cron"}});
   if (dashes != typed.end()) args.set_values("COMMAND", {dashes + 1, typed.end()});
-  check_required_arguments(result);
+  check_required_arguments(typed, result);
   return result;
 }
 
@@ -404,7 +427,7 @@ ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
   find_unquoted_command(words, result);
   find_undivided_command(typed, result);
   find_options_in_command(typed, result);
-  check_required_arguments(result);
+  check_required_arguments(typed, result);
   return result;
 }
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cli/command_line/command.hpp"
+#include "cli/command_line/corrected_line.hpp"
 #include "model/method_path.hpp"
-#include "state/ownership.hpp"
 
 namespace p2p {
 namespace {
@@ -16,17 +16,6 @@ bool is_method_path(const std::string& word) {
   return word.find_first_of("./") != word.npos && MethodPath::parse(word).has_value();
 }
 
-std::string quoted_line(std::span<const std::string> words) {
-  std::string line = "p2p_admin";
-  for (const std::string& word : words) {
-    const std::size_t dashes =
-        std::min(word.find_first_not_of('-'), word.size());  // of an option, which needs no quotes
-    const std::string name = word.substr(dashes);
-    line += ' ' + (name.empty() || shell_quote(name) == name ? word : shell_quote(word));
-  }
-  return line;
-}
-
 /// An option that only we can mean: `--timeout 5s`, but not `-h`, which many programs have.
 bool is_long_option_of(const Command& command, const std::string& word) {
   const std::string_view name = std::string_view(word).substr(0, word.find('='));
@@ -35,29 +24,25 @@ bool is_long_option_of(const Command& command, const std::string& word) {
                              [&](const Option* option) { return option->key() == name.substr(2); });
 }
 
-bool is_selector(const std::string& word) {
-  return word == "--node" || word == "--role" || word == "--tag" || word == "--service" ||
-         word == "--label" || word == "--where";
-}
-
-/// The option of `command` that the word begins with: "--batch=2", "-y", "-ojson". Null for other words.
-const Option* option_in(const Command& command, std::string_view word) {
-  if (word.size() < 2 || !word.starts_with('-')) return nullptr;
-  for (const Option* option : options_of(command)) {
-    const bool is_it = word.starts_with("--") ? option->key() == word.substr(2, word.find('=') - 2)
-                                              : option->names.starts_with(word.substr(0, 2));
-    if (is_it) return option;
+/// The line with `--` before the shell command that begins at `first`. Long options of `run` move before the dashes, or
+/// --dry-run and --context would lose their effect. Only `passed` stays in the command.
+std::string divided_line(const CommandWords& words, CommandWords::const_iterator first,
+                         std::string_view passed = {}) {
+  const Command& run = *find_command("run");
+  const auto dashes = std::find(first, words.end(), "--");
+  CommandWords line(words.begin(), first), command{"--"};
+  for (auto word = first; word != dashes; ++word) {
+    if (*word == passed || !is_long_option_of(run, *word)) {
+      command.push_back(*word);
+      continue;
+    }
+    line.push_back(*word);
+    if (takes_next_word(run, *word) && word + 1 != dashes) line.push_back(*++word);
   }
-  return nullptr;
-}
-
-bool takes_next_word(const Command& command, std::string_view word) {
-  if (word.starts_with("--")) return !word.contains('=') && !option_in(command, word)->is_flag();
-  for (std::size_t at = 1; at < word.size(); ++at) {  // -qo json
-    const Option* option = option_in(command, std::string{'-', word[at]});
-    if (option != nullptr && !option->is_flag()) return at + 1 == word.size();
-  }
-  return false;
+  if (command.size() > 1 || dashes == words.end()) line.insert(line.end(), command.begin(), command.end());
+  line.insert(line.end(), dashes, words.end());
+  if (line.back() == "--") line.emplace_back("COMMAND");
+  return quoted_line(line);
 }
 
 }  // namespace
@@ -110,12 +95,10 @@ void find_undivided_command(const CommandWords& words, ParsedCommandLine& line) 
   if (command.empty() || args.has("runbook") || std::ranges::find(words, "--") != words.end()) return;
   const auto verb = std::ranges::find(words, "run");
   const auto first = std::find(verb, words.end(), command.front());
-  CommandWords corrected = words;
-  corrected.insert(corrected.begin() + (first - words.begin()), "--");
   const std::string message =
       args.help ? "-h asks for the help of run, not of " + command.front() : line.error->message();
   args.help = false;
-  line.error = Error(Errc::invalid_params, message, Value{{"hint", quoted_line(corrected)}});
+  line.error = Error(Errc::invalid_params, message, Value{{"hint", divided_line(words, first)}});
 }
 
 void find_options_in_command(const CommandWords& words, ParsedCommandLine& line) {
@@ -134,9 +117,8 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
   }
   const bool has_more = words.end() - word > 1;
   if (first == words.end() || (option == words.end() && !has_more)) return;
-  CommandWords corrected = words;
-  corrected.insert(corrected.begin() + (first - words.begin()), "--");
   const std::string ours = option == words.end() ? "--" : *option;
+  const std::string corrected = divided_line(words, first, has_more ? "" : ours);
   if (is_inside || has_more)
     line.error =
         Error(Errc::invalid_params,
@@ -144,12 +126,12 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
                   ", but would be read as an option of run; nothing was run",
               Value{{"hint",
                      "put options first, separate several nodes with commas, and put the command after --: " +
-                         quoted_line(corrected)}});
+                         corrected}});
   else
     line.warning = "warning: " + ours + " was read as an option of run and is not passed to " + *first +
                    "\n"
                    "hint:  to pass it to the command, run: " +
-                   quoted_line(corrected) + '\n';
+                   corrected + '\n';
 }
 
 std::string line_with_run(const CommandWords& words) {
@@ -161,19 +143,24 @@ std::string line_with_run(const CommandWords& words) {
   const auto add_node = [&](std::string_view node) {
     if (node != "*") line.insert(line.end(), {"--node", std::string(node.substr(node.find('@') + 1))});
   };
-  for (auto word = words.begin(); word != name; ++word)  // salt 'web-*' cmd.run ...
-    if (!word->starts_with('-') && (word == words.begin() || !(word - 1)->starts_with("--"))) add_node(*word);
-  auto rest = name + 1;
-  if (*name == "ssh" && rest != words.end() && !rest->starts_with('-')) add_node(*rest++);
-  const auto dashes = std::find(rest, words.end(), "--");
-  if (dashes != words.end()) {
-    line.insert(line.end(), rest, dashes);
-    rest = dashes + 1;
+  const Command& run = *find_command("run");
+  const bool has_dashes = std::find(name, words.end(), "--") != words.end();
+  bool lacks_host = *name == "ssh";
+  auto word = words.begin();
+  for (; word != words.end() && *word != "--"; ++word) {
+    if (word == name) continue;
+    if (word->starts_with('-')) {
+      const auto last = end_of_option(run, word, words.end());
+      line.insert(line.end(), word, last);
+      word = last - 1;
+    } else if (word < name || std::exchange(lacks_host, false) || has_dashes) {
+      add_node(*word);  // salt 'web-*' cmd.run ...
+    } else {
+      break;
+    }
   }
-  for (; words.end() - rest > 2 && is_selector(*rest); rest += 2) line.insert(line.end(), rest, rest + 2);
-  line.emplace_back("--");
-  line.insert(line.end(), rest, words.end());
-  return rest == words.end() ? quoted_line(line) + " COMMAND" : quoted_line(line);
+  const auto command = line.insert(line.end(), word, words.end());
+  return divided_line(line, command);
 }
 
 std::string line_with_family(const CommandWords& words) {
@@ -193,7 +180,9 @@ std::string line_with_family(const CommandWords& words) {
 }
 
 std::string line_with_call(const CommandWords& words) {
-  const auto method = std::ranges::find_if(words, is_method_path);
+  auto method = words.begin();
+  while (method != words.end() && !is_method_path(*method))
+    method = end_of_option(*find_command("call"), method, words.end());
   if (method == words.end()) return {};
   CommandWords corrected = words;
   corrected.insert(corrected.begin() + (method - words.begin()), "call");

@@ -20,7 +20,7 @@ Result<Value> invalidation_body(const Invocation& args, P2PClient& client) {
   const std::string method = args.text("METHOD"), service = args.text("service"), tag = args.text("tag");
   if (args.has("METHOD") + args.has("service") + args.has("tag") + args.has("all") != 1)
     return fail(Errc::invalid_params, "specify exactly one of METHOD, --service, --tag and --all",
-                Value{{"hint", "p2p_admin cache invalidate system.get_system_info"}});
+                Value{{"hint", "p2p_admin help cache invalidate"}});
   if (!method.empty()) {
     const Result<Value> known = fetch_method_info(client, method);
     if (!known) return fail(known.error());

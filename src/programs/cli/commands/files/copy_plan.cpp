@@ -139,7 +139,9 @@ Result<CopyPlan> read_copy_plan(const Invocation& args) {
   std::vector<CopyOperand> sources;
   for (const std::string& word : args.all("PATH")) sources.push_back(read_copy_operand(word));
   if (sources.size() < 2)
-    return wrong_copy("expected a source and a target", "p2p_admin cp FILE :/FOLDER/ --node NODE");
+    return wrong_copy("expected a source and a target", args.has("node")
+                                                            ? "p2p_admin cp FILE :/FOLDER/"
+                                                            : "p2p_admin cp FILE :/FOLDER/ --node NODE");
   const CopyOperand target = sources.back();
   sources.pop_back();
   if (auto checked = check_operands(sources, target); !checked) return fail(checked.error());

@@ -376,7 +376,7 @@ Result<Value> env_member(const std::vector<std::string>& names) {
       return fail(
           Errc::invalid_params,
           "--env: expected only a name, not NAME=VALUE, because other users could see the value in ps",
-          Value{{"hint", "export NAME=VALUE; p2p_admin run --env NAME -- COMMAND"}});
+          Value{{"hint", "first run export NAME=VALUE, and then write --env NAME"}});
     if (name.find_first_of(", ") != name.npos)
       return fail(Errc::invalid_params, fmt::format("--env {}: expected one name", shown),
                   Value{{"hint", "repeat the option: --env A --env B"}});

@@ -44,7 +44,7 @@ struct EnrolmentPlan {
 Result<std::vector<std::string>> hosts_to_enrol(const Invocation& args) {
   if (!args.has("ssh"))
     return fail(Errc::invalid_params, "setup worker: host names, --package and --label need --ssh",
-                Value{{"hint", "p2p_admin setup worker --ssh web-1 web-2 --package FILE"}});
+                Value{{"hint", "name the hosts with --ssh web-1 web-2"}});
   std::vector<std::string> hosts;
   for (const char* key : {"ssh", "HOST"})
     for (const std::string& host : args.all(key)) {
