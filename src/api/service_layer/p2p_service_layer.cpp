@@ -7,6 +7,7 @@
 #include "model/error_table.hpp"
 #include "model/may_have_run.hpp"
 #include "model/rights.hpp"
+#include "service_layer/http/dry_run_guard.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/http/request_rate.hpp"
 #include "service_layer/http/writer_forwarding.hpp"
@@ -22,8 +23,10 @@ std::vector<Route> all_routes(std::span<const Route> additional) {
     all.insert(all.end(), more.begin(), more.end());
   all.insert(all.end(), additional.begin(), additional.end());
   all = with_selectors(std::move(all));
-  for (Route& route : all)
+  for (Route& route : all) {
     if (route.needs_writer) route.handler = on_the_writer(std::move(route.handler));
+    guard_dry_runs(route);  // runs first, since the writer may have an earlier release
+  }
   return all;
 }
 
