@@ -109,7 +109,8 @@ class LogHandler(logging.Handler):
             # Sent separately, because the node escapes the line ends of a message.
             text = record.exc_text or traceback_of(record.exc_info[1])
             half = LONGEST // 2
-            line["traceback"] = text if len(text) <= LONGEST else f"{text[:half]}\n[truncated]\n{text[-half:]}"
+            end = text[-half:].partition("\n")[2]  # the node cannot mask a secret that has lost its beginning
+            line["traceback"] = text if len(text) <= LONGEST else f"{text[:half]}\n[truncated]\n{end}"
             record = copy.copy(record)
             record.exc_info = record.exc_text = None
         line["message"] = self.format(record)[:LONGEST]

@@ -91,7 +91,11 @@ class Node:
         try:
             self._send_error(id, {**document, "data": sendable(error.data)} if error.data else document)
         except (Misfit, RpcError):  # its data cannot be sent, or all of it is too large
-            self._send_error(id, {**document, "message": error.message[:1000]})
+            try:
+                self._send_error(id, document)
+            except (Misfit, RpcError):
+                lines = error.message[:1000].split("\n")[:-1]  # the node cannot mask a part of a secret's line
+                self._send_error(id, {**document, "message": "\n".join([*lines, "[the error's message is too large to send]"])})
 
     def _send_error(self, id: int, error: dict[str, Any]) -> None:
         self.connection.send(encode_message({"jsonrpc": "2.0", "id": id, "error": error}))

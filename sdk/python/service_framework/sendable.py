@@ -66,9 +66,11 @@ def checked(value: Any, what: str = "") -> Any:
 def _text(value: str) -> str:
     try:
         value.encode()
-    except UnicodeEncodeError:  # a file name may have any bytes
+    except UnicodeEncodeError as error:  # a file name may have any bytes
+        # Whole or not at all, because the node cannot mask a part of a secret.
+        shown = ascii(value) if len(value) <= 300 else f"{ascii(value[error.start])} at index {error.start}"
         raise misfit(
-            f"text that is not valid Unicode cannot be sent: {ascii(value[:80])}; if it is a file name, "
+            f"text that is not valid Unicode cannot be sent: {shown}; if it is a file name, "
             "rename the file or send the bytes that os.fsencode() returns"
         ) from None
     return value

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "model/method_path.hpp"
-#include "model/service_health.hpp"
+#include "registry/built_in_methods.hpp"
 
 namespace p2p {
 namespace {
@@ -74,8 +74,7 @@ Value MethodEntry::params_by_name(Value params) const {
 
 /// The two methods that every service has describe the copy that runs them.
 bool MethodEntry::is_interchangeable() const noexcept {
-  return generation->is_interchangeable() && is_public && name != health_check_method &&
-         name != "get_service_info";
+  return generation->is_interchangeable() && is_public && !is_built_in_method(name);
 }
 
 std::int64_t Pins::sum_from(std::size_t first) const noexcept {
@@ -109,6 +108,7 @@ Generation::Generation(std::string service, std::uint64_t number, BaseService* o
     entry->can_report_failure = !entry->failed_if.empty();
     // Such results are needed as Values: with this fingerprint no call passes them as C++ objects.
     if (entry->can_report_failure) entry->code.fingerprint = 0;
+    if (is_built_in_method(info.name)) mask_results(*entry);
     entry->generation = this;
     entry->stats = stats.id_of(service_, info.name);
     auto& slot = methods_[info.name];

@@ -24,9 +24,15 @@ Value with_masked_strings(Value value, const auto& mask) {
   if (value.is_string()) return mask(value.as_string());
   if (value.is_array())
     for (Value& item : value.make_array()) item = with_masked_strings(std::move(item), mask);
-  if (value.is_object())
-    for (Member& member : value.make_object())
-      member.second = with_masked_strings(std::move(member.second), mask);
+  if (value.kind() == Value::Kind::integer && mask(std::to_string(value.as_int())) == "***") return "***";
+  if (!value.is_object()) return value;
+  for (auto& [key, member] : value.make_object()) {
+    member = with_masked_strings(std::move(member), mask);
+    std::string shown = mask(key);
+    if (shown == key) continue;
+    while (value.find(shown) != nullptr) shown += '*';  // keys must differ
+    key = std::move(shown);
+  }
   return value;
 }
 
@@ -55,6 +61,12 @@ std::string masked_text(std::string text) {
   if (!has_known_secrets()) return text;
   SecretMask::Stream whole{std::move(text)};
   return masked_piece({}, whole, true);
+}
+
+std::string masked_cut_text(std::string_view text) {
+  SecretMask::Stream stream;
+  const std::string shown = masked_piece(text, stream, false);
+  return stream.held.empty() ? shown : shown + "***";
 }
 
 Value masked_value(Value value) {

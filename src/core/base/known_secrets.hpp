@@ -20,6 +20,9 @@ void add_service_secret(const std::string& service, std::string_view secret);
 [[nodiscard]] std::string masked_piece(std::string_view bytes, SecretMask::Stream& stream, bool is_end);
 /// Call it before a text is shortened or escaped.
 [[nodiscard]] std::string masked_text(std::string text);
+/// For a text that another process has shortened, and that may therefore end within a secret.
+[[nodiscard]] std::string masked_cut_text(std::string_view text);
+/// Masks strings, keys, and whole numbers that equal a secret.
 [[nodiscard]] Value masked_value(Value value);
 /// Masks only the secrets of `service`, since callers act on errors, and could confirm guesses with them.
 [[nodiscard]] Error masked_error(Error error, std::string_view service);

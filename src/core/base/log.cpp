@@ -19,6 +19,11 @@ const Clock& system_clock() {
 
 constexpr auto never = std::numeric_limits<WallTime::rep>::max();
 
+std::string masked_log_text(std::string_view text) {
+  constexpr std::size_t cut_by_hosts = std::size_t{16} << 10;  // LONGEST in the Python SDK
+  return text.size() < cut_by_hosts ? masked_text(std::string(text)) : masked_cut_text(text);
+}
+
 }  // namespace
 
 struct Log::Output {
@@ -69,7 +74,7 @@ LogLine Log::make_line(LogLevel level, std::string_view logger, std::string_view
   line.level = level;
   line.trace = LogScope::current();
   line.logger = logger;
-  line.message = has_known_secrets() ? cut_message(masked(std::string(message))) : cut_message(message);
+  line.message = has_known_secrets() ? cut_message(masked_log_text(message)) : cut_message(message);
   return line;
 }
 
@@ -80,7 +85,11 @@ void Log::write_unfiltered(LogLevel level, std::string_view logger, std::string_
 void Log::write_line(LogLevel level, std::string_view logger, std::string_view message,
                      const LogField* fields, std::size_t count) {
   LogLine line = make_line(level, logger, message);
-  for (std::size_t i = 0; i < count; ++i) line.fields.set(fields[i].name, masked_value(fields[i].value));
+  for (std::size_t i = 0; i < count; ++i) {
+    const Value& value = fields[i].value;
+    line.fields.set(fields[i].name,
+                    value.is_string() ? Value(masked_log_text(value.as_string())) : masked_value(value));
+  }
   if (line.time.time_since_epoch().count() >= output_->next_summary.load(std::memory_order_relaxed))
     write_summaries(line.time);
   if (level == LogLevel::warn) {

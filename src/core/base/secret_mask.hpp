@@ -6,7 +6,7 @@
 //   print(mask.apply({}, stream, true));
 //
 // Each line of a secret is masked by itself, because programs indent lines, change their ends and log them one by one.
-// It prevents accidents only: apart from JSON's escapes for " and \, encoded values pass.
+// It also finds the quoted forms of quoted_character.hpp. It prevents accidents only: encodings such as base64 pass.
 //
 // It has no source file, because the service `system` does not link base. Threads: const functions any.
 #pragma once
@@ -16,6 +16,9 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "base/quoted_character.hpp"
 
 namespace p2p {
 
@@ -25,7 +28,7 @@ class SecretMask {
   static constexpr std::size_t min_size = 4;
 
   struct Stream {
-    std::string held;         ///< may be the beginning of a secret, so it is shorter than the longest
+    std::string held;         ///< may be the beginning of a secret
     std::size_t covered = 0;  ///< so many of these bytes belong to the last mark
   };
 
@@ -49,14 +52,17 @@ class SecretMask {
   [[nodiscard]] std::string apply(std::string_view bytes, Stream& stream, bool is_end) const {
     const std::string_view text = stream.held.append(bytes);
     std::string shown;
-    std::size_t at = 0;
+    std::size_t at = 0, escape = 0;
     for (; at < text.size(); ++at) {
       const std::string_view rest = text.substr(at);
-      if (rest.size() == 1 || beginnings_[beginning_of(rest)]) {
-        if (!is_end && may_become_secret(rest)) break;
-        const std::size_t size = longest_at(rest);
-        if (size > 0 && at >= stream.covered) shown += "***";
-        stream.covered = std::max(stream.covered, at + size);
+      if (may_begin_secret(rest)) {
+        if (escape <= at) escape = text.find_first_of(QuotedCharacter::marks, at);
+        Match match = plain_match(rest);
+        // Not within a mark, where a secret that repeats itself would take quadratic time.
+        if (escape != text.npos && at >= stream.covered) add_quoted_match(rest, escape - at, match);
+        if (!is_end && match.may_grow) break;
+        if (match.size > 0 && at >= stream.covered) shown += "***";
+        stream.covered = std::max(stream.covered, at + match.size);
       }
       if (at >= stream.covered) shown += text[at];
     }
@@ -66,35 +72,82 @@ class SecretMask {
   }
 
  private:
+  using Texts = std::vector<std::string>;
+
+  struct Match {
+    std::size_t size = 0;
+    bool may_grow = false;  // with more text
+  };
+
+  /// The secrets whose first `matched` bytes are a reading of the first `read` bytes of a text.
+  struct Candidates {
+    std::size_t read, matched;
+    Texts::const_iterator first, last;
+
+    [[nodiscard]] Candidates after(std::size_t size, std::string_view bytes) const {
+      const auto left = std::ranges::equal_range(first, last, bytes, {}, [&](std::string_view secret) {
+        return secret.substr(matched, bytes.size());
+      });
+      return {read + size, matched + bytes.size(), left.begin(), left.end()};
+    }
+    auto operator<=>(const Candidates&) const = default;
+  };
+
   static std::string_view without_margins(std::string_view text) {
     text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
     return text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
   }
-  static std::size_t beginning_of(std::string_view text) {
-    return std::size_t{static_cast<unsigned char>(text[0])} << 8 | static_cast<unsigned char>(text[1]);
+  static std::size_t pair_of(char first, char second) {
+    return std::size_t{static_cast<unsigned char>(first)} << 8 | static_cast<unsigned char>(second);
+  }
+  static bool is_never_quoted(char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
   }
 
   bool add_text(std::string_view text) {
     if (text.size() < min_size) return false;
-    std::string escaped;
-    for (const char c : text) escaped.append(c == '"' || c == '\\' ? "\\" : "") += c;
-    for (const std::string_view form : {text, std::string_view(escaped)})
-      beginnings_.set(beginning_of(*texts_.emplace(form).first));
+    const auto place = std::ranges::lower_bound(texts_, text, std::less<>());
+    if (place == texts_.end() || *place != text) texts_.emplace(place, text);
+    first_bytes_.set(static_cast<unsigned char>(text[0]));
+    beginnings_.set(pair_of(text[0], text[1]));
+    for (const char mark : QuotedCharacter::marks) beginnings_.set(pair_of(text[0], mark));
+    if (text[0] == '\'') beginnings_.set(pair_of('\'', '"'));
+    if (!is_never_quoted(text[0])) may_begin_with_escape_ = true;
     return true;
   }
-  [[nodiscard]] bool may_become_secret(std::string_view rest) const {
-    const auto next = texts_.upper_bound(rest);
-    return next != texts_.end() && next->starts_with(rest);
+  [[nodiscard]] bool may_begin_secret(std::string_view rest) const {
+    if (may_begin_with_escape_ && (rest[0] == '\\' || rest[0] == '%')) return true;
+    return rest.size() == 1 ? first_bytes_[static_cast<unsigned char>(rest[0])]
+                            : beginnings_[pair_of(rest[0], rest[1])];
   }
-  [[nodiscard]] std::size_t longest_at(std::string_view rest) const {
-    for (auto each = texts_.upper_bound(rest);
-         each != texts_.begin() && (--each)->starts_with(rest.substr(0, min_size));)
-      if (rest.starts_with(*each)) return each->size();
-    return 0;
+  [[nodiscard]] Match plain_match(std::string_view rest) const {
+    auto each = std::ranges::upper_bound(texts_, rest, std::less<>());
+    const bool may_grow = each != texts_.end() && each->starts_with(rest);
+    while (each != texts_.begin() && (--each)->starts_with(rest.substr(0, min_size)))
+      if (rest.starts_with(*each)) return {each->size(), may_grow};
+    return {0, may_grow};
+  }
+  /// Follows all readings at once. The first `plain` bytes contain no escape.
+  void add_quoted_match(std::string_view rest, std::size_t plain, Match& match) const {
+    std::set<Candidates> open;
+    const auto follow = [&](const Candidates& next) {
+      if (next.first == next.last) return;
+      if (next.first->size() == next.matched) match.size = std::max(match.size, next.read);
+      if ((next.last - 1)->size() > next.matched) open.insert(next);
+    };
+    follow(Candidates{0, 0, texts_.begin(), texts_.end()}.after(plain, rest.substr(0, plain)));
+    while (!open.empty()) {
+      const Candidates now = open.extract(open.begin()).value();
+      const QuotedCharacter next(rest.substr(now.read));
+      if (next.is_cut()) match.may_grow = true;
+      for (const auto& [size, bytes] : next.readings()) follow(now.after(size, bytes));
+    }
   }
 
-  std::set<std::string, std::less<>> texts_;
+  Texts texts_;  // sorted
+  std::bitset<256> first_bytes_;
   std::bitset<65536> beginnings_;  // their first two bytes, which rule out most positions
+  bool may_begin_with_escape_ = false;
 };
 
 }  // namespace p2p

@@ -84,5 +84,21 @@ TEST(KnownSecrets, are_masked_in_the_message_and_the_detail_of_an_error) {
   EXPECT_EQ(error.detail()["in"], Value::array({"***", 1}));
 }
 
+TEST(SecretMask, a_quoted_secret_is_masked_in_pieces_of_any_size) {
+  SecretMask mask;
+  mask.add("/a b'\U0001F600\\%");
+  for (const std::string form :
+       {R"(\/a b'\ud83d\uDE00\\%)", "%2fa+b%27%F0%9F%98%80%5C%25", R"(/a b\'\U0001f600\\%)",
+        R"(/a\ b'"'"'\360\237\230\200\%)", R"(/a b\\'\\xf0\\x9f\\x98\\x80\\\\%)"})
+    for (std::size_t size = 1; size <= form.size(); ++size) {
+      const std::string text = "%2f\\ " + form + " /a+b\n";
+      SecretMask::Stream stream;
+      std::string shown;
+      for (std::size_t at = 0; at < text.size(); at += size)
+        shown += mask.apply(text.substr(at, size), stream, false);
+      ASSERT_EQ(shown, "%2f\\ *** /a+b\n") << form << " in pieces of " << size;
+    }
+}
+
 }  // namespace
 }  // namespace p2p

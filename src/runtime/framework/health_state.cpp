@@ -33,7 +33,7 @@ std::string reason_line(std::string_view given) {
 std::string reason_in(const Value& result, std::string_view otherwise) {
   for (const char* key : {"reason", "error", "message"})
     if (const Value& given = result[key]; !given.is_null() && given != Value(""))
-      return reason_line(given.is_string() ? given.as_string() : json::dump(given));
+      return reason_line(given.is_string() ? given.as_string() : json::dump(masked_value(given)));
   return std::string(otherwise);
 }
 
@@ -63,7 +63,7 @@ CheckResult CheckResult::of(const Result<Value>& result) {
     return {Health::unhealthy, reason_in(value, "its health check returned false")};
   const Value& given = value.is_string() ? value : value["status"];
   if (!given.is_string()) return {Health::healthy};
-  const std::string status = reason_line(given.as_string()), word = lower_case(status);
+  const std::string status = reason_line(given.as_string()), word = lower_case(given.as_string());
   if (word == "unhealthy")
     return {Health::unhealthy, reason_in(value, "its health check gave no reason"), status};
   if (word == "healthy" || word == "ok" || value.is_string()) return {Health::healthy};
