@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 
@@ -42,6 +43,12 @@ std::string write_script_file(const std::string& file, std::string_view script) 
   if (error == 0) return {};
   (void)::unlink(file.c_str());
   return error == ENOSPC ? "disk full (No space left on device)" : std::generic_category().message(error);
+}
+
+std::string write_script_to_memory(std::string_view script) {
+  std::string file = "/dev/shm/p2p-script-XXXXXX";
+  if (!Descriptor(::mkostemp(file.data(), O_CLOEXEC))) return {};
+  return write_script_file(file, script).empty() ? file : std::string();
 }
 
 std::string as_linux_text(std::string script) {

@@ -17,6 +17,9 @@ void remove_old_scripts(const std::string& folder, std::string_view own);
 /// on success.
 [[nodiscard]] std::string write_script_file(const std::string& file, std::string_view script);
 
+/// The same under a new name in /dev/shm, for a script that may be meant to free the disk. Empty when that fails.
+[[nodiscard]] std::string write_script_to_memory(std::string_view script);
+
 /// A script that an editor on Windows has saved, without its byte order mark and with the line ends of Linux.
 [[nodiscard]] std::string as_linux_text(std::string script);
 

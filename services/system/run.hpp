@@ -281,6 +281,7 @@ class Run : public p2p::BaseService {
   [[nodiscard]] const ServiceReports& reports() const;
   [[nodiscard]] NodeJobs& jobs() const;
   Task<std::string> write_script(std::string text);
+  Task<std::string> write_script_to_disk(std::string text);
   [[nodiscard]] std::shared_ptr<JobCommands::Running> command_of(const std::string& job) const;
   [[nodiscard]] DetachedCommands* detached_for(const std::string& job) const;
   Task<Value> await_reply(std::function<void(DetachedCommands::Reply)> ask);

@@ -1,5 +1,6 @@
 // The methods of `system` for jobs: the commands that jobs run on this node, and the jobs that this node keeps.
 #include <algorithm>
+#include <exception>
 #include <utility>
 
 #include <p2p/detail/attachment.hpp>
@@ -126,6 +127,19 @@ NodeJobs& Run::jobs() const {
 
 /// The file is for the node's user alone, and removed when the script has ended.
 Task<std::string> Run::write_script(std::string text) {
+  std::exception_ptr failure;
+  try {
+    co_return co_await write_script_to_disk(text);
+  } catch (const Error&) {
+    failure = std::current_exception();
+  }
+  const std::string file =
+      co_await run_blocking([text = std::move(text)] { return write_script_to_memory(text); });
+  if (file.empty()) std::rethrow_exception(failure);
+  co_return file;
+}
+
+Task<std::string> Run::write_script_to_disk(std::string text) {
   const std::string folder = data_dir(), own = "script-" + std::to_string(::getpid()) + '-';
   const std::string file = folder + '/' + own + std::to_string(++last_script_);
   const std::string failure =

@@ -137,7 +137,7 @@ class Exec(NetworkCase):
         ran = 0
         try:
             with self.assertRaisesRegex(p2p.P2PError, "the command was not run"):
-                for ran in range(100):  # the log's last page has some room
+                for ran in range(1000):  # until the log's reserve is used up
                     run(channel, f"printf x >>{self.mark}")
         finally:
             ballast.unlink()

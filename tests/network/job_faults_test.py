@@ -201,6 +201,8 @@ class JobFaults(NetworkCase):
         job = self.hub.run("run", "--role", "worker", "--batch", "1", "--detach", "--", command).strip()
         until(ran.exists, "it runs")
         repair = Faults(self.net).full_disk(self.hub)
+        for spare in self.hub.state.glob("nodes/*/jobs/.spare-*"):  # as if earlier jobs had used them up
+            spare.rename(self.hub.home / spare.name)
         go.touch()
         attached = self.hub.ran("jobs", "attach", job)
         self.assertEqual((attached.returncode, attached.stdout.count("\n")), (7, 5000), attached.stderr)

@@ -119,6 +119,7 @@ struct Config {
   std::string audit_file;                 ///< empty: audit.jsonl in the node's folder of the state directory
   std::chrono::seconds audit_max_age{0};  ///< 0: no limit
   std::size_t audit_max_size = 0;         ///< 0: no limit
+  bool audit_summaries = false;           ///< audit.service_calls is "summary"
   int ready_fd = -1;  ///< file descriptor that gets one line of JSON when the node is ready; a flag only
   std::string notify_socket;  ///< of systemd, for the state of the node; empty: nobody waits for it
 

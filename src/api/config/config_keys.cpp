@@ -42,6 +42,12 @@ std::optional<std::string> kill_of(std::string_view name) {
 }
 std::string_view kill_name(const std::string& name) { return name; }
 
+std::optional<bool> summaries_of(std::string_view name) {
+  if (name == "each" || name == "summary") return name == "summary";
+  return std::nullopt;
+}
+std::string_view summaries_name(bool is_summary) { return is_summary ? "summary" : "each"; }
+
 bool equal(const std::optional<Secret>& a, const std::optional<Secret>& b) {
   if (!a || !b) return a.has_value() == b.has_value();
   return equal_in_constant_time(a->reveal(), b->reveal());
@@ -361,6 +367,10 @@ constexpr std::array keys = std::to_array<ConfigKey>({
     reloadable(
         with_effect(or_zero(size<AT(audit_max_size)>("audit.max_size", 512 * KiB, 1024 * GiB)),
                     "when the audit log exceeds this size, its oldest files are deleted; 0 keeps all files")),
+    reloadable(with_effect(
+        word<AT(audit_summaries), &summaries_of, &summaries_name>("audit.service_calls", "each|summary"),
+        "summary counts the calls and events under a service's own identity once a minute, instead of "
+        "recording each; `setup` turns it on for a new machine")),
 });
 
 #undef AT

@@ -122,6 +122,7 @@ struct NodeContext {
 struct FeatureProblem {
   std::string_view kind;
   std::string reason;
+  bool is_warning = false;
 };
 
 class Feature {

@@ -18,7 +18,8 @@ namespace p2p {
 namespace {
 
 std::unexpected<Error> socket_failed(const std::string& path, int number) {
-  return fail(Errc::unavailable, "socket " + path + ": " + system_error_text(number));
+  return fail(Errc::unavailable, "socket " + path + ": " + system_error_text(number),
+              number == ENOSPC || number == EDQUOT ? Value{{"reason", "disk_full"}} : Value());
 }
 
 struct UnixAddress {

@@ -237,7 +237,7 @@ std::vector<FeatureProblem> AccessFeature::problems() const {
   for (std::string& problem : rotation_->problems()) all.push_back({"access", std::move(problem)});
   for (std::string& problem : coordinators_->problems()) all.push_back({"coordinators", std::move(problem)});
   if (std::string warning = coordinators_->recovery_warning(); !warning.empty())
-    all.push_back({"recovery", std::move(warning)});
+    all.push_back({.kind = "recovery", .reason = std::move(warning), .is_warning = true});
   return all;
 }
 

@@ -64,11 +64,12 @@ void Coordinators::ask_before_start() {
 void Coordinators::tick() {
   const Instant now = parts_.node.clock.now();
   // A writer that cannot record changes refuses all of them.
-  if (is_shared() && parts_.etcd->may_write() && !parts_.node.audit.writable() && now >= hand_over_at_) {
+  if (is_shared() && parts_.etcd->may_write() && !parts_.node.audit.has_room() && now >= hand_over_at_) {
     hand_over_at_ = now + Replication::poll_interval;
     if (hand_over())
-      parts_.node.log.warn(
-          "Store", "another coordinator becomes the writer, because this node cannot write its audit log");
+      parts_.node.log.warn("Store",
+                           "another coordinator becomes the writer, because this node cannot write its audit "
+                           "log or its disk is full");
   }
   if (now < ask_at_ || is_asking_ || parts_.node.is_stopping) return;
   ask_at_ = now + Replication::poll_interval;

@@ -18,6 +18,7 @@ namespace {
 constexpr std::size_t max_task_requests = 256;  // at a time; each has a thread
 constexpr std::size_t max_task_response = std::size_t{4} << 20;
 constexpr std::size_t task_name_bytes = 16;
+constexpr std::size_t spare_task_sockets = 12;
 constexpr int task_backlog = 4096;  // connecting blocks when it is full
 constexpr std::chrono::seconds time_for_task{20};
 /// A start that is repeated later than this would run the command again.
@@ -70,6 +71,7 @@ void remove_old_task_sockets(const std::filesystem::path& folder) {
   std::error_code error, ignored;
   for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
        each.increment(error)) {
+    if (each->path().filename().native().starts_with('.')) continue;  // kept for a full disk
     if (each->last_write_time(ignored) > oldest) continue;
     const Result<UniqueFd> socket = connect_to_task(each->path());
     if (!socket && socket.error().code() == Errc::not_found) std::filesystem::remove(each->path(), ignored);
@@ -101,6 +103,7 @@ CommandTasks::CommandTasks(Executor& loop, ChannelHost& channels, const StateDir
       channels_(channels),
       state_(state),
       folder_(std::move(folder)),
+      sockets_(state, folder_, spare_task_sockets, task_backlog),
       is_closing_(::eventfd(0, EFD_CLOEXEC)) {}
 
 CommandTasks::~CommandTasks() { (void)::eventfd_write(is_closing_.get(), 1); }
@@ -112,11 +115,10 @@ std::string CommandTasks::socket_of(const std::string& job) const {
 
 bool CommandTasks::knows(const std::string& job) const { return ::access(socket_of(job).c_str(), F_OK) == 0; }
 
-Result<std::vector<UniqueFd>> CommandTasks::descriptors_for(
-    const system_service::DetachedOrder& order) const {
+Result<std::vector<UniqueFd>> CommandTasks::descriptors_for(const system_service::DetachedOrder& order) {
   if (auto folder = state_.directory(folder_); !folder) return fail(folder.error());
   const std::string path = socket_of(order.job);
-  Result<UniqueFd> listener = listen_on_path(path, task_backlog);
+  Result<UniqueFd> listener = sockets_.listen(path);
   if (!listener) return fail(listener.error());
   std::vector<UniqueFd> all;
   all.push_back(*std::move(listener));

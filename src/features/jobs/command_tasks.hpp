@@ -14,6 +14,7 @@
 #include <system/detached_commands.hpp>
 
 #include "channel/channel_host.hpp"
+#include "feature/spare_sockets.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
@@ -50,8 +51,7 @@ class CommandTasks {
 
  private:
   [[nodiscard]] std::string socket_of(const std::string& job) const;
-  [[nodiscard]] Result<std::vector<UniqueFd>> descriptors_for(
-      const system_service::DetachedOrder& order) const;
+  [[nodiscard]] Result<std::vector<UniqueFd>> descriptors_for(const system_service::DetachedOrder& order);
   void ask(const std::string& job, Value request, Reply done);
   void read_to_end(const std::string& job, const Value& previous, std::function<void(Value)> done);
 
@@ -59,6 +59,7 @@ class CommandTasks {
   ChannelHost& channels_;
   const StateDir& state_;
   const std::string folder_;
+  SpareSockets sockets_;
   const UniqueFd is_closing_;  // interrupts the threads
   std::list<std::jthread> requests_;
   Instant next_cleaning_{};

@@ -14,6 +14,7 @@
 #include "model/byte_rows.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/restore_mark.hpp"
+#include "state/spare_files.hpp"
 
 namespace p2p {
 namespace {
@@ -192,6 +193,11 @@ std::shared_ptr<JobLog> JobFiles::new_log(const std::string& job, std::uint64_t 
 bool JobFiles::may_append(const JobRecord& job) const {
   constexpr std::size_t least_machines = 64;  // a smaller record has only a few blocks
   return job.nodes.size() >= least_machines && allow_journals(*state_);
+}
+
+Result<void> JobFiles::retry_in_spare(Result<void> attempt, const std::string& job,
+                                      std::string_view record) const {
+  return SpareFiles(path_).retry(std::move(attempt), state_->path() / record_of(job), record);
 }
 
 bool JobFiles::mark_stopped(const std::string& job) const {

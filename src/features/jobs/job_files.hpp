@@ -42,6 +42,9 @@ class JobFiles {
   [[nodiscard]] Journal journal_of(const std::string& job) const { return {*state_, record_of(job)}; }
   /// Whether its steps may be appended. Call it on the main loop.
   [[nodiscard]] bool may_append(const JobRecord& job) const;
+  /// SpareFiles::retry for a whole record.
+  [[nodiscard]] Result<void> retry_in_spare(Result<void> attempt, const std::string& job,
+                                            std::string_view record) const;
   /// Leaves JOB.stopped.
   [[nodiscard]] bool mark_stopped(const std::string& job) const;
   void remove(const std::string& job, JobLog& log) const;

@@ -4,6 +4,7 @@
 
 #include "base/json.hpp"
 #include "jobs/job_request.hpp"
+#include "state/spare_files.hpp"
 
 namespace p2p {
 namespace {
@@ -41,7 +42,10 @@ Result<void> JobKeys::save(const std::string& key, Value claim) {
   Value claims = own_;
   claims.set(key, std::move(claim));
   std::erase_if(claims.make_object(), [this](const Member& each) { return has_expired(each.second); });
-  if (auto written = state_.write(file_, json::dump(claims)); !written)
+  const std::string text = json::dump(claims);
+  const std::filesystem::path path = state_.path() / file_;
+  if (auto written = SpareFiles(path.parent_path() / "run").retry(state_.write(file_, text), path, text);
+      !written)
     return key_failure(written.error().message());
   own_ = std::move(claims);
   return {};

@@ -9,8 +9,10 @@
 #include <unistd.h>
 
 #include "base/file_io.hpp"
+#include "base/transient_error.hpp"
 #include "base/unique_fd.hpp"
 #include "model/byte_rows.hpp"
+#include "state/spare_files.hpp"
 
 namespace p2p {
 namespace {
@@ -79,7 +81,7 @@ std::filesystem::path JobLog::path_of(std::uint64_t begin) const {
   return folder_ / (job_ + '.' + std::to_string(begin) + std::string(ending));
 }
 
-Result<void> JobLog::append(std::string_view rows, std::uint64_t needed_from) {
+Result<void> JobLog::append(std::string_view rows, std::uint64_t needed_from, bool may_use_spare) {
   const std::lock_guard writer(writer_mutex_);
   remove_old_pieces(needed_from);
   Result<void> written = write(unwritten_);
@@ -88,6 +90,9 @@ Result<void> JobLog::append(std::string_view rows, std::uint64_t needed_from) {
     written_end_ += std::exchange(unwritten_, {}).size();
   }
   if (written) written = write(rows);
+  if (!written && may_use_spare && pieces_.empty() && unwritten_.empty() && is_full_disk(written.error()) &&
+      SpareFiles(folder_).take(path_of(written_end_), rows.size()))
+    written = write(rows);
   const std::lock_guard lock(mutex_);
   if (written)
     written_end_ += rows.size();

@@ -31,8 +31,9 @@ class JobLog {
          std::uint64_t known_end = 0);
 
   /// `rows`: whole ones; may be empty. Nothing from the position `needed_from` on is removed. After
-  /// an error the rows are in memory.
-  [[nodiscard]] Result<void> append(std::string_view rows, std::uint64_t needed_from = UINT64_MAX);
+  /// an error the rows are in memory. `may_use_spare`: on a full disk, the log may begin in one of the SpareFiles.
+  [[nodiscard]] Result<void> append(std::string_view rows, std::uint64_t needed_from = UINT64_MAX,
+                                    bool may_use_spare = false);
 
   struct Part {
     std::uint64_t begin = 0;  ///< later than what was asked for when that was removed

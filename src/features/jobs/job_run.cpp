@@ -386,14 +386,16 @@ void JobRun::flush() {
       calls_.loop, alive_,
       [log = log_, files = files_, id = job_.id, rows = std::exchange(pending_, {}),
        record = std::move(record), is_change, journal = journal_,
+       may_use_spare = !job_.by.subject.starts_with("service:"),
        stops = !job_.spec.wait_offline || !job_.stopped_by.empty() || (on_first_save_ && !is_group_saved_),
        ended = std::move(ended), needed_from = slowest - std::min(slowest, resend_margin)] {
-        Written written{.rows = log->append(rows, needed_from),
+        Written written{.rows = log->append(rows, needed_from, may_use_spare),
                         .record = {},
                         .has_record = !record.empty(),
                         .ended = ended};
         if (written.has_record)
           written.record = is_change ? journal->append(record) : journal->replace(record);
+        if (may_use_spare && !is_change) written.record = files.retry_in_spare(written.record, id, record);
         if (!written.record && stops) written.record.error().with("is_marked", files.mark_stopped(id));
         return written;
       },

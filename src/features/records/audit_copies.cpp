@@ -12,6 +12,7 @@
 #include "base/file_io.hpp"
 #include "base/pool_job.hpp"
 #include "base/unique_fd.hpp"
+#include "state/disk_space.hpp"
 
 namespace p2p {
 namespace {
@@ -133,11 +134,12 @@ void AuditCopies::request(const std::string& node) {
 
 void AuditCopies::append(const std::string& node, const Value& response) {
   const std::uint64_t last = record_number_in(response["last"]);
-  const auto finish = [this, node, last,
+  const auto finish = [this, node, last, bytes = response["lines"].as_string().size(),
                        has_more = last < record_number_in(response["newest"])](const Result<void>& written) {
     Copy& copy = copies_[node];
     copy.write_error = written ? "" : written.error().message();
     if (written) copy.last = last;
+    if (written) appended_ += bytes;
     copy.is_busy = written && has_more && !node_.is_stopping;
     if (copy.is_busy) request(node);
   };
@@ -145,10 +147,21 @@ void AuditCopies::append(const std::string& node, const Value& response) {
   run_on_pool(
       node_.loop, alive_,
       [&state = node_.state, node, lines = response["lines"].as_string()]() -> Result<void> {
+        if (DiskSpace::of(state.path()).is_nearly_full())
+          return fail(Errc::unavailable, "the disk is nearly full; copying resumes when there is space");
         const Result<std::filesystem::path> folder = state.directory(copies_folder);
         return folder ? append_to_copy(*folder / (node + ".jsonl"), lines) : fail(folder.error());
       },
       finish);
+}
+
+std::uint64_t AuditCopies::bytes_in(const StateDir& state) {
+  std::uint64_t bytes = 0;
+  std::error_code error, gone;
+  for (std::filesystem::directory_iterator at(state.path() / copies_folder, error), end; !error && at != end;
+       at.increment(error))
+    if (const std::uint64_t size = at->file_size(gone); !gone) bytes += size;
+  return bytes;
 }
 
 std::vector<FeatureProblem> AuditCopies::problems() const {

@@ -29,6 +29,10 @@ class AuditCopies {
   /// Call it once a second.
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
+  /// The bytes that this process has copied.
+  [[nodiscard]] std::uint64_t appended() const { return appended_; }
+  /// The size of all copies. It blocks.
+  [[nodiscard]] static std::uint64_t bytes_in(const StateDir& state);
 
  private:
   struct Copy {
@@ -44,6 +48,7 @@ class AuditCopies {
 
   NodeContext& node_;
   std::map<std::string, Copy> copies_;
+  std::uint64_t appended_ = 0;
   Instant ask_at_{};
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

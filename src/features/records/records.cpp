@@ -3,6 +3,7 @@
 #include "pki/certificate.hpp"
 #include "records/audit_copies.hpp"
 #include "records/cluster_follow.hpp"
+#include "records/disk_watch.hpp"
 #include "records/event_follow.hpp"
 #include "records/journal_readers.hpp"
 #include "records/log_follow.hpp"
@@ -100,6 +101,7 @@ class RecordsFeature final : public Feature {
                     .last_urgent = [&node] { return node.audit.last_urgent(); }}),
         checks_({node.loop, node.state, node.audit, witnesses_, node.peers, node.home + "/witnessed"}),
         copies_(node),
+        disk_(node, copies_),
         journal_(loop, node.facts.node_id, program_path(node.config)),
         records_(
             {node.log.ring(), node.audit, node.traces, [&node] { return node.view.own_load(); }, node.clock,
@@ -120,8 +122,13 @@ class RecordsFeature final : public Feature {
   void tick() override {
     witnesses_.tick();
     copies_.tick();
+    disk_.tick();
   }
-  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return copies_.problems(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all = copies_.problems();
+    disk_.add_problems(all);
+    return all;
+  }
   void begin_stop() override {
     records_.end_log_readers();
     journal_.end_all();
@@ -166,6 +173,7 @@ class RecordsFeature final : public Feature {
   AuditWitnesses witnesses_;
   AuditChecks checks_;
   AuditCopies copies_;
+  DiskWatch disk_;
   JournalReaders journal_;
   OwnRecords records_;
 };

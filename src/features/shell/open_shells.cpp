@@ -5,11 +5,12 @@
 #include "channel/channel.hpp"
 #include "model/rights.hpp"
 #include "net/try_connect_unix.hpp"
-#include "net/unix_socket.hpp"
+#include "state/spare_files.hpp"
 
 namespace p2p {
 namespace {
 
+constexpr std::size_t spare_shell_sockets = 4;
 constexpr int shell_backlog = 16;
 constexpr std::size_t max_owner_file = std::size_t{64} << 10;
 constexpr std::string_view unrecorded_end =
@@ -19,8 +20,11 @@ constexpr std::string_view unrecorded_end =
 }  // namespace
 
 OpenShells::OpenShells(NodeContext& node, RecordingFiles recordings)
-    : node_(node), recordings_(std::move(recordings)), folder_(node.home + "/run/shells") {
-  std::error_code error;  // the folder is created for the first shell
+    : node_(node),
+      recordings_(std::move(recordings)),
+      folder_(node.home + "/run/shells"),
+      sockets_(node.state, folder_, spare_shell_sockets, shell_backlog) {
+  std::error_code error;
   for (std::filesystem::directory_iterator at(node.state.path() / folder_, error), end; !error && at != end;
        at.increment(error))
     if (at->path().extension() == ".json") load(at->path().stem());
@@ -45,15 +49,17 @@ Result<void> OpenShells::save(const std::string& id, const Owner& owner) const {
   Value saved{{"subject", owner.subject}, {"as", owner.account}, {"role", role_name(owner.role)}};
   if (owner.opened_with) saved.set("opened_with", owner.opened_with->to_value());
   if (owner.attached_with) saved.set("attached_with", owner.attached_with->to_value());
+  const std::string file = path(id, ".json"), text = json::dump(saved);
   // No shell survives a power failure.
-  return write_atomically(path(id, ".json"), json::dump(saved), {.is_durable = false});
+  return SpareFiles(node_.state.path() / folder_)
+      .retry(write_atomically(file, text, {.is_durable = false}), file, text);
 }
 
-Result<std::vector<UniqueFd>> OpenShells::create_files(const std::string& id, const Owner& owner) const {
+Result<std::vector<UniqueFd>> OpenShells::create_files(const std::string& id, const Owner& owner) {
   for (const std::string& folder : {folder_, node_.home + "/recordings"})
     if (auto made = node_.state.directory(folder); !made) return fail(made.error());
   if (auto saved = save(id, owner); !saved) return fail(saved.error());
-  Result<UniqueFd> listener = listen_on_path(path(id, ".sock"), shell_backlog);
+  Result<UniqueFd> listener = sockets_.listen(path(id, ".sock"));
   if (!listener) return fail(listener.error());
   Result<UniqueFd> recording = recordings_.create(id);
   if (!recording) return fail(recording.error());

@@ -7,6 +7,7 @@
 
 #include "base/file_io.hpp"
 #include "base/json.hpp"
+#include "state/disk_space.hpp"
 
 namespace p2p {
 namespace {
@@ -68,6 +69,7 @@ void Recorder::end(std::string reason) {
   // After a failure the marker is missing, which readers report.
   if (add_event('m', std::string(end_marker) + reason, limit_ + marker_room))
     (void)sync_file(file_.get(), "the recording");
+  release_unused_blocks(file_.get());
 }
 
 bool Recorder::add_event(char code, std::string_view text, std::uint64_t limit) {

@@ -12,11 +12,14 @@
 #include "base/staged_file.hpp"
 #include "shell/cast_events.hpp"
 #include "shell/recorder.hpp"
+#include "state/disk_space.hpp"
+#include "state/spare_files.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::size_t max_shell_id = 64;
+constexpr std::uint64_t first_recorded_bytes = std::uint64_t{256} << 10;  // allocated when a shell starts
 
 struct StoredRecording {
   std::string id;
@@ -49,13 +52,21 @@ bool is_shell_id(std::string_view id) {
 
 Result<UniqueFd> RecordingFiles::create(const std::string& id) const {
   UniqueFd file(::open(path(id).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const bool is_full =
+      file ? !allocate_blocks(file.get(), 0, first_recorded_bytes) : errno == ENOSPC || errno == EDQUOT;
+  if (is_full) {
+    (void)SpareFiles(folder_).take(path(id));  // without one, the shell starts only if its header fits
+    file.reset(::open(path(id).c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  }
   // It waits only while `is_running` tests the lock.
   if (!file || ::flock(file.get(), LOCK_EX) != 0) return system_failure(path(id).native(), "creating");
   return file;
 }
 
 Result<void> RecordingFiles::set_owner(const std::string& id, const Caller& user) const {
-  return write_atomically(owner_path(id), owner_line(user), {.is_durable = false});
+  const std::string line = owner_line(user);
+  return SpareFiles(folder_).retry(write_atomically(owner_path(id), line, {.is_durable = false}),
+                                   owner_path(id), line);
 }
 
 bool RecordingFiles::belongs_to(const std::string& id, const Caller& user) const {

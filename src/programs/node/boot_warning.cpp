@@ -42,7 +42,7 @@ class BootWarning final : public Feature {
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     std::string text = is_packaged_ ? boot_warning(unit_) : "";
     if (text.empty()) return {};
-    return {{"boot", std::move(text)}};
+    return {{.kind = "boot", .reason = std::move(text), .is_warning = true}};
   }
 
  private:

@@ -63,7 +63,7 @@ Value OwnProblems::document() const {
                              {"reason", "the configuration was refused (" + config +
                                             "), so the node would fail to start if it were restarted"}});
   for (const FeatureProblem& problem : of_features) {
-    Value& rows = problem.kind == "boot" || problem.kind == "recovery" ? warnings : problems;
+    Value& rows = problem.is_warning ? warnings : problems;
     rows.push_back(Value{{"kind", problem.kind}, {"reason", problem.reason}});
   }
   for (const std::string& problem : of_folder)

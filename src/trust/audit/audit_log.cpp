@@ -11,7 +11,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds retry_interval{1};  // between attempts to write
+constexpr std::chrono::seconds retry_interval{1};  // between attempts to write, and looks at the disk
 constexpr std::chrono::hours limits_interval{1};   // for files that have become too old
 // A clock that is set back by more begins a new file, so that readers find the records of each file in the order of time.
 constexpr std::chrono::seconds tolerated_step{2};
@@ -68,6 +68,7 @@ AuditLog::~AuditLog() { stop(); }
 AuditLog::Item AuditLog::make_item(const AuditRecord& record, Durability durability, OnDone on_done) const {
   Item item = make_item(record, clock_.wall());
   item.durability = durability;
+  item.share = share_of(record, durability);
   item.on_done = std::move(on_done);
   return item;
 }
@@ -77,7 +78,8 @@ AuditLog::Item AuditLog::make_item(const AuditRecord& record, WallTime time) con
       .body = audit_body(record, settings_.node, time),
       .time = time,
       .on_done = {},
-      .is_routine = record.action == audit_exec_command_action || record.starts == audit_exec_command_action};
+      .is_routine = record.action == audit_exec_command_action || record.starts == audit_exec_command_action,
+      .share = share_of(record, Durability::soon)};
 }
 
 void AuditLog::append_start(AuditRecord record) {
@@ -141,9 +143,7 @@ bool AuditLog::enqueue(Item& item) {
 void AuditLog::deny(AuditRecord record) {
   record.decision = "deny";
   std::unique_lock held(mutex_);
-  const bool idle = !denials_.has_pending();
   auto now = denials_.add(std::move(record), clock_.now());
-  if (idle) wake_.notify_one();  // wakes the writer, which must check again when the second is over
   held.unlock();
   if (now) return append(std::move(*now), Durability::soon);
   folded_.fetch_add(1, std::memory_order_relaxed);
@@ -152,7 +152,8 @@ void AuditLog::deny(AuditRecord record) {
 AuditCounters AuditLog::counters() const noexcept {
   return {.written = written_.load(std::memory_order_relaxed),
           .failed = failed_.load(std::memory_order_relaxed),
-          .folded = folded_.load(std::memory_order_relaxed)};
+          .folded = folded_.load(std::memory_order_relaxed),
+          .bytes = appended_.load(std::memory_order_relaxed)};
 }
 
 std::string AuditLog::problem() const {
@@ -206,6 +207,7 @@ void AuditLog::run() {
     held.unlock();
     for (const Start& start : starts) batch.push_back(make_item(start.record, start.time));
     for (const AuditRecord& record : folded) batch.push_back(make_item(record, Durability::soon, {}));
+    add_postponed(batch, last);
     const bool may_write = !batch.empty() || looks || are_limits_due();
     if ((reopen || (may_write && writer_.is_displaced())) && reopen_if_moved()) {
       log_.info(logger,
@@ -235,10 +237,8 @@ void AuditLog::wait(std::unique_lock<std::mutex>& held) {
         held,
         std::clamp<std::chrono::nanoseconds>(left, std::chrono::nanoseconds(0), settings_.sync_interval),
         has_work);
-  } else if (!writable() || denials_.has_pending()) {
-    wake_.wait_for(held, retry_interval, has_work);
   } else {
-    wake_.wait_for(held, limits_interval, [&] { return has_work() || denials_.has_pending(); });
+    wake_.wait_for(held, retry_interval, has_work);
   }
 }
 
@@ -310,8 +310,9 @@ void AuditLog::process_by_file(std::vector<Item> batch, bool last) {
 
 void AuditLog::process_batch(std::vector<Item> batch, bool last) {
   const bool nothing_new = batch.empty();
-  if (!writable()) add_gap_note(batch);
+  if (!writable()) batch.insert(batch.begin(), make_gap_note(lost_records_));
   if (needs_moved_note_) batch.insert(batch.begin(), make_moved_note());
+  keep_what_fits(batch);
   if (!batch.empty() && !write(batch)) return;
   if (unsynced_.empty()) return;
   const bool urgent =
@@ -389,14 +390,14 @@ void AuditLog::fail_items(std::vector<Item> items, const Error& error) {
   post_results(std::move(items), false);
 }
 
-void AuditLog::add_gap_note(std::vector<Item>& batch) {
+AuditLog::Item AuditLog::make_gap_note(std::uint64_t lost) const {
   AuditRecord record;
   record.actor = "node";
   record.action = "audit.gap";
-  record.set_params({{"lost", lost_records_}}, true);
+  record.set_params({{"lost", lost}}, true);
   Item note = make_item(record, Durability::now, {});
   note.is_own_note = true;
-  batch.insert(batch.begin(), std::move(note));
+  return note;
 }
 
 void AuditLog::post_results(std::vector<Item> items, bool written) {

@@ -5,6 +5,9 @@
 // `on_done(false)` means that it was not recorded, and the caller must respond with audit_unavailable. When
 // the disk works again, the log resumes by itself and records how many entries were lost.
 //
+// Blocks beyond the end of the file are kept allocated, so that administrators can act on a full disk. audit_log_space.cpp
+// decides which records may use them.
+//
 // Threads:  `append` and `deny` from any; `on_done` runs on the executor. `stop` once, by the owner.
 // Lifetime: executor, clock and log outlive it. The destructor writes what is queued; callbacks are still
 //           posted.
@@ -27,6 +30,7 @@
 #include "audit/audit_record.hpp"
 #include "audit/audit_resume.hpp"
 #include "audit/audit_writer.hpp"
+#include "audit/call_summaries.hpp"
 #include "audit/denial_aggregator.hpp"
 #include "base/clock.hpp"
 #include "base/executor.hpp"
@@ -53,6 +57,13 @@ struct AuditCounters {
   std::uint64_t written = 0;  ///< on the disk
   std::uint64_t failed = 0;   ///< reported as failed, or lost
   std::uint64_t folded = 0;   ///< denials that were counted instead of written
+  std::uint64_t bytes = 0;    ///< appended by this process
+};
+
+enum class AuditSpace : std::uint8_t {
+  enough,
+  low,   ///< the calls of services are summarised
+  full,  ///< the log depends on its reserve
 };
 
 class AuditLog {
@@ -89,6 +100,14 @@ class AuditLog {
   /// A refused request: decision "deny", combined to one record per second for each address and `outcome`.
   void deny(AuditRecord record);
 
+  /// The setting audit.service_calls.
+  void set_summaries(bool is_on) noexcept { wants_summaries_ = is_on; }
+  /// Whether the calls of services go to `count_call` instead of `append`.
+  [[nodiscard]] bool summarises() const noexcept { return wants_summaries_ || space() != AuditSpace::enough; }
+  void count_call(AuditRecord call);
+  /// At most a second old.
+  [[nodiscard]] AuditSpace space() const noexcept { return space_; }
+
   /// Whether the last write succeeded. After a failure writing is retried every second, so this recovers by
   /// itself.
   [[nodiscard]] bool writable() const noexcept { return writable_.load(std::memory_order_relaxed); }
@@ -109,6 +128,9 @@ class AuditLog {
   void stop();
 
  private:
+  /// How much of the reserve a record may use.
+  enum class Share : std::uint8_t { none, half, all };
+
   struct Item {
     std::string body;
     WallTime time;
@@ -116,6 +138,7 @@ class AuditLog {
     OnDone on_done;
     bool is_own_note = false;  // of the log about itself: written again, not lost
     bool is_routine = false;   // see `last_urgent`
+    Share share = Share::half;
   };
 
   struct Start {
@@ -142,14 +165,20 @@ class AuditLog {
   [[nodiscard]] bool remove_file(const AuditRemoval& old);
   void fail_items(std::vector<Item> items, const Error& error);
   void post_results(std::vector<Item> items, bool written);
-  void add_gap_note(std::vector<Item>& batch);
+  [[nodiscard]] Item make_gap_note(std::uint64_t lost) const;
+  [[nodiscard]] static Share share_of(const AuditRecord& record, Durability durability);
+  void add_postponed(std::vector<Item>& batch, bool last);
+  void keep_what_fits(std::vector<Item>& batch);
+  void leave_out(std::vector<Item> items);
+  void note_room(const AuditRoom& room);
 
   const AuditSettings settings_;
   Executor& executor_;
   const Clock& clock_;
   Log& log_;
-  std::atomic<bool> writable_{true};
-  std::atomic<std::uint64_t> written_{0}, failed_{0}, folded_{0}, in_use_{0};
+  std::atomic<bool> writable_{true}, wants_summaries_{false};
+  std::atomic<AuditSpace> space_{AuditSpace::enough};
+  std::atomic<std::uint64_t> written_{0}, failed_{0}, folded_{0}, in_use_{0}, appended_{0};
 
   mutable std::mutex mutex_;  // guards the members up to the next blank line
   std::string problem_;
@@ -163,6 +192,7 @@ class AuditLog {
   std::uint64_t routine_records_ = 0;  // at the end of the log
   std::size_t queued_bytes_ = 0;
   DenialAggregator denials_;
+  CallSummaries summaries_;
   bool stopping_ = false, reopening_ = false, limits_changed_ = true;
   AuditLimits limits_;
   AuditUsage usage_;  // without the file in use, whose size is in_use_
@@ -179,6 +209,8 @@ class AuditLog {
   std::filesystem::path last_recorded_removal_;
   std::optional<AuditRemoval> unrecorded_removal_;  // the disk was full, also after the file had gone
   std::uint64_t lost_records_ = 0;  // records without a callback that were lost since the log last worked
+  std::uint64_t left_out_ = 0;      // likewise, those that were not allowed to use the reserve
+  AuditRoom room_;                  // at the last look
 
   std::thread thread_;
 };

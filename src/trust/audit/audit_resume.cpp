@@ -11,6 +11,7 @@
 #include "audit/audit_store.hpp"
 #include "base/digest.hpp"
 #include "base/file_io.hpp"
+#include "base/transient_error.hpp"
 #include "base/unique_fd.hpp"
 #include "state/ownership.hpp"
 
@@ -59,21 +60,33 @@ Result<Tail> read_tail(int fd, const fs::path& path) {
   return tail;
 }
 
-/// Moves the incomplete last line into a file of its own.
-Result<AuditRecord> move_torn_end(int fd, const fs::path& path, const Tail& tail) {
-  fs::path moved_to = unused_name(path, "torn");
+Result<void> save_torn_end(const fs::path& moved_to, const Tail& tail) {
   const UniqueFd file(::open(moved_to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return system_failure(moved_to.native(), "open");
   auto done = write_all(file.get(), tail.incomplete_line, moved_to.native());
   if (done) done = sync_file(file.get(), moved_to.native());
-  if (done) done = sync_parent(moved_to);
+  return done ? sync_parent(moved_to) : done;
+}
+
+/// Moves the incomplete last line into a file of its own, or on a full disk into the record that reports it.
+Result<AuditRecord> move_torn_end(int fd, const fs::path& path, const Tail& tail) {
+  fs::path moved_to = unused_name(path, "torn");
+  Value params{{"bytes", tail.incomplete_line.size()},
+               {"sha256", hex(as_text(sha256(tail.incomplete_line)))}};
+  Result<void> done = save_torn_end(moved_to, tail);
+  if (!done && is_full_disk(done.error())) {
+    (void)::unlink(moved_to.c_str());
+    moved_to = path;
+    params.set("hex", hex(tail.incomplete_line));
+    done = {};
+  }
+  const std::uint64_t allocated = allocated_bytes(fd);
   if (done && ::ftruncate(fd, static_cast<off_t>(tail.complete_size)) != 0)
     done = system_failure(path.native(), "truncate");
+  (void)allocate_blocks(fd, 0, allocated);  // truncating has released the reserve
   if (done) done = sync_file(fd, path.native());
   if (!done) return fail(std::move(done.error()));
-  return note(
-      "audit.torn", moved_to,
-      {{"bytes", tail.incomplete_line.size()}, {"sha256", hex(as_text(sha256(tail.incomplete_line)))}});
+  return note("audit.torn", moved_to, std::move(params));
 }
 
 Result<AuditRecord> move_broken_file(const fs::path& path, const std::string& reason) {

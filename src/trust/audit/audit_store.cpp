@@ -21,6 +21,22 @@ namespace fs = std::filesystem;
 
 constexpr std::chrono::seconds lock_timeout{2};
 
+namespace {
+
+/// A record has about 600 bytes.
+std::uint64_t audit_reserve_on(const DiskSpace& disk) {
+  return disk.scaled(std::uint64_t{4} << 20, std::uint64_t{64} << 10);
+}
+
+/// Creates an empty file with its reserve.
+Result<void> prepare_audit_file(const fs::path& path) {
+  const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (file && allocate_blocks(file.get(), 0, audit_reserve_on(DiskSpace::of(path)))) return {};
+  return system_failure(path.native(), "open");
+}
+
+}  // namespace
+
 Result<void> sync_parent(const fs::path& path) {
   const fs::path parent = path.has_parent_path() ? path.parent_path() : fs::path(".");
   const UniqueFd folder(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -58,6 +74,7 @@ Result<std::unique_ptr<AuditFile>> AuditFile::open(fs::path path) {
 
 Result<void> AuditFile::reopen() {
   file_ = UniqueFd();  // first, since the lock below would conflict with our own
+  allocated_ = 0;
   UniqueFd file(
       ::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600));
   if (!file) return system_failure(path_.native(), "open");
@@ -77,6 +94,21 @@ Result<void> AuditFile::append(std::string_view bytes) {
   auto written = write_all(file_.get(), bytes, path_.native());
   if (written) size_ += bytes.size();
   return written;
+}
+
+AuditRoom AuditFile::make_room(std::uint64_t bytes) {
+  const DiskSpace disk = DiskSpace::of(path_);
+  const std::uint64_t reserve = audit_reserve_on(disk), step = reserve / 8;
+  const auto extend = [this](std::uint64_t room) {
+    if (!allocate_blocks(file_.get(), size_, room)) return false;
+    allocated_ = std::max(allocated_, size_ + room);
+    return true;
+  };
+  if (allocated_ >= size_ + bytes + reserve || extend(bytes + reserve + step))
+    return {allocated_ - size_, reserve, disk};
+  if (allocated_ < size_ + bytes) (void)extend(bytes);
+  // After a restart, only the file system knows what is left of the reserve.
+  return {std::max({allocated_, allocated_bytes(file_.get()), size_}) - size_, reserve, disk};
 }
 
 Result<void> AuditFile::sync() {
@@ -105,7 +137,13 @@ Result<void> AuditFile::truncate(std::uint64_t size) {
 
 Result<void> AuditFile::rotate(std::string_view date) {
   const fs::path rotated = unused_name(path_, date);
-  if (::rename(path_.c_str(), rotated.c_str()) != 0) return system_failure(path_.native(), "rename");
+  const fs::path next = path_.parent_path() / ('.' + path_.filename().native() + ".next");
+  Result<void> moved = prepare_audit_file(next);
+  if (moved && ::rename(path_.c_str(), rotated.c_str()) != 0)
+    moved = system_failure(path_.native(), "rename");
+  if (!moved || ::rename(next.c_str(), path_.c_str()) != 0) (void)::unlink(next.c_str());
+  if (!moved) return moved;
+  release_unused_blocks(file_.get());
   size_ = 0;  // set even if the new file cannot be created yet: `truncate` creates it
   if (auto opened = reopen(); !opened) return opened;
   return sync_parent(path_);
@@ -129,12 +167,14 @@ Result<bool> AuditFile::reopen_if_moved() {
   const bool open = file_ && ::fstat(file_.get(), &opened_file) == 0;
   if (!gone && open && at_path.st_dev == opened_file.st_dev && at_path.st_ino == opened_file.st_ino) {
     const std::uint64_t before = std::exchange(size_, static_cast<std::uint64_t>(at_path.st_size));
+    allocated_ = 0;
     return before > 0 && size_ == 0;  // logrotate's copytruncate
   }
   if (!gone && at_path.st_size > 0)
     return fail(Errc::unavailable,
                 path_.native() +
                     ": was replaced by a file that is not empty; move that file elsewhere and send SIGHUP");
+  release_unused_blocks(file_.get());
   size_ = 0;  // set even if the new file cannot be created yet: `truncate` creates it
   if (auto opened = reopen(); !opened) return fail(std::move(opened.error()));
   if (auto synced = sync_parent(path_); !synced) return fail(std::move(synced.error()));

@@ -11,8 +11,16 @@
 
 #include "base/result.hpp"
 #include "base/unique_fd.hpp"
+#include "state/disk_space.hpp"
 
 namespace p2p {
+
+/// What can be appended to a log even if another program fills the disk meanwhile.
+struct AuditRoom {
+  std::uint64_t bytes = DiskSpace::unlimited;
+  std::uint64_t reserve = 0;  ///< how many of them should stay unused
+  DiskSpace disk{};
+};
 
 class AuditStore {
  public:
@@ -23,11 +31,13 @@ class AuditStore {
 
   /// Appends. After a failure part of `bytes` may have been written; `truncate` removes it.
   [[nodiscard]] virtual Result<void> append(std::string_view bytes) = 0;
+  /// Allocates `bytes` and the reserve beyond the end of the file, as far as the disk allows.
+  [[nodiscard]] virtual AuditRoom make_room(std::uint64_t /*bytes*/) { return {}; }
   /// Flushes appended data to the disk.
   [[nodiscard]] virtual Result<void> sync() = 0;
   /// Reopens the file and shortens it to `size` bytes.
   [[nodiscard]] virtual Result<void> truncate(std::uint64_t size) = 0;
-  /// Renames the file, adding `date`, and continues with an empty one.
+  /// Renames the file, adding `date`, and continues with an empty one. On a full disk it changes nothing.
   [[nodiscard]] virtual Result<void> rotate(std::string_view date) = 0;
   /// Whether another program has moved, deleted or shortened the file.
   [[nodiscard]] virtual bool is_displaced() const { return false; }
@@ -43,6 +53,7 @@ class AuditFile final : public AuditStore {
   [[nodiscard]] static Result<std::unique_ptr<AuditFile>> open(std::filesystem::path path);
 
   [[nodiscard]] Result<void> append(std::string_view bytes) override;
+  [[nodiscard]] AuditRoom make_room(std::uint64_t bytes) override;
   [[nodiscard]] Result<void> sync() override;
   [[nodiscard]] Result<void> truncate(std::uint64_t size) override;
   [[nodiscard]] Result<void> rotate(std::string_view date) override;
@@ -57,6 +68,7 @@ class AuditFile final : public AuditStore {
   std::filesystem::path path_;
   UniqueFd file_;
   std::uint64_t size_ = 0;
+  std::uint64_t allocated_ = 0;  // up to where the file is known to have blocks
 };
 
 /// fsync of the directory that holds `path`, so that a new or changed name is durable.

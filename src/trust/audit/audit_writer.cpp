@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/transient_error.hpp"
+
 namespace p2p {
 
 AuditWriter::AuditWriter(std::unique_ptr<AuditStore> store, AuditLink link, std::string date,
@@ -39,6 +41,8 @@ Result<void> AuditWriter::rotate_if_due(std::string_view date) {
   if (store_->size() == 0 || (store_->size() < file_bytes_ && !other_day && !is_file_ended_)) return {};
   if (auto done = sync(); !done) return done;
   auto rotated = store_->rotate(date_.empty() ? date : date_);
+  // Only this file has a reserve, so the log continues in it.
+  if (!rotated && store_->size() == synced_size_ && is_full_disk(rotated.error())) return {};
   // The file was renamed, but a new one could not be created: the next write fails, and the attempt after it
   // creates one.
   if (!rotated && store_->size() == synced_size_) return roll_back(std::move(rotated));

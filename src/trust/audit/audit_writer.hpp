@@ -34,6 +34,7 @@ class AuditWriter {
   /// The last record that is on disk.
   [[nodiscard]] const AuditLink& synced_link() const noexcept { return synced_link_; }
   [[nodiscard]] bool is_displaced() const { return store_->is_displaced(); }
+  [[nodiscard]] AuditRoom make_room(std::uint64_t bytes) { return store_->make_room(bytes); }
   /// The next write begins a new file.
   void end_file() noexcept { is_file_ended_ = true; }
   /// Of the file in use.

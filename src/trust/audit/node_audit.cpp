@@ -40,6 +40,11 @@ bool is_read_for_list(const AuditedCall& call) {
 /// The record job.end says how such a command ended, so its first record is also its last, unless it cannot begin.
 bool starts_command_of_job(const AuditedCall& call) { return call.path == "system/start_command"; }
 
+/// A call that a service makes for a user has that user's identity.
+bool has_identity_of_service(const AuditedCall& call) {
+  return call.caller != nullptr && call.caller->subject.starts_with("service:");
+}
+
 void set_params_of(AuditRecord& record, const AuditedCall& call) {
   if (call.shows_params || call.params_sha256.empty())
     record.set_params(call.params, call.shows_params);
@@ -101,6 +106,11 @@ std::uint64_t NodeAudit::call_of_end(std::uint64_t call) {
 bool NodeAudit::record_start(AuditedCall& call, std::move_only_function<void(bool)> done) {
   if (is_read_for_list(call)) return false;
   const bool waits = static_cast<bool>(done);
+  // On a full disk, an admin method must not run with a count that may never be written.
+  if (has_identity_of_service(call) && log_->summarises() && (!waits || has_room())) {
+    call.id = 0;
+    return false;
+  }
   AuditRecord record = record_of(call);
   set_params_of(record, call);
   call.params_sha256 = record.params_sha256;
@@ -116,7 +126,9 @@ bool NodeAudit::record_start(AuditedCall& call, std::move_only_function<void(boo
 
 void NodeAudit::record_call(AuditedCall call, std::move_only_function<void(bool)> done) {
   const bool is_recorded = starts_command_of_job(call) && call.id != 0 && call.outcome == "ok";
-  if (is_recorded || is_read_for_list(call)) {
+  const bool is_counted = call.id == 0 && has_identity_of_service(call) && log_->summarises();
+  if (is_counted) log_->count_call(record_of(call));
+  if (is_recorded || is_counted || is_read_for_list(call)) {
     if (done) executor_->post([done = std::move(done)]() mutable { done(true); });
     return;
   }

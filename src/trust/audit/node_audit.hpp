@@ -94,6 +94,9 @@ class NodeAudit final : public CallAudit {
   /// Whether the log has this record, likewise.
   [[nodiscard]] bool contains(const AuditLink& link) const;
   [[nodiscard]] AuditCounters counters() const { return log_->counters(); }
+  [[nodiscard]] AuditSpace space() const { return log_->space(); }
+  /// Whether it can be written without its reserve.
+  [[nodiscard]] bool has_room() const { return writable() && space() != AuditSpace::full; }
   [[nodiscard]] AuditUsage usage() const { return log_->usage(); }
 
  private:

@@ -63,7 +63,7 @@ std::vector<Route> problem_routes() {
                .summary = "List problems and version differences across all nodes",
                .response = R"({"type": "object", "required": ["problems", "nodes"], "properties": {
                  "problems": {"type": "array", "items": {"type": "object", "required": ["kind"],
-                 "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "config", "hubs", "network",
+                 "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "space", "config", "hubs", "network",
                  "inventory", "access", "versions", "disk", "unit", "facts", "history", "coordinators", "health", "timer",
                  "restarts", "store", "deployment", "inodes", "package", "variable", "runbook", "schedule",
                  "scheduled_run", "stalled_disk", "notify"]},

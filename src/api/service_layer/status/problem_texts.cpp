@@ -37,6 +37,7 @@ std::string condition_of(const Value& node) {
 
 /// The logger that says more about a kind of problem which only /cluster/problems reports; empty for other kinds.
 std::string_view logger_of(std::string_view kind) {
+  if (kind == "space") return "Audit";
   if (kind == "config") return "Config";
   if (kind == "inventory") return "Inventory";
   if (kind == "history") return "History";

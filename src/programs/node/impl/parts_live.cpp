@@ -3,6 +3,7 @@
 #include "access/network_mode.hpp"
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
+#include "base/transient_error.hpp"
 #include "base/units.hpp"
 #include "config/config_text.hpp"
 #include "hosting/crash_line.hpp"
@@ -12,6 +13,7 @@
 #include "node/system_settings.hpp"
 #include "state/machine_traits.hpp"
 #include "state/service_data.hpp"
+#include "state/spare_files.hpp"
 
 namespace p2p {
 namespace {
@@ -40,6 +42,7 @@ void P2PAdminSystem::Parts::apply(const Config& config) {
   request_rates.set_limit(config.rate_per_user);
   watchdog->set_drain_timeout(config.drain_timeout);
   audit_log->set_limits({.age = config.audit_max_age, .bytes = config.audit_max_size});
+  audit_log->set_summaries(config.audit_summaries);
 }
 
 void P2PAdminSystem::Parts::config_changed(const std::vector<ConfigChange>& changes) {
@@ -139,7 +142,9 @@ void P2PAdminSystem::Parts::listen_on_api_socket() {
   const std::filesystem::path name = api_socket(listen.port);
   const std::string path = state->path() / name;
   const auto folder = state->directory(name.parent_path().native());
-  const Result<void> listens = folder ? server.listen_unix(path) : Result<void>(fail(folder.error()));
+  Result<void> listens = folder ? server.listen_unix(path) : Result<void>(fail(folder.error()));
+  while (folder && !listens && is_full_disk(listens.error()) && SpareFiles(*folder).release())
+    listens = server.listen_unix(path);
   if (listens)
     log.info("Http", "Unix socket {}, for root and the user who runs the node", path);
   else

@@ -237,6 +237,8 @@ Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, bool
   const bool is_new_machine = membership_of(*state) == Membership::none && !unit.is_in_use();
   if (is_new_machine && !config->origins.contains("services.retry_failed"))
     plan.assignments.push_back({"services.retry_failed", true});
+  if (is_new_machine && !config->origins.contains("audit.service_calls"))
+    plan.assignments.push_back({"audit.service_calls", "summary"});
   const Result<void> planned = unit.role == "worker" ? plan_worker(unit, *state, *config, order, plan, cli)
                                                      : plan_coordinator(*state, *config, order, plan, cli);
   if (!planned) return fail(planned.error());

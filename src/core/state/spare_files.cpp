@@ -1,0 +1,138 @@
+#include "state/spare_files.hpp"
+
+#include <cerrno>
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file_io.hpp"
+#include "base/transient_error.hpp"
+#include "base/unique_fd.hpp"
+#include "state/disk_space.hpp"
+
+namespace p2p {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// As long as the names that take its place in the folder.
+constexpr std::string_view spare_prefix = ".spare-file-for-the-records-of-administrators-on-a-full-disk-";
+constexpr std::uint64_t least_spare_bytes = 8192, least_spares = 4;
+constexpr std::uint64_t disk_for_all_spares = std::uint64_t{32} << 20;
+constexpr std::uint64_t inodes_left_to_others = 64;
+
+struct SpareFile {
+  fs::path path;
+  std::uint64_t size = 0, room = 0;
+};
+
+std::optional<SpareFile> spare_at(const fs::path& path) {
+  struct stat facts{};
+  if (::lstat(path.c_str(), &facts) != 0) return std::nullopt;
+  return SpareFile{path, static_cast<std::uint64_t>(facts.st_size),
+                   static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE};
+}
+
+/// Those that have been used come first.
+std::vector<SpareFile> spares_in(const fs::path& folder) {
+  std::vector<SpareFile> all;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (!at->path().filename().native().starts_with(spare_prefix)) continue;
+    if (auto spare = spare_at(at->path())) all.push_back(*std::move(spare));
+  }
+  std::ranges::sort(all, std::greater(), &SpareFile::size);
+  return all;
+}
+
+UniqueFd lock_spares(const fs::path& folder) {
+  constexpr std::chrono::seconds timeout{2};
+  UniqueFd lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  return lock && lock_file(lock.get(), timeout) ? std::move(lock) : UniqueFd();
+}
+
+bool delete_a_spare(const fs::path& folder, const fs::path& except) {
+  for (const SpareFile& spare : spares_in(folder))
+    // XFS frees the blocks of a deleted file only later.
+    if (spare.path != except)
+      return ::truncate(spare.path.c_str(), 0) == 0 && ::unlink(spare.path.c_str()) == 0;
+  return false;
+}
+
+bool rename_among_spares(const fs::path& from, const fs::path& to) {
+  constexpr int max_released = 4;
+  for (int released = 0; ::rename(from.c_str(), to.c_str()) != 0; ++released) {
+    if (errno != ENOSPC && errno != EDQUOT) return false;
+    if (released == max_released || !delete_a_spare(from.parent_path(), from)) return false;
+  }
+  return true;
+}
+
+bool overwrite_spare(const SpareFile& spare, std::string text) {
+  text.resize(std::max<std::size_t>(text.size(), spare.size), '\n');
+  const UniqueFd file(::open(spare.path.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC));
+  return file && write_all(file.get(), text, spare.path.native()) &&
+         sync_file(file.get(), spare.path.native());
+}
+
+/// An existing file is not rewritten, since a backup may still be reading the record that it was.
+bool create_spare(const fs::path& path, std::uint64_t bytes) {
+  const UniqueFd lock = lock_spares(path.parent_path());
+  if (!lock) return false;
+  if (const auto old = spare_at(path); old && old->size > 0) (void)::unlink(path.c_str());
+  const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  return file && allocate_blocks(file.get(), 0, bytes) && allocated_bytes(file.get()) >= bytes;
+}
+
+}  // namespace
+
+void SpareFiles::refill(std::uint64_t count, std::uint64_t bytes) const {
+  const DiskSpace disk = DiskSpace::of(folder_);
+  count = std::max(least_spares, count * std::min(disk.total, disk_for_all_spares) / disk_for_all_spares);
+  bytes = disk.scaled(bytes, least_spare_bytes);
+  for (std::uint64_t number = 0; number < count; ++number) {
+    const fs::path path = folder_ / (std::string(spare_prefix) + std::to_string(number));
+    if (const auto spare = spare_at(path); spare && spare->size == 0 && spare->room >= bytes) continue;
+    const DiskSpace left = DiskSpace::of(folder_);
+    if (left.is_nearly_full() || left.inodes < inodes_left_to_others || !create_spare(path, bytes)) return;
+  }
+}
+
+bool SpareFiles::take(const fs::path& path, std::uint64_t bytes) const {
+  const UniqueFd lock = lock_spares(folder_);
+  if (!lock) return false;
+  for (const SpareFile& spare : spares_in(folder_))
+    if (spare.size == 0 && spare.room >= bytes) return rename_among_spares(spare.path, path);
+  return false;
+}
+
+Result<void> SpareFiles::retry(Result<void> attempt, const fs::path& path, std::string_view text) const {
+  if (attempt || !is_full_disk(attempt.error())) return attempt;
+  const UniqueFd lock = lock_spares(folder_);
+  if (!lock) return attempt;
+  const std::vector<SpareFile> all = spares_in(folder_);
+  const auto spare =
+      std::ranges::find_if(all, [&](const SpareFile& each) { return each.room >= text.size(); });
+  if (spare == all.end() || !overwrite_spare(*spare, std::string(text))) return attempt;
+  if (::renameat2(AT_FDCWD, spare->path.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) != 0 &&
+      !rename_among_spares(spare->path, path))
+    return attempt;
+  return sync_file(lock.get(), path.native());
+}
+
+bool SpareFiles::release() const {
+  const UniqueFd lock = lock_spares(folder_);
+  return lock && delete_a_spare(folder_, {});
+}
+
+bool SpareFiles::rename(const fs::path& from, const fs::path& to) const {
+  const UniqueFd lock = lock_spares(folder_);
+  return lock && rename_among_spares(from, to);
+}
+
+}  // namespace p2p
