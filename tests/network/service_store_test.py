@@ -306,8 +306,8 @@ class Coordinators(QuorumCase):
         self.hub.stop()
         file.unlink()
         self.hub.start("coordinator")
-        until(lambda: saved(self.hub2) == {}, self.logs)
-        self.assertEqual((self.hub2.state / "stores/notes.json.old").read_text(), good)
+        until(file.exists, self.logs)
+        self.assertEqual(file.read_text(), good)
 
     if IS_LONG:
         def test_a_stall_is_reported_etcd_stays_small_and_a_followers_backup_has_the_store(self) -> None:

@@ -11,6 +11,7 @@
 #include "state/network_files.hpp"
 #include "state/restore_mark.hpp"
 #include "state/running_node.hpp"
+#include "state/superseded.hpp"
 
 namespace p2p {
 namespace {
@@ -50,6 +51,8 @@ std::vector<std::string> private_tables(const StateDir& state) {
   for (const std::string& node : state.names_in("nodes").value_or(std::vector<std::string>()))
     if (std::filesystem::exists(state.path() / node / "own-vars.json", ignored))
       names.push_back(node + "/own-vars.json");
+  std::ranges::move(state.names_in(superseded_folder).value_or(std::vector<std::string>()),
+                    std::back_inserter(names));
   return names;
 }
 

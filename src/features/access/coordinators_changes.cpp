@@ -8,6 +8,7 @@
 #include "access/coordinators.hpp"
 #include "access/earlier_nodes.hpp"
 #include "state/cluster_keys.hpp"
+#include "state/generation.hpp"
 #include "state/restore_mark.hpp"
 
 namespace p2p {
@@ -169,6 +170,8 @@ void Coordinators::replace_others(bool pauses_schedules, NodeDone done) {
   const std::string& self = node.facts.node_id;
   const std::vector<std::string> others = node.leadership.other_coordinators();
   const bool was_shared = is_shared();
+  if (auto raised = raise_generation(node.state, node.clock.wall()); !raised)
+    return done(fail(raised.error()));
   // The lost coordinators may have accepted any of the tokens.
   if (auto voided = parts_.enrolment->forget_tokens(); !voided) return done(fail(std::move(voided.error())));
   if (auto marked = mark_recovery(pauses_schedules); !marked) return done(fail(marked.error()));

@@ -1,6 +1,7 @@
 #include "control/control.hpp"
 
 #include "control/own_copies.hpp"
+#include "control/superseded_report.hpp"
 #include "feature/placements.hpp"
 
 namespace p2p {
@@ -39,7 +40,8 @@ class ControlFeature final : public Feature {
                    .drain_status = [&node] { return node.placements->drain_status(); },
                    .survey = [&node](auto done) { node.placements->survey(std::move(done)); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
-        copies_(node) {
+        copies_(node),
+        superseded_(node) {
     add_node_command_routes(node, commands_);
     add_service_command_routes(node);
     add_service_page_routes(pages_);
@@ -47,7 +49,11 @@ class ControlFeature final : public Feature {
   }
 
   void attach(BaseService& system) override { system_service::set_service_reports(system, copies_); }
-  void tick() override { copies_.tick(); }
+  void tick() override {
+    copies_.tick();
+    superseded_.tick();
+  }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return superseded_.problems(); }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
     commands_.cluster_changed(view);
   }
@@ -57,6 +63,7 @@ class ControlFeature final : public Feature {
   NodeCommands commands_;
   ServicePages pages_;
   OwnCopies copies_;
+  SupersededReport superseded_;
 };
 
 }  // namespace

@@ -281,6 +281,27 @@ Result<void> DeploymentTable::add(Deployment deployment) {
   return {};
 }
 
+/// New epochs alone must not win over a move that the other copy knows of.
+std::vector<TableRows> DeploymentTable::rows() {
+  return {{.member = "deployments",
+           .noun = "deployment",
+           .name = [](const Value& row) { return row["service"].as_string(); },
+           .intent = [](const Value& row) { return row["at"].as_string() + ' ' + row["by"].as_string(); },
+           .content = [](const Value& row) { return json::dump(Value(row).set("epochs", nullptr)); }}};
+}
+
+void DeploymentTable::reconcile(const DeploymentTable& copy) {
+  last_epoch = std::max(last_epoch, copy.last_epoch);
+  for (Deployment& deployment : deployments) {
+    const Deployment* const other = copy.find(deployment.service);
+    if (other == nullptr || other->epochs == deployment.epochs) continue;
+    std::uint64_t highest = 0;
+    for (const auto& [node, epoch] : other->epochs) highest = std::max(highest, epoch);
+    for (auto& [node, epoch] : deployment.epochs)
+      if (epoch <= highest) epoch = ++last_epoch;
+  }
+}
+
 std::string DeploymentTable::serialise() const {
   Value all = Value::array();
   for (const Deployment& deployment : deployments) all.push_back(deployment_value(deployment));

@@ -17,6 +17,7 @@
 
 #include "base/result.hpp"
 #include "bridge/node_selector.hpp"
+#include "fleet/table_rows.hpp"
 #include "model/token_origin.hpp"
 
 namespace p2p {
@@ -155,6 +156,9 @@ struct DeploymentTable {
   [[nodiscard]] std::string serialise() const;
   /// invalid_params when it is damaged.
   [[nodiscard]] static Result<DeploymentTable> parse(std::string_view json);
+  [[nodiscard]] static std::vector<TableRows> rows();
+  /// After a merge, no placement has a lower epoch than one that it replaces.
+  void reconcile(const DeploymentTable& copy);
 };
 
 /// What a node is to do about a service.

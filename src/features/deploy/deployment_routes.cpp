@@ -127,6 +127,7 @@ void remove_deployment(Deployments& deployments, ApiContext& api, const Request&
 }
 
 void report_services(Deployments& deployments, const PeerCall& call, NodeDone reply) {
+  if (call.body["hash"].is_string()) return deployments.compare_table(call, std::move(reply));
   const Value &version = call.body["version"], &service = call.body["service"];
   if (version.kind() != Value::Kind::integer || version.as_int() < 0 || !service.is_string())
     return reply(

@@ -94,7 +94,7 @@ void Deployments::share_table() {
       return Result<void>();
     });
   };
-  store_.share(node_.leadership.store(), name);
+  store_.share(node_.leadership, node_.clock, name);
   node_.leadership.store().add(name, {read, apply, reissue});
 }
 

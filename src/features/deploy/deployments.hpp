@@ -80,6 +80,7 @@ class Deployments final : public Placements {
     return drain_ ? drain_->status() : DrainStatus();
   }
   [[nodiscard]] std::vector<Move> moves() const override;
+  void compare_table(const PeerCall& call, NodeDone reply) { table_.on_notice(call, std::move(reply)); }
 
  private:
   struct OpenClaims {
@@ -130,6 +131,7 @@ class Deployments final : public Placements {
   /// Asks for reports, unless one is awaited already. `done` may run inside the call.
   void poll(const std::set<std::string>& nodes, Job done);
   void restore_dropped_options();
+  void renew_epochs_after_recovery();
 
   void decide_claims(const std::string& from, const ReservationRequest& request, ReservationLink::Done done);
   void begin_claim_round();

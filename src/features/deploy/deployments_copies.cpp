@@ -93,6 +93,7 @@ void Deployments::keep_copies() {
                            });
   const auto has_copies = [](const Deployment& deployment) { return deployment.copies.has_value(); };
   if (!node_.leadership.is_leader() || std::ranges::none_of(table.deployments, has_copies)) return;
+  renew_epochs_after_recovery();
   restore_dropped_options();
   FleetNodes nodes = fleet();
   if (placer_.has_settled(now) && !store_.writes().is_busy()) replace_copies(nodes, now);
@@ -116,6 +117,15 @@ void Deployments::poll(const std::set<std::string>& nodes, Job done) {
   };
   fan_out(node_.loop, std::move(due), Peers::request_rules, ask,
           [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
+}
+
+/// Placements that the recovery has lost had epochs below its time.
+void Deployments::renew_epochs_after_recovery() {
+  if (node_.leadership.store().is_shared()) return;
+  const std::uint64_t recovered_ms = read_generation(node_.state).value_or(0) / 1000;
+  if (table_.snapshot().last_epoch >= recovered_ms) return;
+  highest_epoch_ = std::max(highest_epoch_, recovered_ms);
+  save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again
 }
 
 void Deployments::restore_dropped_options() {

@@ -13,6 +13,7 @@
 #include "jobs/job_text.hpp"
 #include "model/byte_rows.hpp"
 #include "state/cluster_keys.hpp"
+#include "state/generation.hpp"
 #include "state/restore_mark.hpp"
 #include "state/spare_files.hpp"
 
@@ -67,15 +68,6 @@ void apply_log(JobRecord& job, const JobLog& log) {
 
 bool has_lost_node(const JobRecord& job) {
   return std::ranges::find(job.nodes, Certainty::lost, &JobNode::certainty) != job.nodes.end();
-}
-
-/// Differs for each copy of a file; empty when there is no such file.
-std::string identity_of_file(const std::filesystem::path& path) {
-  struct statx facts{};
-  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME | STATX_CTIME, &facts) != 0) return {};
-  const statx_timestamp made = (facts.stx_mask & STATX_BTIME) != 0 ? facts.stx_btime : facts.stx_ctime;
-  return std::to_string(facts.stx_ino) + '@' + std::to_string(made.tv_sec) + '.' +
-         std::to_string(made.tv_nsec);
 }
 
 /// False when no node of the job was waiting.
@@ -134,11 +126,7 @@ std::vector<JobFiles::Loaded> JobFiles::load(Log& log) const {
   return all;
 }
 
-/// Earlier releases wrote no `origin`.
-bool JobFiles::is_restored() const {
-  const Result<Secret> origin = state_->read(folder_ + "/origin");
-  return origin && origin->reveal() != identity_of_file(path_ / "anchor");
-}
+bool JobFiles::is_restored() const { return is_restored_folder(*state_, folder_); }
 
 Result<void> JobFiles::stop_restored_jobs(std::vector<Loaded>& all, Log& log) const {
   Result<void> result;

@@ -84,6 +84,11 @@ Value NotifyMute::describe() const {
           {"by", by}};
 }
 
+std::vector<TableRows> NotifyTable::rows() {
+  return {{"receivers", "receiver", [](const Value& row) { return row["name"].as_string(); }},
+          {"mutes", "mute", [](const Value& row) { return row["selection"].as_string(); }}};
+}
+
 std::string NotifyTable::serialise() const {
   Array to, muted;
   for (const auto& [name, receiver] : receivers) to.push_back(receiver.describe().set("url", receiver.url));

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <map>
 
+#include "fleet/table_rows.hpp"
 #include "model/rule.hpp"
 
 namespace p2p {
@@ -44,6 +45,7 @@ struct NotifyTable {
 
   [[nodiscard]] std::string serialise() const;
   [[nodiscard]] static Result<NotifyTable> parse(std::string_view text);
+  [[nodiscard]] static std::vector<TableRows> rows();
 };
 
 /// invalid_params unless each member of `body` is in `example`, and is null or has the same type.

@@ -1,31 +1,18 @@
 #include "service_store/store_files.hpp"
 
-#include "base/digest.hpp"
 #include "base/pool_job.hpp"
-#include "feature/placements.hpp"
 #include "model/method_path.hpp"
 #include "state/cluster_keys.hpp"
+#include "state/superseded.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::string_view store_record_prefix = "store/";
-/// Stands for an empty file, which would otherwise look like no store.
-constexpr std::string_view truncated_store = "damaged";
-constexpr std::size_t stores_per_copy = 8;
-constexpr PeerRoute store_copy_route{.verb = "POST",
-                                     .pattern = "/peer/stores/copy",
-                                     .scope = "admin:nodes",
-                                     .max_response = 3 * stores_per_copy * max_store_bytes,
-                                     .timeout = std::chrono::seconds(20),
-                                     .keeps_connection = true};
+constexpr std::chrono::minutes recent_restore{10};
+constexpr std::chrono::seconds time_for_standby{10};
 
-std::string store_file(const std::string& name) { return "stores/" + name + ".json"; }
 std::string store_record(const std::string& name) { return std::string(store_record_prefix) + name; }
-
-StoreFiles::Copy store_copy_of(std::string_view text) {
-  return {std::string(text), hex(as_text(sha256(text))), count_store_keys(text)};
-}
 
 /// A write can fail after the new file has taken the place of the old one.
 Error store_write_error(const StateDir& state, const std::string& name, std::string_view text,
@@ -39,9 +26,9 @@ Error store_write_error(const StateDir& state, const std::string& name, std::str
 
 }  // namespace
 
-StoreFiles::StoreFiles(NodeContext& node) : node_(node), control_(node.leadership.store()) {
-  node.peers.handle(store_copy_route,
-                    [this](const PeerCall& call, NodeDone reply) { reply(changes_for_standby(call.body)); });
+StoreFiles::StoreFiles(NodeContext& node)
+    : node_(node), control_(node.leadership.store()), run_(node.state, node.clock) {
+  serve_standby();
 }
 
 Result<StoreFiles::Copies> StoreFiles::read_all(const StateDir& state) {
@@ -50,10 +37,7 @@ Result<StoreFiles::Copies> StoreFiles::read_all(const StateDir& state) {
   Copies all;
   for (const std::string& file : *files) {
     const std::string name = std::filesystem::path(file).stem();
-    if (!is_service_name(name) || file != store_file(name)) continue;
-    const Result<Secret> text = state.read(file);
-    const bool is_usable = text && !text->reveal().empty() && text->reveal().size() <= max_store_bytes;
-    all[name] = store_copy_of(is_usable ? text->reveal() : truncated_store);
+    if (is_service_name(name) && file == store_file(name)) all[name] = read_store_copy(state, name);
   }
   return all;
 }
@@ -85,13 +69,17 @@ Result<void> StoreFiles::load() {
   if (!all) return fail(all.error());
   copies_ = *std::move(all);
   for (const auto& [name, copy] : copies_) share(name);
+  const std::uint64_t generation = read_generation(node_.state).value_or(0);
+  has_gone_back_ = generation > 0;
+  if (generation > microseconds_of(node_.clock.wall() - recent_restore))
+    awaits_standby_until_ = node_.clock.now() + time_for_standby;
   return {};
 }
 
 /// The store then moves into etcd in the same transaction as the tables, with a commit that is on its way to the disk.
 void StoreFiles::share(const std::string& name) {
   const auto read = [this, name] {
-    if (commit_ && commit_->name == name) return commit_->text;
+    if (commit_ && commit_->name == name) return commit_->copy.text;
     return copies_.contains(name) ? copies_.at(name).text : std::string();
   };
   control_.add(store_record(name), {.read = read, .apply = [this, name](std::string_view text) {
@@ -113,27 +101,44 @@ const StoreFiles::Copies& StoreFiles::current() {
 // ---------------------------------------------------------------- writing
 
 void StoreFiles::commit(const std::string& name, std::optional<std::string> text,
-                        ControlStore::Written done) {
-  if (!text) return control_.replace_as_writer({}, std::move(done));
+                        std::span<const std::string> keys, ControlStore::Written done) {
+  // A key that a restore has lost may still be on the standby, so its removal is recorded too.
+  const bool records_removal = !keys.empty() && has_gone_back_ && has_standby();
+  if (!text && !records_removal) return control_.replace_as_writer({}, std::move(done));
   if (control_.is_shared())
     return control_.replace_as_writer({{store_record(name), text}}, [this, name, done = std::move(done)](
                                                                         const Result<void>& written) mutable {
       if (written) adopt(name, control_.documents().at(store_record(name)).text);
       done(written);
     });
-  commit_ = {name, *std::move(text), std::move(done)};
-  share(name);
+  StoreCopy next = copies_.contains(name) ? copies_.at(name) : StoreCopy();
+  if (text) next = next.with_text(*text);
+  const Result<Lineage::Change> change = run_.change(next.lineage.version() + 1);
+  if (!change) return done(fail(change.error().with("sent", false)));
+  next.record(*change, name, keys);
+  begin_commit({name, std::move(next), std::move(done)});
+}
+
+void StoreFiles::begin_commit(Commit commit) {
+  share(commit.name);
+  commit_ = std::move(commit);
   save_next();
 }
 
 void StoreFiles::adopt(const std::string& name, std::optional<std::string_view> text) {
-  if (copies_[name].text == text.value_or(empty_store)) return;
-  Copy old = std::exchange(copies_[name], store_copy_of(text.value_or(empty_store)));
-  if (old.keys > 0U && (!text || !copies_[name].keys)) {
+  const auto old = copies_.find(name);
+  if (old != copies_.end() && old->second.text == text.value_or(empty_store)) return;
+  StoreCopy next(text.value_or(empty_store));
+  if (old != copies_.end() && old->second.keys > 0U && (!text || !next.keys)) {
     node_.log.warn("Store", "the writer's store of {} is {}; keeping this node's copy as {}.old", name,
                    text ? "damaged" : "missing", store_file(name));
-    displaced_[name] = std::move(old.text);
+    displaced_[name] = old->second.text;
   }
+  use(name, std::move(next));
+}
+
+void StoreFiles::use(const std::string& name, StoreCopy copy) {
+  copies_.insert_or_assign(name, std::move(copy));
   share(name);
   unsaved_.insert(name);
   save_next();
@@ -147,28 +152,30 @@ void StoreFiles::save_next() {
       commit_ ? commit_->name : unsaved_.extract(next == unsaved_.end() ? unsaved_.begin() : next).value();
   const std::string old = displaced_.contains(last_saved_) ? displaced_.at(last_saved_) : "";
   auto write = [&state = node_.state, name = last_saved_, old,
-                text = commit_ ? commit_->text : copies_.at(last_saved_).text] {
+                copy = commit_ ? commit_->copy : copies_.at(last_saved_),
+                superseded = commit_ ? commit_->superseded : Object()] {
     Result<void> written = raise_format_for_copies(state);
     if (written && !old.empty()) written = state.write(store_file(name) + ".old", old);
-    if (written) written = state.write(store_file(name), text);
-    return written ? written : fail(store_write_error(state, name, text, written.error()));
+    if (written) written = keep_superseded(state, "store-" + name, superseded);
+    if (written) written = write_store_copy(state, name, copy);
+    return written ? written : fail(store_write_error(state, name, copy.text, written.error()));
   };
   run_on_pool(node_.loop, alive_, std::move(write),
               [this, is_commit = commit_.has_value(), has_old = !old.empty()](const Result<void>& written) {
                 if (written && has_old) displaced_.erase(last_saved_);
                 save_error_ = written ? "" : written.error().detail()["cause"].as_string();
                 // `tick` then writes what has been committed, which also shows when the disk works again.
-                if (!written)
-                  unsaved_.insert(copies_.try_emplace(last_saved_, store_copy_of(empty_store)).first->first);
+                if (!written) unsaved_.insert(copies_.try_emplace(last_saved_).first->first);
                 if (is_commit) end_commit(written);
                 is_saving_ = false;
+                merge_offer();
                 if (written || commit_) save_next();
               });
 }
 
 void StoreFiles::end_commit(const Result<void>& written) {
   Commit ended = std::exchange(commit_, {}).value();
-  if (written) copies_[ended.name] = store_copy_of(ended.text);
+  if (written) copies_[ended.name] = std::move(ended.copy);
   if (!control_.is_shared()) return ended.done(written);
   follow_etcd();
   ended.done(written ? written : fail(store_response_lost(true, written.error().message())));
@@ -188,50 +195,6 @@ void StoreFiles::follow_etcd() {
   }
   for (const auto& [name, copy] : copies_)
     if (is_complete && !control_.documents().contains(store_record(name))) adopt(name, std::nullopt);
-}
-
-void StoreFiles::follow_writer() {
-  const ClusterViewPtr view = node_.peers.members();
-  const ClusterMember* const writer =
-      node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;
-  if (writer == nullptr || !writer->is_living() || writer->level() < Placements::first_level)
-    return copy_error_.clear();
-  if (std::exchange(is_copying_, true)) return;
-  Value hashes = Value::object();
-  for (const auto& [name, copy] : copies_) hashes.set(name, copy.hash);
-  node_.peers.request(
-      store_copy_route, {.node = writer->id, .body = std::move(hashes)}, [this](const Result<Value>& texts) {
-        is_copying_ = false;
-        copy_error_ = texts || copies_.empty()
-                          ? ""
-                          : "the standby cannot copy the stores of services: " + texts.error().message();
-        if (!texts || !texts->is_object() || control_.is_shared() || !node_.leadership.is_standby()) return;
-        for (const auto& [name, text] : texts->as_object()) {
-          if (is_service_name(name) && text.is_string()) adopt(name, text.as_string());
-          if (is_service_name(name) && text.is_null()) adopt(name, std::nullopt);
-        }
-        if (texts->size() == stores_per_copy) follow_writer();
-      });
-}
-
-/// A damaged store does not replace the standby's copy, which may be the only good one.
-Result<Value> StoreFiles::changes_for_standby(const Value& hashes) const {
-  if (!node_.leadership.is_networked() || control_.is_shared() || !node_.leadership.check_may_write())
-    return fail(Errc::conflict, "this node is not a writer with a standby");
-  std::vector<std::pair<std::string_view, std::string_view>> changed;
-  for (const auto& [name, copy] : copies_)
-    if (copy.keys ? hashes[name] != Value(copy.hash) : hashes[name].is_null())
-      changed.emplace_back(name, copy.keys ? copy.text : truncated_store);
-  for (const auto& [name, hash] : hashes.as_object())
-    if (!copies_.contains(name) && hash != Value(store_copy_of(empty_store).hash))
-      changed.emplace_back(name, "");
-  Value texts = Value::object();
-  const std::size_t first = node_.random.next() >> 1U;  // so that busy stores hold up no other
-  for (std::size_t i = 0; i < std::min(changed.size(), stores_per_copy); ++i) {
-    const auto& [name, text] = changed[(first + i) % changed.size()];
-    texts.set(name, text.empty() ? Value() : Value(text));
-  }
-  return texts;
 }
 
 }  // namespace p2p

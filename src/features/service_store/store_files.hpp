@@ -9,17 +9,14 @@
 #include <set>
 
 #include "feature/feature.hpp"
-#include "service_store/store_document.hpp"
+#include "fleet/writer_run.hpp"
+#include "service_store/store_copy.hpp"
 
 namespace p2p {
 
 class StoreFiles {
  public:
-  struct Copy {
-    std::string text, hash;
-    std::optional<std::size_t> keys;  ///< none: it is damaged
-  };
-  using Copies = std::map<std::string, Copy, std::less<>>;
+  using Copies = std::map<std::string, StoreCopy, std::less<>>;
 
   explicit StoreFiles(NodeContext& node);
   /// These two block. The second is for local mode, where the directory's lock orders the nodes.
@@ -33,34 +30,65 @@ class StoreFiles {
   /// On the writer, these are the committed stores.
   [[nodiscard]] const Copies& current();
   [[nodiscard]] const Copies& copies() const { return copies_; }
-  /// On the writer, one at a time. Without a text it confirms that this node is still the writer.
-  void commit(const std::string& name, std::optional<std::string> text, ControlStore::Written done);
+  /// On the writer, unless `is_committing`. `keys` have been written, as for StoreCopy::record. Without a text it confirms that this node is
+  /// still the writer.
+  void commit(const std::string& name, std::optional<std::string> text, std::span<const std::string> keys,
+              ControlStore::Written done);
+  [[nodiscard]] bool is_committing() const { return commit_.has_value(); }
+  /// For some seconds after a restore, until the standby has handed over its newer copies.
+  [[nodiscard]] bool awaits_standby() const {
+    return node_.clock.now() < awaits_standby_until_ && has_standby();
+  }
   [[nodiscard]] bool is_saved() const { return unsaved_.empty() && !is_saving_; }
   [[nodiscard]] const std::string& problem() const { return save_error_.empty() ? copy_error_ : save_error_; }
 
  private:
   struct Commit {
-    std::string name, text;
+    std::string name;
+    StoreCopy copy;
     ControlStore::Written done;
+    Object superseded{};
+  };
+  struct Offer {
+    std::string name;
+    StoreCopy copy;
+    NodeDone reply;
   };
 
   void share(const std::string& name);
   /// Without a text, the writer has no such store.
   void adopt(const std::string& name, std::optional<std::string_view> text);
+  void use(const std::string& name, StoreCopy copy);
+  void begin_commit(Commit commit);
   void save_next();
   void end_commit(const Result<void>& written);
   void follow_etcd();
+
+  // store_files_standby.cpp
+  [[nodiscard]] bool follows_writer() const { return !control_.is_shared() && node_.leadership.is_standby(); }
+  [[nodiscard]] bool has_standby() const {
+    return !control_.is_shared() && node_.leadership.coordinators().size() > 1;
+  }
   void follow_writer();
-  [[nodiscard]] Result<Value> changes_for_standby(const Value& hashes) const;
+  void take_changes(const Value& changes, bool writer_merges);
+  void offer(const std::string& name);
+  void serve_standby();
+  [[nodiscard]] Result<void> check_serves_standby() const;
+  [[nodiscard]] Value changes_for_standby(const Value& marks, bool standby_merges);
+  void take_offer(const Value& message, NodeDone reply);
+  void merge_offer();
 
   NodeContext& node_;
   ControlStore& control_;
+  WriterRun run_;
   Copies copies_;
   std::set<std::string> unsaved_;
   std::map<std::string, std::string> displaced_;  // good texts to save before their files are replaced
   std::optional<Commit> commit_;                  // to a file
+  std::optional<Offer> offer_;                    // waits for that commit
+  Instant awaits_standby_until_{};
   std::string followed_term_, last_saved_, save_error_, copy_error_;
-  bool is_saving_ = false, is_copying_ = false;
+  bool is_saving_ = false, is_copying_ = false, has_gone_back_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -74,6 +74,8 @@ std::string StoreWriter::earlier_coordinator() const {
 Result<void> StoreWriter::admit(const StoreRequest& request) const {
   if (auto writes = node_.leadership.check_may_write(); !writes)
     return request.node.empty() ? writes : fail(store_not_reached(writes.error().message()));
+  if (files_.awaits_standby())
+    return fail(store_not_reached("the restored writer waits a few seconds for its standby's newer copy"));
   if (const std::string why = request.is_write() ? earlier_coordinator() : ""; !why.empty())
     return fail(Errc::unavailable, why, Value{{"sent", false}});
   return request.node.empty() ? Result<void>()
@@ -108,6 +110,7 @@ void StoreWriter::begin_round() {
   queue_.expire(now, store_not_reached(slow_store));
   if (!round_.empty() || queue_.waiting.empty()) return;
   if (now < held_until_ && node_.leadership.store().is_shared()) return;  // until a tick
+  if (files_.is_committing()) return;                                     // a merge; likewise
   // A write waits for its store's next commit, and the requests after it wait too.
   std::set<std::string> paused;
   std::string name;
@@ -163,7 +166,10 @@ void StoreWriter::commit(const std::vector<StoreRequest>& requests) {
   }
   StoreRound round = apply_to_store(text, requests, other_bytes);
   std::optional<std::string> changed = round.text;
-  files_.commit(name, std::move(changed),
+  std::vector<std::string> keys;
+  for (std::size_t i = 0; i < requests.size(); ++i)
+    if (requests[i].is_write() && round.results[i]) keys.push_back(requests[i].key);
+  files_.commit(name, std::move(changed), keys,
                 [this, round = std::move(round)](const Result<void>& committed) mutable {
                   end_round(std::move(round), committed);
                 });

@@ -129,10 +129,11 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
                 fmt::format("{} is still changing {}; wait for that, or undo it with `p2p_admin var cancel`",
                             other->by, other->title()),
                 Value{{"change_id", other->id}});
-  VarChange change{.id = table.changes.empty() ? 1 : table.changes.back().id + 1,
-                   .by = cluster.user,
-                   .credential = cluster.credential,
-                   .healthy_for = healthy_for};
+  std::int64_t last_id = table.changes.empty() ? 0 : table.changes.back().id;
+  for (const VarEntry& entry : table.entries)
+    last_id = std::max(last_id, entry.version);  // higher after a merge
+  VarChange change{
+      .id = last_id + 1, .by = cluster.user, .credential = cluster.credential, .healthy_for = healthy_for};
   std::int64_t stamp = cluster.now_ms;
   for (const auto& [id, report] : cluster.reports)
     stamp = std::max(stamp, report ? report->newest_stamp + 1 : 0);

@@ -100,6 +100,18 @@ void VarTable::decide(std::string error) {
   change.error = std::move(error);
 }
 
+std::vector<TableRows> VarTable::rows() {
+  return {{"vars", "variable",
+           [](const Value& row) { return row["name"].as_string() + ' ' + row["selection"].as_string(); }}};
+}
+
+void VarTable::reconcile(const VarTable& copy) {
+  std::map<std::string, std::int64_t> stamps;
+  for (const VarEntry& entry : copy.entries) stamps[entry.key()] = entry.stamp;
+  for (VarEntry& entry : entries)
+    if (const std::int64_t other = stamps[entry.key()]; other > entry.stamp) entry.stamp = other + 1;
+}
+
 std::string VarTable::serialise() const {
   Array all;
   for (const VarChange& change : changes)

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "fleet/table_rows.hpp"
 #include "vars/var_entry.hpp"
 
 namespace p2p {
@@ -61,6 +62,9 @@ struct VarTable {
 
   [[nodiscard]] std::string serialise() const;
   [[nodiscard]] static Result<VarTable> parse(std::string_view text);
+  [[nodiscard]] static std::vector<TableRows> rows();
+  /// Machines keep the value with the later stamp, so one that has won a merge must have it.
+  void reconcile(const VarTable& copy);
 };
 
 }  // namespace p2p

@@ -28,7 +28,7 @@ class CoordinatorTable {
         table_(peers, leadership, log, spec, file_) {
     const auto apply = [this](std::string_view text) { return table_.adopt(text); };
     file_.writes().use(peers.loop());
-    file_.share(leadership.store(), name);
+    file_.share(leadership, peers.loop().clock(), name);
     leadership.store().add(
         name, {[this] { return std::string(file_.document()); }, apply, [this] { return reissue(); }});
     table_.on_change([this](bool) { damage_.clear(); });

@@ -9,6 +9,7 @@
 
 #include "base/secret.hpp"
 #include "base/transient_error.hpp"
+#include "fleet/lineage.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -64,7 +65,8 @@ Replication::Replication(Peers& peers, const Leadership& leadership, Log& log, c
 
 /// The room for tags allows only four characters of the hash. Early releases read only the number before the dot.
 std::string Replication::tag_value() const {
-  return fmt::format("{}.{:.4}{}", store_.version(), store_.hash(), tag_suffix_);
+  return fmt::format("{}.{}", store_.version(),
+                     tag_suffix_.empty() ? store_.hash().substr(0, 4) : tag_suffix_);
 }
 
 std::uint64_t Replication::version_of(const ClusterMember& member) const {
@@ -118,6 +120,7 @@ void Replication::tick() {
   }
   poll_at_ = now + poll_interval;
   cluster_changed(*peers_.members());
+  compare_with_writer(*peers_.members());
 }
 
 /// The node with the newest table, or the coordinator if its table is another one than this node's. Coordinators come
@@ -132,8 +135,9 @@ const ClusterMember* Replication::choose_source(const ClusterView& view) const {
   for (const ClusterMember& member : view.members()) {
     if (member.is_self || !member.is_living()) continue;
     const std::string_view tag = member.tag(spec_.tag);
-    const bool differs = !store_.hash().empty() && member.role() == "coordinator" && tag.contains('.') &&
-                         tag != compared_tag_ && (tag != tag_value() || store_.has_diverged());
+    const bool differs = tag_suffix_.empty() && !store_.hash().empty() && member.role() == "coordinator" &&
+                         tag.contains('.') && tag != compared_tag_ &&
+                         (tag != tag_value() || store_.has_diverged());
     if ((!differs && version_of(member) <= store_.version()) || failed_sources_.contains(start_of(member)))
       continue;
     if (source == nullptr || rank(member) > rank(*source)) source = &member;
@@ -153,6 +157,21 @@ void Replication::compare_with_coordinators(const ClusterView& view) {
              if (!confirmed) compared_.erase(id);
            });
   }
+}
+
+/// For tags without a hash. The writer fetches a higher version by itself, and after this notice any other table.
+void Replication::compare_with_writer(const ClusterView& view) {
+  if (tag_suffix_.empty() || store_.hash().empty()) return;
+  const ClusterMember* const writer = leadership_.coordinator_in(view);
+  if (writer == nullptr || writer->is_self || writer->level() < Lineage::first_level) return;
+  if (!leadership_.coordinators().empty() && writer->id != leadership_.coordinators().front()) return;
+  if (version_of(*writer) != store_.version() && !store_.has_diverged()) return;
+  const std::string mark = start_of(*writer).append(store_.hash());
+  if (std::exchange(compared_[writer->id], mark) == mark) return;
+  peers_.request(spec_.notice_route(), {.node = writer->id, .body = own_version()},
+                 [this, id = writer->id, alive = alive_](const Result<Value>& response) {
+                   if (*alive && !response) compared_.erase(id);
+                 });
 }
 
 void Replication::cluster_changed(const ClusterView& view) {
@@ -177,6 +196,11 @@ void Replication::pull(const std::string& node, std::uint64_t version, std::stri
       return try_again(node, document.error());
     }
     failed_sources_.clear();
+    const ClusterViewPtr view = peers_.members();
+    if (const ClusterMember* const source = view->find(node);
+        source != nullptr && !tag.empty() && *document == store_.document())
+      compared_[node] = start_of(*source).append(store_.hash());
+    compare_with_writer(*view);
     if (tag.empty()) return;
     compared_tag_ = tag;
     send_missing(node, *document);

@@ -90,7 +90,7 @@ class Replication {
 
   /// `callback` runs after each change, before the new version is announced. `is_foreign`: the table came from elsewhere.
   void on_change(std::function<void(bool is_foreign)> callback) { on_change_ = std::move(callback); }
-  /// For a store without a hash: what the tag has after the dot.
+  /// What the tag has after the dot, in place of the hash.
   void set_tag_suffix(std::string suffix) { tag_suffix_ = std::move(suffix); }
   /// Call it when the store was loaded, or has changed without this object.
   void changed(bool is_foreign);
@@ -102,6 +102,8 @@ class Replication {
   void catch_up(const std::string& node, std::uint64_t version);
   /// As TableStore::accept, for a document that the owner has obtained itself.
   [[nodiscard]] Result<bool> accept(std::string_view document);
+  /// Without `sends_notices`, the owner passes on the requests to the POST route that have a `hash`.
+  void on_notice(const PeerCall& call, NodeDone reply);
 
   /// Whether another node has sent a valid table since the start.
   [[nodiscard]] bool has_received() const noexcept { return has_received_; }
@@ -126,12 +128,12 @@ class Replication {
   [[nodiscard]] const ClusterMember* choose_source(const ClusterView& view) const;
   void accept_later(std::string_view document, TableStore::Accepted done);
   void compare_with_coordinators(const ClusterView& view);
+  void compare_with_writer(const ClusterView& view);
   void pull(const std::string& node, std::uint64_t version, std::string coordinators_tag);
   void fetch(const std::string& node, Peers::TextDone done);
   void send_missing(const std::string& coordinator, std::string_view its_document);
   void try_again(const std::string& node, const Error& error);
   void notify(const std::shared_ptr<Notice>& notice, const std::string& node, NodeDone done);
-  void on_notice(const PeerCall& call, NodeDone reply);
   [[nodiscard]] Value own_version() const;
 
   Peers& peers_;
@@ -145,7 +147,7 @@ class Replication {
   Unstored unstored_;
   std::set<std::string> failed_sources_;  // starts of nodes with which tables could not be exchanged
   std::string compared_tag_;  // what the coordinator announced when this node last fetched its table
-  std::map<std::string, std::string> compared_;  // by coordinator: its start, and the version that it has
+  std::map<std::string, std::string> compared_;  // by coordinator: its start, and the table that was compared
   Instant poll_at_{}, retry_at_ = Instant::max();
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

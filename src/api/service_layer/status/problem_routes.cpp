@@ -66,7 +66,7 @@ std::vector<Route> problem_routes() {
                  "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "space", "config", "hubs", "network",
                  "inventory", "access", "versions", "disk", "unit", "facts", "history", "coordinators", "health", "timer",
                  "restarts", "store", "deployment", "inodes", "package", "variable", "runbook", "schedule",
-                 "scheduled_run", "stalled_disk", "notify"]},
+                 "scheduled_run", "stalled_disk", "notify", "superseded"]},
                  "service": {"type": "string"},
                  "nodes": {"type": "array", "items": {"type": "string"}}}}},
                  "warnings": {"type": "array", "items": {"type": "object"}},

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "feature/job_spec.hpp"
+#include "fleet/table_rows.hpp"
 #include "jobs/schedules/schedule_spec.hpp"
 
 namespace p2p {
@@ -47,6 +48,7 @@ struct RunbookTable {
   [[nodiscard]] Value exported() const;
   [[nodiscard]] std::string serialise() const;
   [[nodiscard]] static Result<RunbookTable> parse(std::string_view text);
+  [[nodiscard]] static std::vector<TableRows> rows();
 };
 
 /// The body of POST /runbooks, or the removal of one runbook.

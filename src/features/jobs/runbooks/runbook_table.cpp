@@ -49,6 +49,10 @@ Value RunbookTable::exported() const {
   return Value{{"runbooks", std::move(all)}};
 }
 
+std::vector<TableRows> RunbookTable::rows() {
+  return {{"runbooks", "runbook", [](const Value& row) { return text_in(row["definition"]["name"]); }}};
+}
+
 std::string RunbookTable::serialise() const {
   Array all;
   for (const auto& [name, runbook] : runbooks)

@@ -71,6 +71,16 @@ void ScheduleState::pass_over(std::int64_t now) {
   cursor = now;
 }
 
+void ScheduleState::add_runs_of(const ScheduleState& copy) {
+  for (const auto& interval : copy.claims)
+    if (std::ranges::count(claims, interval) == 0) claim(interval.first, interval.second);
+  for (const ScheduledRun& run : copy.runs)
+    if (std::ranges::count(runs, run.due, &ScheduledRun::due) == 0)
+      runs.insert(std::ranges::find_if(runs, [&](const ScheduledRun& own) { return own.due < run.due; }),
+                  run);
+  if (runs.size() > max_runs) runs.resize(max_runs);
+}
+
 /// Beyond the limit, the two closest of the earlier intervals become one. So the gap that a wrong clock has left stays open.
 void ScheduleState::claim(std::int64_t first, std::int64_t last) {
   claims.emplace(std::ranges::upper_bound(claims, std::pair(first, last)), first, last);
@@ -86,6 +96,18 @@ void ScheduleState::claim(std::int64_t first, std::int64_t last) {
 void ScheduleState::record(ScheduledRun run) {
   runs.insert(runs.begin(), std::move(run));
   if (runs.size() > max_runs) runs.erase(runs.end() - (runs.back().is_open() ? 2 : 1));
+}
+
+std::vector<TableRows> ScheduleTable::rows() {
+  const auto intent = [](const Value& row) -> std::string {
+    return row["paused_by"] == Value("") ? "runs" : "paused";
+  };
+  return {{.member = "schedules", .noun = "schedule", .intent = intent}};
+}
+
+void ScheduleTable::reconcile(const ScheduleTable& copy) {
+  for (auto& [name, state] : schedules)
+    if (copy.schedules.contains(name)) state.add_runs_of(copy.schedules.at(name));
 }
 
 std::string ScheduleTable::serialise() const {

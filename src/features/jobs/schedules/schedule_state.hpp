@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "fleet/table_rows.hpp"
 
 namespace p2p {
 
@@ -56,6 +57,8 @@ struct ScheduleState {
   void change(const std::string& new_expression, const std::string& new_zone, std::int64_t now);
   /// The due times up to `now` do not run, not even after the clock is set back.
   void pass_over(std::int64_t now);
+  /// Adds the claims and results of another copy.
+  void add_runs_of(const ScheduleState& copy);
   bool operator==(const ScheduleState&) const = default;
 
  private:
@@ -70,6 +73,9 @@ struct ScheduleTable {
 
   [[nodiscard]] std::string serialise() const;
   [[nodiscard]] static Result<ScheduleTable> parse(std::string_view text);
+  [[nodiscard]] static std::vector<TableRows> rows();
+  /// After a merge, no due time that either copy has claimed runs again.
+  void reconcile(const ScheduleTable& copy);
   bool operator==(const ScheduleTable&) const = default;
 };
 

@@ -23,6 +23,7 @@
 #include "records/records.hpp"
 #include "service_store/service_store_feature.hpp"
 #include "shell/shell_feature.hpp"
+#include "state/generation.hpp"
 #include "vars/vars_feature.hpp"
 
 extern const p2p::PluginEntry p2p_builtin_system;
@@ -31,6 +32,9 @@ namespace p2p {
 
 /// Those after `access`, in the order in which they are called.
 Result<void> P2PAdminSystem::Parts::install_features() {
+  // An archive may be unpacked by hand. The feature `jobs` removes this sign of it.
+  if (leadership->signer().ca != nullptr && is_restored_folder(*state, context->home + "/jobs"))
+    if (auto raised = raise_generation(*state, clock.wall()); !raised) return raised;
   const auto reachability = [this](NodeContext& given) {
     return install_reachability(
         given, loop, *access,

@@ -25,6 +25,7 @@
 #include "cli/output/cells.hpp"
 #include "pki/ca_bundle.hpp"
 #include "state/cluster_keys.hpp"
+#include "state/generation.hpp"
 #include "state/network_files.hpp"
 #include "state/restore_mark.hpp"
 #include "state/running_node.hpp"
@@ -249,6 +250,8 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
                 Value{{"hint",
                        "check that you chose the right archive; to replace the coordinator anyway, first "
                        "move its state directory elsewhere"}});
+  if (restored.has_ca_key)
+    if (auto raised = raise_generation(*state, WallTime::clock::now()); !raised) return raised;
   if (auto marked = mark_jobs_as_restored(*state, restored.contents); !marked) return marked;
   const Result<bool> pauses = mark_schedules_as_restored(*state, std::to_string(SystemRandom().next()));
   if (!pauses) return fail(pauses.error());

@@ -1,0 +1,115 @@
+#include "service_store/store_copy.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/digest.hpp"
+#include "base/json.hpp"
+#include "fleet/table_rows.hpp"
+
+namespace p2p {
+namespace {
+
+std::string store_lineage_file(const std::string& name) { return "store-lineage/" + name + ".json"; }
+std::string store_key_noun(const std::string& name) { return "store " + name + " key"; }
+std::string store_hash(std::string_view text) { return hex(as_text(sha256(text))); }
+
+Value descent_of(const StoreCopy& copy) {
+  return {{"origin", copy.origin}, {"lineage", copy.lineage.text()}};
+}
+
+bool take_descent(StoreCopy& copy, const Value& descent) {
+  if (!descent["origin"].is_string() || !descent["lineage"].is_string()) return false;
+  Result<Lineage> lineage = Lineage::parse(descent["lineage"].as_string());
+  if (!lineage) return false;
+  copy.origin = descent["origin"].as_string();
+  copy.lineage = *std::move(lineage);
+  return true;
+}
+
+/// Null if the text with this hash was written without one.
+Value saved_descent(const StateDir& state, const std::string& name, const std::string& hash) {
+  const Result<Secret> text = state.read(store_lineage_file(name));
+  return text ? json::parse(text->reveal()).value_or(Value())[hash] : Value();
+}
+
+}  // namespace
+
+StoreCopy::StoreCopy() : StoreCopy(empty_store) { origin.clear(); }
+
+StoreCopy::StoreCopy(std::string_view content)
+    : text(content), hash(store_hash(content)), keys(count_store_keys(content)), origin(hash) {}
+
+StoreCopy StoreCopy::with_text(std::string_view content) const {
+  StoreCopy next(content);
+  next.origin = origin;
+  next.lineage = lineage;
+  return next;
+}
+
+Value StoreCopy::message() const { return descent_of(*this).set("text", text); }
+
+Result<StoreCopy> StoreCopy::read_message(const Value& message) {
+  if (const Value& content = message["text"];
+      content.is_string() && content.as_string().size() <= max_store_bytes)
+    if (StoreCopy copy(content.as_string()); copy.keys && take_descent(copy, message)) return copy;
+  return fail(Errc::invalid_request, "store: the other coordinator's copy is malformed");
+}
+
+std::string StoreCopy::mark() const { return fmt::format("{} {:.16} {}", hash, origin, lineage.version()); }
+
+bool StoreCopy::includes(const StoreCopy& other) const {
+  if (!other.keys) return true;
+  return origin == other.origin ? lineage.includes(other.lineage) : text == other.text;
+}
+
+void StoreCopy::record(const Lineage::Change& change, const std::string& name,
+                       std::span<const std::string> written) {
+  LineageEntries changed;
+  for (const std::string& key : written) changed[store_key_noun(name) + ' ' + key].content = "written";
+  lineage.record(change, {}, changed);
+  if (std::ranges::count(written, "") > 0) lineage.shorten(0);
+}
+
+Object StoreCopy::merge(const std::string& name, const StoreCopy& other, std::uint64_t generation,
+                        std::size_t room) {
+  const bool exists = !origin.empty() || lineage.is_recorded();
+  if (!exists && other.text.size() <= room) *this = other;
+  if (includes(other)) return {};
+  const std::string noun = store_key_noun(name);
+  const TableRows kinds[] = {{.member = "entries", .noun = noun}};
+  const LineageEntries own = entries_of_table(text, kinds), others = entries_of_table(other.text, kinds);
+  // A writer that has never gone back has the newer copy.
+  if (origin != other.origin) return generation == 0 && exists ? Object() : differing_entries(others, own);
+  Lineage::Merged merged = lineage.merge(own, other.lineage, others, generation);
+  const std::string whole = table_with_entries(text, kinds, merged.entries);
+  if (whole.size() > room) return differing_entries(others, own);
+  *this = with_text(whole);
+  return std::move(merged.superseded);
+}
+
+std::string store_file(const std::string& name) { return "stores/" + name + ".json"; }
+
+StoreCopy read_store_copy(const StateDir& state, const std::string& name) {
+  const Result<Secret> text = state.read(store_file(name));
+  const bool is_usable = text && !text->reveal().empty() && text->reveal().size() <= max_store_bytes;
+  StoreCopy copy(is_usable ? text->reveal() : truncated_store);
+  take_descent(copy, saved_descent(state, name, copy.hash));
+  return copy;
+}
+
+Result<void> write_store_copy(const StateDir& state, const std::string& name, const StoreCopy& copy) {
+  if (copy.origin != copy.hash || copy.lineage.is_recorded()) {
+    Value descents;
+    if (const Result<Secret> old = state.read(store_file(name))) {
+      const std::string hash = store_hash(old->reveal());
+      descents.set(hash, saved_descent(state, name, hash));
+    }
+    descents.set(copy.hash, descent_of(copy));
+    if (auto written = state.write(store_lineage_file(name), json::dump(descents)); !written) return written;
+  }
+  return state.write(store_file(name), copy.text);
+}
+
+}  // namespace p2p

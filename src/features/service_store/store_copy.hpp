@@ -1,0 +1,50 @@
+// StoreCopy: one coordinator's copy of a store, with its Lineage. A full store leaves no room in stores/SERVICE.json, so the lineage
+// is in store-lineage/SERVICE.json. That file is written first, and describes both the new text and the one before it.
+//
+// Threads: any. The functions with a StateDir block.
+#pragma once
+
+#include "fleet/lineage.hpp"
+#include "service_store/store_document.hpp"
+#include "state/state_dir.hpp"
+
+namespace p2p {
+
+struct StoreCopy {
+  std::string text, hash;
+  std::optional<std::size_t> keys;  ///< none: it is damaged
+  /// The hash of the text with which the lineage begins; empty if it begins with the store. Copies with different origins have no order.
+  std::string origin;
+  Lineage lineage;
+
+  /// A store that does not exist yet.
+  StoreCopy();
+  /// A text of unknown descent: from etcd, an earlier release or an administrator.
+  explicit StoreCopy(std::string_view content);
+  [[nodiscard]] StoreCopy with_text(std::string_view content) const;
+
+  /// Between coordinators.
+  [[nodiscard]] Value message() const;
+  [[nodiscard]] static Result<StoreCopy> read_message(const Value& message);
+  /// Equal for copies with the same text and lineage. It begins with `hash`.
+  [[nodiscard]] std::string mark() const;
+
+  /// Whether nothing is lost if this replaces `other`.
+  [[nodiscard]] bool includes(const StoreCopy& other) const;
+  /// `written`: keys; an empty one stands for all.
+  void record(const Lineage::Change& change, const std::string& name, std::span<const std::string> written);
+  /// On the writer: adds the changes of the standby's copy, and returns what is superseded. `room`: the most bytes that it may have.
+  [[nodiscard]] Object merge(const std::string& name, const StoreCopy& other, std::uint64_t generation,
+                             std::size_t room);
+};
+
+[[nodiscard]] std::string store_file(const std::string& name);
+/// A file that cannot be read gives a damaged copy.
+[[nodiscard]] StoreCopy read_store_copy(const StateDir& state, const std::string& name);
+[[nodiscard]] Result<void> write_store_copy(const StateDir& state, const std::string& name,
+                                            const StoreCopy& copy);
+
+/// Stands for an empty file, which would otherwise look like no store.
+inline constexpr std::string_view truncated_store = "damaged";
+
+}  // namespace p2p

@@ -1,0 +1,46 @@
+#include "service_store/store_copy.hpp"
+
+#include <gtest/gtest.h>
+
+#include "state/state_test_kit.hpp"
+
+namespace p2p {
+namespace {
+
+StoreCopy after_put(const StoreCopy& copy, const std::string& key, std::uint64_t run) {
+  const StoreRequest put[] = {
+      {.verb = StoreRequest::Verb::put, .key = key, .value = "1", .new_version = std::to_string(run)}};
+  StoreCopy next = copy.with_text(apply_to_store(copy.text, put, 0).text.value());
+  next.record({run, run, copy.lineage.version() + 1}, "shop", std::array{key});
+  return next;
+}
+
+TEST(StoreCopy, a_crash_between_the_two_files_leaves_the_earlier_lineage) {
+  const test_state::TempFolder folder;
+  const StateDir state = StateDir::open(folder.path() / "state").value();
+  const StoreCopy first = after_put({}, "a", 1), second = after_put(first, "b", 1);
+  ASSERT_TRUE(write_store_copy(state, "shop", first) && write_store_copy(state, "shop", second));
+  EXPECT_EQ(read_store_copy(state, "shop").mark(), second.mark());
+  ASSERT_TRUE(state.write(store_file("shop"), first.text));
+  EXPECT_EQ(read_store_copy(state, "shop").mark(), first.mark());
+}
+
+TEST(StoreCopy, what_does_not_fit_or_has_no_known_order_is_superseded) {
+  const StoreCopy backup = after_put({}, "a", 1), standby = after_put(backup, "b", 1);
+  const Value lost{{"store shop key b", Value::array({"1", 1})}};
+  StoreCopy full = backup, unordered(backup.text);
+  EXPECT_EQ(Value(full.merge("shop", standby, 2, backup.text.size())), lost);
+  EXPECT_EQ(Value(unordered.merge("shop", standby, 2, max_store_bytes)), lost);
+  EXPECT_EQ(full.text + unordered.text, backup.text + backup.text);
+}
+
+TEST(StoreCopy, a_store_that_was_emptied_after_a_restore_stays_empty) {
+  const StoreCopy backup = after_put({}, "a", 1), standby = after_put(backup, "b", 1);
+  StoreCopy writer = backup.with_text(empty_store);
+  writer.record({2, 2, 2}, "shop", std::array{std::string()});
+  EXPECT_EQ(writer.merge("shop", standby, 2, max_store_bytes).size(), 1U);
+  EXPECT_EQ(writer.text, empty_store);
+}
+
+}  // namespace
+}  // namespace p2p

@@ -1,0 +1,157 @@
+// StoreFiles: the exchange between a writer and its standby. The standby sends the marks of its copies, and gets those that differ.
+// If such a copy lacks changes that its own has, it offers its own, and gets the merged one. With release 1.3.0 on either side, only
+// hashes and texts are exchanged, and the writer's text wins.
+#include "feature/placements.hpp"
+#include "model/method_path.hpp"
+#include "service_store/store_files.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t stores_per_copy = 8;
+constexpr PeerRoute store_copy_route{.verb = "POST",
+                                     .pattern = "/peer/stores/copy",
+                                     .scope = "admin:nodes",
+                                     .max_request = 4 * max_store_bytes,
+                                     .max_response = 3 * stores_per_copy * max_store_bytes,
+                                     .timeout = std::chrono::seconds(20),
+                                     .keeps_connection = true};
+
+std::string store_copy_error(const Error& error) {
+  return "the standby cannot copy the stores of services: " + error.message();
+}
+
+}  // namespace
+
+// ---------------------------------------------------------------- the standby
+
+void StoreFiles::follow_writer() {
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const writer =
+      node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;
+  if (writer == nullptr || !writer->is_living() || writer->level() < Placements::first_level)
+    return copy_error_.clear();
+  if (std::exchange(is_copying_, true)) return;
+  const bool merges = writer->level() >= Lineage::first_level;
+  Value marks = Value::object();
+  for (const auto& [name, copy] : copies_) marks.set(name, merges ? copy.mark() : copy.hash);
+  node_.peers.request(store_copy_route,
+                      {.node = writer->id, .body = merges ? Value{{"marks", marks}} : marks},
+                      [this, merges](const Result<Value>& changes) {
+                        is_copying_ = false;
+                        if (!changes) copy_error_ = copies_.empty() ? "" : store_copy_error(changes.error());
+                        if (changes && changes->is_object() && follows_writer())
+                          take_changes(*changes, merges);
+                      });
+}
+
+void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
+  for (const auto& [name, change] : changes.as_object()) {
+    if (!is_service_name(name)) continue;
+    const auto own = copies_.find(name);
+    const bool has_own = own != copies_.end() && own->second.keys;
+    const Result<StoreCopy> sent = StoreCopy::read_message(change);
+    if (change.is_string())
+      adopt(name, change.as_string());
+    else if (writer_merges && has_own && !(sent && sent->includes(own->second)))
+      offer(name);
+    else if (sent)
+      use(name, *sent);
+    else if (change.is_null())
+      adopt(name, std::nullopt);
+  }
+  if (is_copying_) return;
+  copy_error_.clear();
+  if (changes.size() == stores_per_copy) follow_writer();
+}
+
+void StoreFiles::offer(const std::string& name) {
+  if (std::exchange(is_copying_, true)) return;  // the next exchange finds it again
+  node_.peers.request(store_copy_route,
+                      {.node = node_.leadership.coordinators().front(),
+                       .body = {{"offer", copies_.at(name).message().set("store", name)}}},
+                      [this, name](const Result<Value>& response) {
+                        is_copying_ = false;
+                        const Result<StoreCopy> merged =
+                            response ? StoreCopy::read_message(*response) : fail(response.error());
+                        copy_error_ = merged ? "" : store_copy_error(merged.error());
+                        if (!merged || !follows_writer()) return;
+                        use(name, *merged);
+                        follow_writer();
+                      });
+}
+
+// ---------------------------------------------------------------- the writer
+
+void StoreFiles::serve_standby() {
+  node_.peers.handle(store_copy_route, [this](const PeerCall& call, NodeDone reply) {
+    if (auto serves = check_serves_standby(); !serves) return reply(fail(serves.error()));
+    if (const Value& offered = call.body["offer"]; offered.is_object())
+      return take_offer(offered, std::move(reply));
+    const bool merges = call.body["marks"].is_object();
+    reply(changes_for_standby(merges ? call.body["marks"] : call.body, merges));
+  });
+}
+
+Result<void> StoreFiles::check_serves_standby() const {
+  if (node_.leadership.is_networked() && !control_.is_shared() && node_.leadership.check_may_write())
+    return {};
+  return fail(Errc::conflict, "this node is not a writer with a standby");
+}
+
+/// A damaged store does not replace the standby's copy, which may be the only good one.
+Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
+  std::vector<std::string> changed;
+  for (const auto& [name, copy] : copies_)
+    if (copy.keys ? marks[name] != Value(standby_merges ? copy.mark() : copy.hash) : marks[name].is_null())
+      changed.push_back(name);
+  for (const auto& [name, mark] : marks.as_object())
+    if (!copies_.contains(name) && mark.is_string() && !mark.as_string().starts_with(StoreCopy().hash))
+      changed.push_back(name);
+  if (changed.empty()) awaits_standby_until_ = {};
+  Value changes = Value::object();
+  const std::size_t first = node_.random.next() >> 1U;  // so that busy stores hold up no other
+  for (std::size_t i = 0; i < std::min(changed.size(), stores_per_copy); ++i) {
+    const std::string& name = changed[(first + i) % changed.size()];
+    if (const auto own = copies_.find(name); own == copies_.end())
+      changes.set(name, nullptr);
+    else if (!own->second.keys)
+      changes.set(name, truncated_store);
+    else
+      changes.set(name, standby_merges ? own->second.message() : Value(own->second.text));
+  }
+  return changes;
+}
+
+void StoreFiles::take_offer(const Value& message, NodeDone reply) {
+  Result<StoreCopy> offered = StoreCopy::read_message(message);
+  if (!offered) return reply(fail(offered.error()));
+  if (!message["store"].is_string() || !is_service_name(message["store"].as_string()))
+    return reply(fail(Errc::invalid_request, "store: not a valid name of a service"));
+  if (offer_) return reply(fail(Errc::overloaded, "the writer is still merging another copy"));
+  offer_ = {message["store"].as_string(), *std::move(offered), std::move(reply)};
+  merge_offer();
+}
+
+void StoreFiles::merge_offer() {
+  if (!offer_ || commit_) return;
+  Offer offered = std::exchange(offer_, {}).value();
+  const std::string& name = offered.name;
+  if (auto serves = check_serves_standby(); !serves) return offered.reply(fail(serves.error()));
+  const Result<std::uint64_t> generation = read_generation(node_.state);
+  if (!generation) return offered.reply(fail(generation.error()));
+  StoreCopy next = copies_.contains(name) ? copies_.at(name) : StoreCopy();
+  if (!next.keys) return offered.reply(fail(damaged_store(name)));
+  std::size_t room = max_bytes_of_stores;
+  for (const auto& [other, copy] : copies_)
+    if (other != name) room -= std::min(room, copy.text.size());
+  Object superseded = next.merge(name, offered.copy, *generation, std::min(room, max_store_bytes));
+  auto respond = [this, name, reply = std::move(offered.reply)](const Result<void>& written) mutable {
+    if (!written) return reply(fail(written.error()));
+    node_.log.info("Store", "merged the standby's copy of the store of {}", name);
+    reply(copies_.at(name).message());
+  };
+  begin_commit({name, std::move(next), std::move(respond), std::move(superseded)});
+}
+
+}  // namespace p2p

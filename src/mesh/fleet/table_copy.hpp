@@ -1,0 +1,59 @@
+// TableCopy: a replicated table with its Lineage. `Table` has the member `version` and the functions `serialise` and `parse`.
+// Copies can be merged if it also has `rows` (table_rows.hpp). For rules across entries it may have `reconcile`, which is called on
+// the result with each of the two copies.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+
+#include "fleet/table_rows.hpp"
+
+namespace p2p {
+
+template <class Table>
+struct TableCopy {
+  static constexpr bool has_rows = requires { Table::rows(); };
+
+  Table table{};
+  Lineage lineage{0};
+
+  [[nodiscard]] static Result<TableCopy> parse(std::string_view text) {
+    Result<Table> parsed = Table::parse(text);
+    if (!parsed) return fail(parsed.error());
+    Result<Lineage> changes = lineage_of_table(text, parsed->version);
+    if (!changes) return fail(changes.error());
+    return TableCopy{*std::move(parsed), *std::move(changes)};
+  }
+  [[nodiscard]] std::string text() const { return table_with_lineage(table.serialise(), lineage); }
+  [[nodiscard]] LineageEntries entries() const { return entries_of_table(table.serialise(), rows()); }
+  [[nodiscard]] bool includes(const TableCopy& other) const { return lineage.includes(other.lineage); }
+
+  /// Returns what is superseded. That is all of `other` unless the result `fits`.
+  [[nodiscard]] Object merge(const TableCopy& other, std::uint64_t generation,
+                             const std::function<bool(const TableCopy&)>& fits) {
+    const Table before = table;
+    const LineageEntries own = entries(), others = other.entries();
+    Lineage::Merged merged = lineage.merge(own, other.lineage, others, generation);
+    const Result<Table> whole = Table::parse(table_with_entries(before.serialise(), rows(), merged.entries));
+    if (whole && fits({*whole, lineage}))
+      table = *whole;
+    else
+      merged.superseded = differing_entries(others, own);
+    if constexpr (requires { table.reconcile(before); }) {
+      table.reconcile(before);
+      table.reconcile(other.table);
+    }
+    table.version = std::max(before.version, other.table.version);
+    return std::move(merged.superseded);
+  }
+
+ private:
+  [[nodiscard]] static std::vector<TableRows> rows() {
+    if constexpr (has_rows) return Table::rows();
+    return {};
+  }
+};
+
+}  // namespace p2p
