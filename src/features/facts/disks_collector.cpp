@@ -16,10 +16,10 @@
 namespace p2p {
 namespace {
 
-using system_service::DiskSpace, system_service::FileSystemUsage;
+using system_service::FileSystemUsage;
 
 /// As df(1) computes it: the blocks that are reserved for root do not count.
-int used_percent_of(const DiskSpace& space) {
+int used_percent_of(const system_service::DiskSpace& space) {
   const double used = static_cast<double>(space.used), usable = used + static_cast<double>(space.free);
   return usable > 0 ? static_cast<int>(std::ceil(100 * used / usable)) : 0;
 }

@@ -114,7 +114,7 @@ void StoreFiles::commit(const std::string& name, std::optional<std::string> text
   StoreCopy next = copies_.contains(name) ? copies_.at(name) : StoreCopy();
   if (text) next = next.with_text(*text);
   const Result<Lineage::Change> change = run_.change(next.lineage.version() + 1);
-  if (!change) return done(fail(change.error().with("sent", false)));
+  if (!change) return done(fail(Error(change.error()).with("sent", false)));
   next.record(*change, name, keys);
   begin_commit({name, std::move(next), std::move(done)});
 }
