@@ -3,13 +3,18 @@
 compared with a ledger of what really happened. The parts are in seeded/.
 
     seeded_test.py                        the fixed seeds
-    seeded_test.py 100-129 --jobs 5       thirty others, five at a time
+    seeded_test.py 100-129 --jobs 5       a batch of thirty others, five at a time
     seeded_test.py 117 --logs /tmp/logs   also keeps the history and the nodes' logs
+
+A range is a batch: it fails if one of the situations in seeded/situations.py never occurred, which takes about thirty seeds.
+Seeds that are listed one by one are only replayed.
 
 A seed fixes what is attempted, but not how the processes interleave, so a failure may need several runs to recur."""
 
 import argparse
+import collections
 import concurrent.futures
+import json
 import pathlib
 import shutil
 import subprocess
@@ -17,9 +22,12 @@ import sys
 
 sys.dont_write_bytecode = True
 from machines import HERE, NFT, PATH, WHY_NOT
+from seeded.situations import SEEN_PREFIX, Seen
 
-# 9: three coordinators, a clock step and a full disk. 18: three, restarts and a new CA. 47: one, restored; all workers dial out.
-FIXED_SEEDS = [9, 18, 47]
+# Each with the situations that it is here for.
+FIXED_SEEDS = {
+    7: [Seen.TWICE],
+}
 SKIPPED = 77
 # All processes, mounts and networks of a seed end with these namespaces. The shell reaps orphans.
 ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c",
@@ -39,12 +47,27 @@ def why_not() -> str | None:
     return WHY_NOT or subprocess.run([*ISOLATED, "unshare", "--user", "true"], capture_output=True, text=True, check=False).stderr
 
 
-def passes(seed: int, logs: pathlib.Path | None) -> bool:
+def run(seed: int, logs: pathlib.Path | None) -> tuple[bool, collections.Counter[str]]:
+    """Whether it has passed, and how often it saw each situation."""
     keep = [str(logs.resolve() / str(seed))] if logs else []
     ran = subprocess.run([*ISOLATED, sys.executable, "-Bum", "seeded.scenario", str(seed), *keep], cwd=HERE, text=True,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True, check=False)
-    print(f"{ran.stdout}seed {seed}: {'FAILED' if ran.returncode else 'ok'}", flush=True)
-    return ran.returncode == 0
+    before, _, rest = ran.stdout.partition(SEEN_PREFIX)
+    counts, _, after = rest.partition("\n")
+    print(f"{before}{after}seed {seed}: {'FAILED' if ran.returncode else 'ok'}", flush=True)
+    return ran.returncode == 0, collections.Counter(json.loads(counts or "{}"))
+
+
+def print_situations(counts: list[collections.Counter[str]]) -> None:
+    print("times seeds situation")
+    for each in Seen:
+        print(f"{sum(seen[each.name] for seen in counts):5} {sum(each.name in seen for seen in counts):5} {each.value}")
+
+
+def required(ranges: list[list[int]]) -> list[Seen]:
+    if not ranges:
+        return [each for situations in FIXED_SEEDS.values() for each in situations]
+    return list(Seen) if any(len(seeds) > 1 for seeds in ranges) else []
 
 
 def main() -> int:
@@ -56,13 +79,18 @@ def main() -> int:
     if reason := why_not():
         print("skipped:", reason)
         return SKIPPED
-    seeds = [seed for some in args.seeds for seed in some] or FIXED_SEEDS
+    seeds = [seed for some in args.seeds for seed in some] or list(FIXED_SEEDS)
     with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
-        failed = [seed for seed, ok in zip(seeds, pool.map(lambda seed: passes(seed, args.logs), seeds)) if not ok]
+        results = list(pool.map(lambda seed: run(seed, args.logs), seeds))
+    failed = [seed for seed, (has_passed, _) in zip(seeds, results) if not has_passed]
+    print_situations(counts := [seen for _, seen in results])
+    missing = [each.value for each in required(args.seeds) if not any(each.name in seen for seen in counts)]
     print(f"{len(seeds) - len(failed)} of {len(seeds)} seeds passed")
     if failed:
         print("to repeat the others:", sys.argv[0], *failed)
-    return 1 if failed else 0
+    if missing:
+        print("FAILED, because these situations never occurred:", "; ".join(missing))
+    return 1 if failed or missing else 0
 
 
 if __name__ == "__main__":

@@ -1,15 +1,20 @@
 """Each fault is a generator that breaks something, yields while the workload continues, and then removes the cause."""
 
 import contextlib
+import datetime
+import re
 import shutil
 import signal
 from collections.abc import Callable, Iterator
 from random import Random
 
+from dial_out import ROUTER
 from machines import done
 from seeded.host import DISK_SIZE, Host
 from seeded.ledger import Span
-from seeded.world import World, slowly
+from seeded.situations import Seen
+from seeded.workload import TRUE
+from seeded.world import World, pause, slowly
 from wire import until
 
 Fault = Callable[[World, Host, Random], Iterator[None]]
@@ -32,13 +37,56 @@ def partition(world: World, host: Host, chance: Random) -> Iterator[None]:
         yield
 
 
+def freeze(world: World, host: Host, chance: Random) -> Iterator[None]:
+    """Like a suspended machine: its processes stand still, and its clocks continue."""
+    host.freeze(True)
+    yield
+    world.ledger.saw(Seen.FREEZE, world.is_reported_missing(host))
+    host.freeze(False)
+
+
+def broken_path(world: World, host: Host, chance: Random) -> Iterator[None]:
+    """Its packets to one machine vanish: to the writer if it has a direct path to that, and otherwise to any neighbour."""
+    peer = world.hub if host.name in world.edges else world.writer()
+    if peer is host:
+        peer = chance.choice([each for each in world.members() if each is not host])
+    world.ledger.note(f"{host.name} cannot reach {peer.name}")
+    with host.output_rule(f"ip daddr {ROUTER if peer.name in world.edges else peer.address} counter drop") as has_dropped:
+        yield
+        world.ledger.saw(Seen.BROKEN_PATH, has_dropped())
+
+
+def stalled_disk(world: World, host: Host, chance: Random) -> Iterator[None]:
+    """Syncs do not return, except those of etcd, which does not use the C library for them."""
+    before = host.sleeping_threads()
+    host.write("run/stall", "")
+    yield
+    world.ledger.saw(Seen.STALL, host.sleeping_threads() > before)
+    (host.root / "run/stall").unlink()
+
+
+def drain(world: World, host: Host, chance: Random) -> Iterator[None]:
+    path = f"/admin/nodes/{host.name}"
+    host.request("POST", f"{path}/drain")
+    yield
+    copies = host.request("POST", f"{path}/drain?wait=8s").json.get("copies", ())
+    moved = [row["service"] for row in copies if row["state"] == "moved"]
+    world.ledger.saw(Seen.DRAINED, moved)
+    if "counter" in moved:
+        world.ledger.require(pause(lambda: world.ledger.counter.last().machine != host.name, 5), TRUE,
+                             f"the drain has not moved the counter from {host.name}")
+    until(slowly(lambda: host.request("POST", f"{path}/resume").ok or host.name in world.removed), f"{host.name} resumes", 90)
+
+
 def full_disk(world: World, host: Host, chance: Random) -> Iterator[None]:
+    logged = len(host.text())
     with contextlib.suppress(OSError):  # shrinking only saves memory, and fails if the node has just written much
         done("mount", "-o", f"remount,size={shutil.disk_usage(host.home).used + 2**22}", host.home)
     with contextlib.suppress(OSError), (host.home / "filler").open("wb", buffering=0) as filler:
         while filler.write(bytes(2**20)):
             pass
     yield
+    world.ledger.saw(Seen.FULL_DISK, re.search("No space left|disk (is )?full", host.text()[logged:]))
     (host.home / "filler").unlink()
     done("mount", "-o", f"remount,size={DISK_SIZE}", host.home)
 
@@ -48,31 +96,9 @@ def clock_step(world: World, host: Host, chance: Random) -> Iterator[None]:
     world.ledger.note(f"the clock of {host.name} is off by {days} days")
     host.write("days_ahead", str(days))
     yield
+    if shown := host.request("GET", "/health").json.get("timestamp"):
+        world.ledger.saw(Seen.CLOCK_STEP, not shown.startswith(str(datetime.datetime.now(datetime.UTC).date())))
     host.write("days_ahead", "0")
-
-
-def restore(world: World, host: Host, chance: Random) -> Iterator[None]:
-    until(lambda: host.command("backup", "/tmp/backup.tar.gz", "--force").ok, "a backup")
-    yield
-    host.switch_off(signal.SIGKILL)
-    host.run("restore", "/tmp/backup.tar.gz")
-    host.boot()
-
-
-def recover(world: World, host: Host, chance: Random) -> Iterator[None]:
-    """All coordinators but one are lost for good, among them the writer."""
-    writer = world.writer()
-    survivor = chance.choice([each for each in world.members("coordinator") if each is not writer])
-    for each in world.members("coordinator"):
-        if each is not survivor:
-            world.removed.add(each.name)
-            each.switch_off(signal.SIGKILL)
-    yield
-
-    def is_alone() -> bool:
-        survivor.command("coordinators", "recover", "--yes")
-        return list(survivor.rows("/cluster/coordinators", "coordinators")) == [survivor.name]
-    until(slowly(is_alone), f"{survivor.name} recovers", 90)
 
 
 def rotate_ca(world: World, host: Host, chance: Random) -> Iterator[None]:
@@ -85,16 +111,17 @@ def rotate_ca(world: World, host: Host, chance: Random) -> Iterator[None]:
     if "would be cut off" in finish.text and "  machine " not in finish.text:
         finish = host.command("keys", "rotate", "ca", "--finish", "--yes")
     world.ledger.ended_cas.append((start, finish))
+    world.ledger.saw(Seen.NEW_CA, finish.ok)
 
 
-SILENCING: list[Fault] = [kill, restart, restart, partition]
+SILENCING: list[Fault] = [kill, restart, restart, partition, freeze]
+COMMON: list[Fault] = [*SILENCING, full_disk, clock_step, broken_path, stalled_disk]
+CENTRAL: list[Fault] = [*COMMON, rotate_ca, rotate_ca]
 
 
-def draw(chance: Random, coordinators: int, is_last: bool) -> tuple[Fault | None, Fault]:
-    """The faults of a round: one for any machine, and one for a coordinator."""
-    common: list[Fault] = [*SILENCING, full_disk, clock_step]
-    disasters: list[Fault] = [restore] if coordinators == 1 else [recover] if is_last else []
-    outer, inner = chance.choice(common + SILENCING), chance.choice([*common, rotate_ca, *disasters * (5 - coordinators)])
+def draw(seed: int, chance: Random) -> tuple[Fault | None, Fault]:
+    """The faults of a round: one for any machine, and one for a coordinator, which consecutive seeds take in turn."""
+    outer, inner = chance.choice([*COMMON, *SILENCING, drain, drain]), CENTRAL[seed % len(CENTRAL)]
     return outer if chance.random() < (0.4 if inner is rotate_ca else 0.9) else None, inner
 
 
@@ -105,5 +132,12 @@ def applied(fault: Fault, world: World, host: Host, chance: Random) -> Iterator[
     world.ledger.note(f"FAULT {fault.__name__} of {host.name} begins")
     with contextlib.contextmanager(fault)(world, host, chance):
         yield
+        world.ledger.saw(Seen.MISSED, fault in SILENCING and world.is_reported_missing(host))
     span.close()
     world.ledger.note(f"FAULT {fault.__name__} of {host.name} has ended")
+
+
+def move_counter(world: World, chance: Random, seconds: float = 15) -> bool:
+    copy = world.ledger.counter.last()
+    with applied(drain, world, world.hosts[copy.machine], chance):
+        return pause(lambda: world.ledger.counter.has_left(copy), seconds)

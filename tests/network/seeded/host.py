@@ -19,6 +19,7 @@ from typing import Any
 
 from machines import HERE, IP, PROGRAM, Machine, done, network_of
 from seeded.ledger import Ledger, Reply, Span
+from seeded.situations import Seen
 from wire import Answer, exchange
 
 DISK_SIZE, REFUSES_TO_START, NOBODY = "1g", 78, 65534
@@ -37,8 +38,8 @@ class Host(Machine):
         vars(self).update(vars(plain))
         self.role, self.ledger, self.power = role, ledger, threading.RLock()
         self.root, self.log = self.home.with_suffix(".root"), self.home.with_suffix(".log")
-        self.booted, self.is_on, self.token = 0.0, False, ""
-        self.idle: collections.deque[http.client.HTTPSConnection] = collections.deque(maxlen=2)
+        self.booted, self.is_on, self.is_frozen, self.token = 0.0, False, False, ""
+        self.idle: collections.deque[http.client.HTTPSConnection] = collections.deque(maxlen=8)
         done("mount", "-t", "tmpfs", "-o", f"size={DISK_SIZE},mode=755,uid={self.user},gid={self.user}", "tmpfs", self.home)
         for folder in ("home", "traces", "run/systemd/system", "tmp", "root", "facts.d", self.home / "services"):
             (self.root / folder).mkdir(parents=True)
@@ -56,7 +57,8 @@ class Host(Machine):
         self.env |= {"HOME": "/home", "PATH": "/usr/local/sbin:" + self.env["PATH"], "P2P_SYSTEM_SERVICES_ALLOW": "*",
                      "P2P_FACTS_DIR": "/facts.d", "P2P_FACTS_INTERVAL": "10s",
                      "P2P_GOSSIP_PROBE_INTERVAL": "1s", "P2P_GOSSIP_PROBE_TIMEOUT": "500ms",
-                     "LD_PRELOAD": str(PROGRAM.parent / "p2p_other_day.so"), "DAYS_AHEAD_FILE": "/days_ahead",
+                     "LD_PRELOAD": f"{PROGRAM.parent}/p2p_other_day.so {PROGRAM.parent}/p2p_held_syncs.so",
+                     "DAYS_AHEAD_FILE": "/days_ahead", "SYNC_FOLDER": "/run",
                      "ASAN_OPTIONS": self.env.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
 
     def words(self, *args: object, program: str | None = None) -> list[str]:
@@ -81,6 +83,24 @@ class Host(Machine):
                     found[int(folder.name)] = line
         return found
 
+    def send_to_all(self, what: signal.Signals) -> bool:
+        """Whether it has any process."""
+        for pid in (pids := self.processes()):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, what)
+        return bool(pids)
+
+    def freeze(self, is_frozen: bool) -> None:
+        with self.power:
+            self.is_frozen, self.is_on = is_frozen, not is_frozen
+            self.send_to_all(signal.SIGSTOP if is_frozen else signal.SIGCONT)
+
+    def sleeping_threads(self) -> int:
+        """Those of its node. A stalled disk makes them sleep; otherwise they wait for events."""
+        with self.power, contextlib.suppress(OSError):
+            return sum("nanosleep" in file.read_text() for file in pathlib.Path(f"/proc/{self.node.pid}/task").glob("*/wchan"))
+        return 0
+
     def boot(self, *args: str) -> None:
         with self.power:
             (self.root / "run/reboot").unlink(missing_ok=True)
@@ -91,10 +111,7 @@ class Host(Machine):
         with self.power:
             self.is_on = False
             self.stop(how)
-            while pids := self.processes():
-                for pid in pids:
-                    with contextlib.suppress(ProcessLookupError):
-                        os.kill(pid, signal.SIGKILL)
+            while self.send_to_all(signal.SIGKILL):
                 time.sleep(0.01)
 
     def supervise(self) -> None:
@@ -103,6 +120,7 @@ class Host(Machine):
             status = self.node.poll() if self.node else None
             if self.is_on and ((self.root / "run/reboot").exists() or status not in (None, REFUSES_TO_START)):
                 self.ledger.note(f"{self.name} reboots; exit status of its node: {status}")
+                self.ledger.saw(Seen.REBOOTED, status is None)
                 self.ledger.faults.append(("reboot", self.name, span := Span()))
                 self.switch_off(signal.SIGTERM)
                 self.boot()
@@ -126,12 +144,14 @@ class Host(Machine):
     def request(self, method: str, path: str, body: object = None, token: str | None = None, quiet: bool = False) -> Reply:
         """Asks its node, as the local administrator unless there is a token."""
         reply = Reply()
+        if self.is_frozen:
+            return self.finish(reply, "", quiet=True)
         try:
             answer = self.send(method, path, body, token or self.token) if token or self.token else None
             if not answer or answer.status == 401 and not token:
                 answer = self.send(method, path, body, self.new_token())
             reply.status, reply.json, reply.text, reply.ok = answer.status, answer.json, answer.body.decode(), answer.status < 300
-        except (OSError, http.client.HTTPException) as error:
+        except (OSError, http.client.HTTPException, subprocess.TimeoutExpired) as error:
             reply.text = repr(error)
         return self.finish(reply, f"{method} {path} {json.dumps(body) if body else ''}", quiet or method == "GET")
 

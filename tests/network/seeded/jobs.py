@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from seeded.host import Host
-from seeded.ledger import Reply
+from seeded.ledger import Reply, Span
+from seeded.situations import Seen
 from seeded.workload import KEPT, ONCE, SELECTED, TRUE, Workload
 from seeded.world import World
 
@@ -25,6 +26,7 @@ class JobWorkload(Workload):
         self.latest: dict[str, Any] = {}  # by job id
         self.outcomes: dict[tuple[str, str], set[str]] = {}  # all that were reported, by job id and machine
         self.reported_at: dict[tuple[str, str], float] = {}
+        self.settled: set[tuple[str, str]] = set()  # a job id, and a coordinator that has shown its end after the last fault
 
     def submit(self, via: Host, name: str, nodes: list[str], **request: object) -> Work:
         self.ledger.open_trace(name)
@@ -65,10 +67,14 @@ class JobWorkload(Workload):
     def unsettled(self) -> Iterator[str]:
         for work, job_id, started in self.acknowledged():
             for host in self.world.members("coordinator"):
+                if (job_id, host.name) in self.settled:
+                    continue
                 reply = self.read(host, job_id)
-                if not reply.ok and not self.ledger.may_lose(started):
+                if reply.ok and reply.json["status"] != "running":
+                    self.settled.add((job_id, host.name))
+                elif not reply.ok and not self.losses.was_warned_of(started):
                     yield f"{host.name} has lost the job {job_id} ({work.name}): {reply.json.get('detail', reply.text)}"
-                elif reply.ok and reply.json["status"] == "running":
+                elif reply.ok:
                     rows = [row for row in reply.json["nodes"] if not row["outcome"]]
                     if not rows or not any(row["node_id"] in self.world.removed for row in rows):
                         yield f"{host.name}: the job {job_id} ({work.name}) still runs: {rows}"
@@ -82,6 +88,8 @@ class JobWorkload(Workload):
                 self.check_machine(work, machine)
         for work, job_id, started in self.acknowledged():
             self.check_waiting(work, self.latest[job_id], started)
+            self.ledger.saw(Seen.JOB_MOVED, self.latest[job_id]["node_id"] != started.json["node_id"])
+            self.ledger.saw(Seen.JOB_RETRIED, started is not work.attempts[0])
 
     def check_machine(self, work: Work, machine: str) -> None:
         runs = self.ledger.runs(work.name)[machine]
@@ -93,7 +101,7 @@ class JobWorkload(Workload):
             self.ledger.require(runs == 0, SELECTED, evidence)
             return
         # A retry repeats what has failed. An attempt without a report may have failed too.
-        repeatable = sum("failed" in seen or not seen or self.ledger.may_lose(reply)
+        repeatable = sum("failed" in seen or not seen or self.losses.was_warned_of(reply)
                          for seen, reply in zip(reports[:-1], work.attempts))
         self.ledger.require(runs <= 1 + repeatable, ONCE, evidence)
         self.ledger.require(runs <= sum("not_run" not in seen for seen in reports), TRUE, evidence)
@@ -102,11 +110,12 @@ class JobWorkload(Workload):
 
     def check_waiting(self, work: Work, job: Any, started: Reply) -> None:
         """A job that has promised to wait for a machine tries it when it returns."""
-        if self.ledger.had("restore recover", started.begin) or job["stopped_by"] == "max_failures":
+        if self.losses.was_warned_of(Span(started.begin)) or job["stopped_by"] == "max_failures":
             return
         awaited = {row["node_id"] for row in started.json["nodes"] if row.get("offline")} - self.world.removed
         for row in job["nodes"]:
             if row["node_id"] in awaited:
+                self.ledger.saw(Seen.JOB_WAITED, self.ledger.runs(work.name)[row["node_id"]])
                 is_dropped = row["outcome"] == "not_run" or row["outcome"] == "unknown" and not (
                     self.ledger.runs(work.name)[row["node_id"]] or self.was_disturbed(started, row["node_id"]))
                 self.ledger.require(not is_dropped, KEPT, f"{job['job_id']} ({work.name}) stopped waiting for {row['node_id']}: "

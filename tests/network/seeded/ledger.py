@@ -1,4 +1,4 @@
-"""What really happened, recorded without the cluster's help. Times only order events; no check measures a duration."""
+"""What really happened, recorded without the cluster's help. No check measures a duration but that of a lease."""
 
 import collections
 import dataclasses
@@ -6,6 +6,9 @@ import math
 import pathlib
 import time
 from typing import Any
+
+from seeded.counting import CounterTrace
+from seeded.situations import Seen
 
 
 @dataclasses.dataclass
@@ -15,6 +18,12 @@ class Span:
 
     def close(self) -> None:
         self.end = time.monotonic()
+
+    def overlaps(self, other: "Span") -> bool:
+        return self.begin <= other.end and other.begin <= self.end
+
+    def contains(self, other: "Span") -> bool:
+        return self.begin <= other.begin and other.end <= self.end
 
 
 @dataclasses.dataclass
@@ -40,6 +49,12 @@ class Ledger:
         self.faults: list[tuple[str, str, Span]] = []  # kind, machine, when
         self.ended_cas: list[tuple[Span, Reply]] = []  # the start of a rotation, and an attempt to finish it
         self.checked: collections.Counter[str] = collections.Counter()
+        self.seen: collections.Counter[str] = collections.Counter()
+        self.counter = CounterTrace(traces / "counter")
+
+    def saw(self, situation: Seen, has_occurred: object = True) -> None:
+        if has_occurred:
+            self.seen[situation.name] += 1
 
     def note(self, text: str) -> None:
         self.history.append(f"{time.monotonic() - self.began:6.1f} {' '.join(text.split())}")
@@ -60,8 +75,5 @@ class Ledger:
 
     def had(self, kinds: str, since: float = 0, until: float = math.inf, on: str | None = None) -> bool:
         """Whether a fault of one of these kinds overlaps that time. A restore lasts from its backup."""
-        return any(kind in kinds.split() and on in (None, machine) and span.begin <= until and since <= span.end
+        return any(kind in kinds.split() and on in (None, machine) and span.overlaps(Span(since, until))
                    for kind, machine, span in self.faults)
-
-    def may_lose(self, change: Span) -> bool:
-        return self.had("restore", change.begin, change.end) or self.had("recover", change.begin)

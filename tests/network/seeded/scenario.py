@@ -1,8 +1,6 @@
 """Runs one seed, inside the namespaces that seeded_test.py has created."""
 
-import concurrent.futures
-import contextlib
-import importlib
+import json
 import os
 import pathlib
 import shutil
@@ -12,76 +10,51 @@ import threading
 import time
 import traceback
 from collections.abc import Callable
+from functools import partial
 from random import Random
 
-from seeded import faults
-from seeded.workload import CONVERGES, Workload
-from seeded.world import World
+from seeded import faults, rounds
+from seeded.recoveries import recover, restore
+from seeded.situations import SEEN_PREFIX, Seen
+from seeded.stage import Stage
+from seeded.workload import AVAILABLE, CONVERGES
 
-ROUNDS = 2
-SECONDS_TO_CONVERGE = 120  # only a failing seed waits that long
+SECONDS_TO_CONVERGE = 150  # a rebooted hub waits two minutes for a tunnel that does not return
+# Consecutive seeds take these in turn, each with one of its numbers of coordinators.
+MAIN_ROUNDS: list[tuple[Callable[[Stage, Random], None], tuple[int, ...]]] = [
+    (partial(rounds.silent_holder, fault=faults.partition), (1, 2, 3)),
+    (partial(restore, standby_off=True), (2,)),
+    (rounds.silent_writer, (3,)),
+    (restore, (2,)),
+    (rounds.stalled_writer, (1, 2, 3)),
+    (partial(recover, outdated=True), (2, 3)),
+    (partial(rounds.silent_holder, fault=faults.freeze), (1, 2, 3)),
+    (partial(restore, standby_off=True, times=2), (2,)),
+    (rounds.lost_path, (2, 3)),
+    (restore, (1,)),
+    (rounds.power_cut, (1, 2, 3)),
+    (rounds.silent_writer, (1, 2)),
+    (recover, (3,)),
+]
 
 
-def workload_classes() -> list[type[Workload]]:
-    modules = [importlib.import_module(f"seeded.workloads.{file.stem}")
-               for file in sorted(pathlib.Path(__file__).with_name("workloads").glob("*.py"))]
-    return [each for module in modules for each in vars(module).values()
-            if isinstance(each, type) and issubclass(each, Workload) and each.__module__ == module.__name__]
-
-
-class Scenario:
+class Scenario(Stage):
     def __init__(self, seed: int) -> None:
-        self.seed, self.phases, self.is_over = seed, 0, threading.Event()
-        self.world = World(self.chance("topology"))
-        self.ledger = self.world.ledger
-        self.workloads = {each(self.world): concurrent.futures.ThreadPoolExecutor(1) for each in workload_classes()}
-        self.steps: list[concurrent.futures.Future[None]] = []
+        self.main_round, sizes = MAIN_ROUNDS[seed % len(MAIN_ROUNDS)]
+        super().__init__(seed, sizes)
+        self.is_over = threading.Event()
 
-    def chance(self, purpose: str) -> Random:
-        return Random(f"{self.seed} {purpose}")
+    def read_reports(self) -> None:
+        for host in self.world.members("coordinator"):
+            self.world.losses.read_reports(host)
 
-    def phase(self, seconds: float = 10) -> None:
-        """Gives each workload a turn, and waits at most that long. Steps that take longer meet the next fault halfway."""
-        self.phases += 1
-        steps = [thread.submit(self.take_step, workload, self.phases) for workload, thread in self.workloads.items()]
-        self.steps += steps
-        self.pause(lambda: sum(not step.done() for step in steps) <= 1, seconds)
-
-    def take_step(self, workload: Workload, number: int) -> None:
-        chance = self.chance(f"{type(workload).__name__} {number}")
-        time.sleep(chance.random())
-        if chance.random() < workload.share:
-            workload.step(number, chance)
-        workload.observe()
-
-    @staticmethod
-    def pause(is_enough: Callable[[], object], seconds: float) -> None:
-        """Paces the scenario, so that a slow machine reaches the same states. No check depends on it."""
-        limit = time.monotonic() + seconds
-        while (left := limit - time.monotonic()) > 0 and not is_enough():
-            time.sleep(min(left, 0.5))
-
-    def round(self, number: int) -> None:
-        """A fault of a coordinator, mostly the writer, and mostly during a fault of another machine."""
-        world, chance = self.world, self.chance(f"round {number}")
-        coordinators = world.members("coordinator")
-        outer, inner = faults.draw(chance, len(coordinators), is_last=number == ROUNDS)
-        is_long, hits_writer, hits_two = chance.random() < 0.7, chance.random() < 0.8, chance.random() < 0.2
-        self.pause(lambda: not any(world.unsettled()), 30)
+    def play(self, faulty_round: Callable[[Stage, Random], None], chance: Random) -> None:
+        writer = self.world.writer()
+        faulty_round(self, chance)
+        self.settle()
+        self.ledger.saw(Seen.NEW_WRITER, writer.is_on and self.world.writer() is not writer)
         self.phase()
-        central = world.writer() if hits_writer else chance.choice(coordinators)
-        others = [host for host in coordinators if hits_two and host is not central and inner is not faults.recover]
-        other = chance.choice(others or [host for host in world.hosts.values() if host.role == "worker"])
-        with faults.applied(outer, world, other, chance) if outer else contextlib.nullcontext():
-            self.pause(lambda: outer not in faults.SILENCING or world.is_missed(other), 15)
-            self.phase()
-            self.phase(chance.uniform(0.2, 1.2))
-            with faults.applied(inner, world, central, chance):
-                self.pause(lambda: not is_long or inner not in faults.SILENCING or world.is_missed(central), 15)
-                for _ in range(1 + is_long):
-                    self.phase(10 if is_long else 1)
-            self.pause(lambda: central.request("GET", "/cluster/facts/keys").ok, 15)
-            self.phase()
+        self.read_reports()
 
     def supervise(self) -> None:
         while not self.is_over.wait(0.5):
@@ -91,23 +64,31 @@ class Scenario:
     def converge(self) -> None:
         self.ledger.note("all faults and steps have ended")
         limit = time.monotonic() + SECONDS_TO_CONVERGE
+        parts = waiting = [self.world, *self.workloads]
         while True:
-            left = [*self.world.unsettled(), *(text for each in self.workloads for text in each.unsettled())]
-            if not left or time.monotonic() > limit:
+            self.read_reports()
+            found = {part: texts for part in waiting if (texts := list(part.unsettled()))}
+            if not found and waiting is parts or found and time.monotonic() > limit:
                 break
-            time.sleep(2)
+            waiting = list(found) or parts  # asking all of them each time would keep the processors busy
+            time.sleep(2 if found else 0)
+        left = [text for texts in found.values() for text in texts]
         self.ledger.require(not left, CONVERGES, "\n    ".join(left))
 
     def run(self) -> None:
         self.world.start()
         threading.Thread(target=self.supervise, daemon=True).start()
-        for number in range(1, ROUNDS + 1):
-            self.round(number)
-        self.pause(lambda: not any(self.world.unsettled()), 30)
+        for prepared in [thread.submit(workload.prepare) for workload, thread in self.workloads.items()]:
+            prepared.result()
         self.phase()
+        order = [(self.main_round, self.chance("main round")), (rounds.short_faults, self.chance("short faults"))]
+        for faulty_round, chance in reversed(order) if self.chance("order").random() < 0.3 else order:
+            self.play(faulty_round, chance)
         for step in self.steps:
             step.result()
         self.converge()
+        has_moved = faults.move_counter(self.world, self.chance("move"), 60)
+        self.ledger.require(has_moved, AVAILABLE, "a drain does not move the counter")
         for workload in self.workloads:
             workload.observe()
             workload.check()
@@ -127,6 +108,7 @@ class Scenario:
                      f"{time.monotonic() - self.ledger.began:.0f} s; checks: {dict(self.ledger.checked)}",
                      *(f"BROKEN {text}" for text in self.ledger.violations)):
             print(f"seed {self.seed}: {line}")
+        print(SEEN_PREFIX + json.dumps(self.ledger.seen))
 
 
 def main() -> int:

@@ -9,13 +9,17 @@ from seeded.world import World
 
 ONCE, SELECTED, TRUE = "nothing runs twice", "only selected machines", "reports are true"
 KEPT, ENDED, CONVERGES = "nothing acknowledged is lost", "ended access stays ended", "everything converges"
+AVAILABLE = "services stay up"
 
 
 class Workload:
     share = 0.6  # of the phases in which it takes a step
 
     def __init__(self, world: World) -> None:
-        self.world, self.ledger = world, world.ledger
+        self.world, self.ledger, self.losses = world, world.ledger, world.losses
+
+    def prepare(self) -> None:
+        """Sets up what must exist before the first fault."""
 
     def step(self, number: int, chance: Random) -> None:
         """Uses the feature once, and remembers the replies. Any request may fail, because faults come and go meanwhile."""
@@ -29,4 +33,4 @@ class Workload:
         yield from ()
 
     def check(self) -> None:
-        """Compares the reports with the ledger at the end, with `ledger.require`."""
+        """Compares the reports with the ledger at the end, with `ledger.require`, and counts situations with `ledger.saw`."""

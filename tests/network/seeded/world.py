@@ -1,12 +1,16 @@
 """The cluster of a seed: one to three coordinators, and three workers that connect directly or dial out to a hub."""
 
 import time
+import unittest
 from collections.abc import Callable, Iterator
 from random import Random
 
 from dial_out import HUB_RULES, HubNetwork
+from machines import network_of
+from notify_kit import Receiver
 from seeded.host import Host
 from seeded.ledger import Ledger, Reply
+from seeded.losses import Losses
 from wire import until
 
 
@@ -18,9 +22,19 @@ def slowly(condition: Callable[[], object]) -> Callable[[], object]:
     return after_a_pause
 
 
+def pause(is_enough: Callable[[], object], seconds: float, every: float = 1) -> bool:
+    """Paces the scenario, so that a slow machine reaches the same states. False if the time has run out."""
+    limit = time.monotonic() + seconds
+    while not is_enough():
+        if (left := limit - time.monotonic()) <= 0:
+            return False
+        time.sleep(min(left, every))
+    return True
+
+
 class World:
-    def __init__(self, chance: Random) -> None:
-        coordinators = ["ctl", "ctl2", "ctl3"][:chance.choice((1, 2, 3, 3))]
+    def __init__(self, chance: Random, sizes: tuple[int, ...]) -> None:
+        coordinators = ["ctl", "ctl2", "ctl3"][:chance.choice(sizes)]
         workers = ["web1", "web2", "web3"]
         direct = workers[:chance.randint(len(coordinators) > 1, 3)]  # a hub that is a coordinator could be lost with `recover`
         self.edges = workers[len(direct):]
@@ -31,12 +45,18 @@ class World:
         self.net.all, self.net.ctl = self.hosts, self.hosts["ctl"]
         self.hub = self.hosts["web1" if direct else "ctl"]
         self.removed: set[str] = set()  # from the first attempt to remove them
+        self.losses, self.receiver = Losses(self.ledger), Receiver(unittest.TestCase())
+        for host in self.members("coordinator"):
+            with network_of(host):
+                self.receiver_url = self.receiver.listen(9001)
 
     def members(self, role: str | None = None) -> list[Host]:
         return [host for host in self.hosts.values() if host.name not in self.removed and role in (None, host.role)]
 
-    def coordinator(self, chance: Random) -> Host:
-        """One that is on, if there is any."""
+    def coordinator(self, chance: Random, for_change: bool = False) -> Host:
+        """One that is on, if there is any. A standby would refuse a change."""
+        if for_change and len(self.members("coordinator")) == 2:
+            return self.writer()
         return max(self.members("coordinator"), key=lambda host: (host.is_on, chance.random()))
 
     def some(self, chance: Random) -> list[str]:
@@ -52,6 +72,20 @@ class World:
     def is_missed(self, host: Host) -> bool:
         return all(each.rows("/cluster/nodes", "nodes").get(host.name, {}).get("status") not in ("alive", "suspected")
                    for each in self.members("coordinator") if each is not host)
+
+    def is_reported_missing(self, host: Host) -> bool:
+        witness = next((each for each in self.members() if each.is_on and each is not host), host)
+        return witness.rows("/cluster/nodes", "nodes").get(host.name, {}).get("status") in ("dead", "left")
+
+    def insist(self, change: Callable[[Host], Reply]) -> None:
+        until(slowly(lambda: change(self.writer()).ok), "the writer accepts a change", 90)
+
+    def deploy(self, service: str, source: str, settings: str, *options: str) -> None:
+        for host in self.members("coordinator"):
+            host.write(f"{service}/main.py", source)
+            host.write(f"{service}/service.toml", settings)
+        self.insist(lambda via: via.command("deploy", f"/{service}", "--node", "web1,web2,web3", "--replace-after", "10s",
+                                            "--healthy-for", "0s", *options))
 
     def confirmers(self, change: Reply) -> list[Host]:
         return [host for host in self.members() if change.ok and host.name not in change.json["unreachable"]]

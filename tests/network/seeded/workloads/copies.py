@@ -3,6 +3,7 @@
 from random import Random
 
 from seeded.ledger import Reply
+from seeded.situations import Seen
 from seeded.workload import SELECTED, TRUE, Workload
 from seeded.world import World
 
@@ -24,6 +25,7 @@ class Copies(Workload):
             reported = [row["node_id"] for row in reply.json.get("nodes", ()) if row["status"] in ("changed", "unchanged")]
             for host in self.world.hosts.values():
                 if (copy := host.home / name).exists():
+                    self.ledger.saw(Seen.COPIED)
                     self.ledger.require(host.name in nodes, SELECTED, f"{name} is on {host.name}")
                     self.ledger.require(copy.read_text() == content, TRUE, f"{name} is damaged on {host.name}")
                 else:

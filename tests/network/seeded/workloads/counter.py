@@ -4,9 +4,10 @@ import itertools
 import math
 import time
 from collections.abc import Iterator
-from random import Random
 
+from seeded.counting import LEASE_SECONDS, Line
 from seeded.ledger import Span
+from seeded.situations import Seen
 from seeded.workload import KEPT, ONCE, TRUE, Workload
 from seeded.world import World
 from wire import until
@@ -16,67 +17,87 @@ from service_framework import BaseService, Errc, RpcError, cluster
 
 PROCESS = os.urandom(4).hex()
 
-def record(event, name="-"):
-    with open("/traces/counter", "a") as file:
-        print(PROCESS, event, name, time.monotonic(), file=file)
-
 class Run(BaseService):
+    def record(self, event, name="-"):
+        with open("/traces/counter", "a") as file:
+            print(time.monotonic(), self.epoch, os.uname().nodename, PROCESS, event, name, file=file)
+
     async def initialize(self) -> None:
+        self.epoch = await cluster.epoch(self)
+        self.record("beat")
         self.every(0.25, self.beat)
-        self.every(0.2, self.count)
+        self.every(0.5, self.count)
+
+    async def cleanup(self) -> None:
+        self.record("stopped")
 
     async def beat(self) -> None:
-        record("beat")
+        self.record("beat")
 
     async def count(self) -> None:
-        name = os.urandom(6).hex()
+        name = "mark-" + os.urandom(6).hex()
         try:
             entry = await cluster.store_get(self, "list")
-            record("sent", name)
+            self.record("sent", name)
             await cluster.store_put(self, "list", [*(entry.value or []), name], entry.version)
-            record("confirmed", name)
+            self.record("confirmed", name)
         except RpcError as error:
             if error.code != Errc.timeout and "outcome_unknown" not in str(error.data):
-                record("refused", name)
+                self.record("refused", name)
 """
 
 
 class Counter(Workload):
-    share = 1.0
+    share = 0  # it counts by itself
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self.ledger.open_trace("counter")
-        self.is_deployed, self.calm_since = False, math.inf
+        self.trace, self.calm_since = self.ledger.counter, math.inf
 
-    def step(self, number: int, chance: Random) -> None:
-        if not self.is_deployed:
-            via = self.world.coordinator(chance)
-            via.write("counter/main.py", SOURCE)
-            via.write("counter/service.toml", "exclusive = true\n")
-            self.is_deployed = via.command("deploy", "/counter", "--copies", "1", "--node", "web1,web2,web3",
-                                           "--replace-after", "10s", "--healthy-for", "0s").ok
+    def prepare(self) -> None:
+        self.world.deploy("counter", SOURCE, "exclusive = true\n", "--copies", "1")
 
-    def lines(self) -> list[list[str]]:
-        return [line.split() for line in (self.ledger.traces / "counter").read_text().split("\n")[:-1]]
-
-    def times(self, wanted: str) -> dict[str, float]:
-        return {name: float(at) for _, event, name, at in self.lines() if event == wanted}
+    def times(self, event: str) -> dict[str, float]:
+        return {line.name: line.at for line in self.trace.lines(event)}
 
     def unsettled(self) -> Iterator[str]:
         self.calm_since = min(self.calm_since, time.monotonic())
         if max(self.times("confirmed").values(), default=0) < self.calm_since:
             yield f"the counter stands still: {self.world.writer().request('GET', '/deployments/counter').text}"
 
-    def check(self) -> None:
-        processes = [process for process, _ in itertools.groupby(line[0] for line in self.lines())]
+    def has_just_woken(self, line: Line, started: float) -> bool:
+        """A frozen copy may run beside its successor for a moment (docs/reference/exclusive-services.md)."""
+        return any(kind == "freeze" and machine == line.machine and started < span.begin < line.at < span.end + LEASE_SECONDS
+                   for kind, machine, span in self.ledger.faults)
+
+    def check_copies(self) -> None:
+        lines, first = self.trace.lines(), dict[str, Line]()
+        for line in lines:
+            first.setdefault(line.process, line)
+        confirmed = self.times("confirmed")
+        # Not even a copy that has just woken may write.
+        exclusive = [line.process for line in lines
+                     if not self.has_just_woken(line, first[line.process].at) or line.event == "sent" and line.name in confirmed]
+        processes = [process for process, _ in itertools.groupby(exclusive)]
         self.ledger.require(len(set(processes)) == len(processes), ONCE, f"copies of the counter overlap: {processes[:20]}")
+        self.ledger.note("copies of the counter: " + ", ".join(
+            f"{line.machine} from {line.at - self.ledger.began:.1f} with epoch {line.epoch}" for line in first.values()))
+        for old, new in itertools.pairwise(first.values()):
+            self.ledger.saw(Seen.MOVED, has_moved := new.machine != old.machine)
+            self.ledger.require(new.epoch >= old.epoch + has_moved, "epochs never go back", f"{new} follows {old}")
+
+    def check(self) -> None:
+        self.check_copies()
         confirmed = self.times("confirmed")
         stored = until(lambda: self.world.writer().rows("/stores/counter/values", "entries", "key"), "the store")["list"]["value"]
         sent, refused = self.times("sent"), self.times("refused")
-        self.ledger.note(f"{len(processes)} processes of the counter: {len(sent)} writes, {len(confirmed)} confirmed")
+        self.ledger.note(f"the counter: {len(sent)} writes, {len(confirmed)} confirmed")
         self.ledger.require(len(set(stored)) == len(stored), ONCE, "a write of the counter was applied twice")
         # A write that the node repeats conflicts with itself, and so shows here.
         self.ledger.require(refused.keys().isdisjoint(stored), TRUE, f"refused, but applied: {refused.keys() & stored}")
-        lost = [name for name, at in confirmed.items() if name not in stored and not self.ledger.may_lose(Span(sent[name], at))]
-        self.ledger.require(not lost, KEPT, f"{len(lost)} of {len(confirmed)} confirmed writes of the counter are lost")
+        lost = confirmed.keys() - stored
+        silent = sorted(round(sent[name] - self.ledger.began, 1) for name in lost
+                        if not self.losses.is_reported(Span(sent[name], confirmed[name]), name))
+        self.ledger.require(not silent, KEPT, f"the counter's confirmed writes at {silent} are lost without a report")
+        self.losses.count(lost)

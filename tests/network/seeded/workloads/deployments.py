@@ -5,6 +5,7 @@ from random import Random
 
 from deploy_test import SOURCE
 from seeded.ledger import Reply
+from seeded.situations import Seen
 from seeded.workload import SELECTED, Workload
 from seeded.world import World
 
@@ -27,9 +28,13 @@ class Deployments(Workload):
             self.ledger.require(name in self.nodes or not (host.home / "services/greeter").exists(), SELECTED,
                                 f"greeter is on {name}")
 
+    def check(self) -> None:
+        self.ledger.saw(Seen.DEPLOYED, any((self.world.hosts[name].home / "services/greeter").exists() for name in self.nodes))
+
     def unsettled(self) -> Iterator[str]:
         words = {reply.json["package"]: word for word, reply in self.versions.items() if reply.ok}
-        kept = [reply.json["package"] for reply in self.versions.values() if reply.ok and not self.ledger.may_lose(reply)]
+        kept = [reply.json["package"] for reply in self.versions.values()
+                if reply.ok and not self.losses.is_reported(reply, reply.json["package"])]
         outdated = [None, *list(words)[:list(words).index(kept[-1])]] if kept else []
         for via in self.world.members("coordinator"):
             report = via.request("GET", "/deployments/greeter").json

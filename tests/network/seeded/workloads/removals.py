@@ -4,13 +4,14 @@ from collections.abc import Iterator
 from random import Random
 
 from seeded.ledger import Reply
+from seeded.situations import Seen
 from seeded.workload import ENDED, Workload
 
 NAME = "web2"
 
 
 class Removals(Workload):
-    share = 0.08
+    share = 0.12
     removal = Reply()
 
     def step(self, number: int, chance: Random) -> None:
@@ -23,6 +24,9 @@ class Removals(Workload):
             call = self.world.hosts[NAME].command("call", "system.ping", "--target", host.name, "--timeout", "1s", quiet=True)
             if not self.ledger.had("restore", self.removal.begin, self.removal.end, on=host.name):
                 self.ledger.require("pong" not in call.text, ENDED, f"{host.name} serves the removed machine {NAME}")
+
+    def check(self) -> None:
+        self.ledger.saw(Seen.REMOVED, self.world.confirmers(self.removal))
 
     def unsettled(self) -> Iterator[str]:
         if any(host.role == "worker" for host in self.world.confirmers(self.removal)):

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from random import Random
 
 from seeded.ledger import Reply
+from seeded.situations import Seen
 from seeded.workload import ONCE, SELECTED, TRUE, Workload
 from seeded.world import World
 
@@ -37,14 +38,14 @@ class Schedules(Workload):
         if reply.ok and not self.stored:
             self.stored, self.stored_at = reply, time.time()
         for name, row in via.rows("/runbooks", "runbooks", "name").items():
-            if row["schedule"]["paused"]:
+            if row["schedule"] and row["schedule"]["paused"]:
                 self.ledger.require(self.ledger.had("restore"), TRUE, f"{name} is paused without a restore")
                 via.request("POST", f"/runbooks/{name}/resume")
 
     def observe(self) -> None:
         for via in self.world.members("coordinator"):
             for name, row in via.rows("/runbooks", "runbooks", "name").items():
-                for run in row["schedule"]["recent"]:
+                for run in row["schedule"]["recent"] if row["schedule"] else ():
                     if run["result"] not in self.results[name]:
                         self.ledger.note(f"{via.name} reports the schedule {name}: {run}")
                     self.results[name].add(run["result"])
@@ -65,6 +66,7 @@ class Schedules(Workload):
             self.ledger.require(len(jobs) <= 1, ONCE, f"{name} has started {jobs} for {due}")
         for name in self.dues:
             runs, results = self.ledger.runs(name), self.results[name]
+            self.ledger.saw(Seen.SCHEDULED, runs)
             evidence = f"the schedule {name} ran {dict(runs)}, and reported {results}"
             self.ledger.require(max(runs.values(), default=0) <= 1, ONCE, evidence)
             self.ledger.require(set(runs) <= set(NODES), SELECTED, evidence)

@@ -6,6 +6,8 @@ from seeded.jobs import JobWorkload
 
 
 class Units(JobWorkload):
+    share = 0.4
+
     def step(self, number: int, chance: Random) -> None:
         name = f"unit-{number}"
         self.submit(self.world.coordinator(chance), name, self.world.some(chance), unit={"name": name, "action": "restart"},

@@ -7,6 +7,7 @@ from random import Random
 
 from seeded.host import Host
 from seeded.ledger import Reply
+from seeded.situations import Seen
 from seeded.workload import ENDED, SELECTED, Workload
 from seeded.world import World
 
@@ -53,7 +54,7 @@ class Users(Workload):
 
     def is_kept(self, change: Reply) -> bool:
         """A change survives a restore or `recover` on the workers that have confirmed it."""
-        return change.ok and (not self.ledger.may_lose(change) or
+        return change.ok and (not self.losses.was_warned_of(change) or
                               any(host.role == "worker" for host in self.world.confirmers(change)))
 
     @staticmethod
@@ -82,7 +83,8 @@ class Users(Workload):
             for user in self.users:
                 if not user.removals and self.is_kept(user.added) and user.name not in listed:
                     yield f"{host.name} has lost {user.name}"
-                if not user.removals and user.granted.ok and not self.ledger.may_lose(user.granted) and user.name not in rules:
+                has_rule = user.granted.ok and not self.losses.was_warned_of(user.granted)
+                if not user.removals and has_rule and user.name not in rules:
                     yield f"{host.name} has lost the rule of {user.name}"
                 if any(map(self.is_kept, user.removals)) and user.name in listed:
                     yield f"{host.name} still lists {user.name}"
@@ -97,6 +99,7 @@ class Users(Workload):
 
     def check(self) -> None:
         for user in self.users:
+            self.ledger.saw(Seen.ACCESS_ENDED, user.token and any(map(self.is_kept, self.endings(user))))
             runs = self.ledger.runs(user.name)
             allowed = {} if user.granted.is_refused else {user.machine: 1}
             self.ledger.require(dict(runs) in ({}, allowed), SELECTED, f"{user.name} may use {allowed}, and has used {runs}")

@@ -6,11 +6,12 @@ from random import Random
 
 from seeded.host import Host
 from seeded.ledger import Reply, Span
+from seeded.situations import Seen
 from seeded.workload import SELECTED, Workload
 from seeded.world import World
 from vars_kit import SHOP
 
-MARK, HIDDEN = "-seeded-secret-", "secrets are not shown"
+MARK, HIDDEN = "mark-secret-", "secrets are not shown"
 
 
 def saved_on(host: Host) -> str:
@@ -23,17 +24,18 @@ class Variables(Workload):
         self.nodes = ["web1", "web3"]
         self.changes: dict[str, Reply] = {}  # by value
         self.stored: dict[str, Span] = {}  # from the request until a coordinator listed the value
+        self.is_used = False
         for name in self.nodes:
             world.hosts[name].serve("shop", SHOP)
 
     def step(self, number: int, chance: Random) -> None:
-        value = f"value{MARK}{number}."
-        self.changes[value] = self.world.coordinator(chance).request("POST", "/vars", {
+        value = f"{MARK}{number:02}"
+        self.changes[value] = self.world.coordinator(chance, for_change=True).request("POST", "/vars", {
             "set": [{"name": "PASSWORD", "value": value}], "nodes": self.nodes, "for": ["shop"], "healthy_for_ms": 500})
 
     def value_of(self, entry: dict[str, object]) -> str | None:
         """None if the request that set it got no reply."""
-        return next((value for value, reply in self.changes.items() if reply.ok and
+        return next((value for value, reply in self.changes.items() if reply.ok and entry["name"] == "PASSWORD" and
                      all(reply.json["vars"][0][key] == entry[key] for key in ("version", "set_at"))), None)
 
     def observe(self) -> None:
@@ -49,10 +51,11 @@ class Variables(Workload):
 
     def unsettled(self) -> Iterator[str]:
         order = list(self.changes)
-        kept = [order.index(value) for value, span in self.stored.items() if not self.ledger.may_lose(span)]
+        kept = [order.index(value) for value, span in self.stored.items() if not self.losses.was_warned_of(span, value)]
         for via in self.world.members("coordinator"):
             listing = via.request("GET", "/vars")
-            if not listing.ok or (listing.json["change"] or {}).get("status") == "running" or kept and not listing.json["vars"]:
+            is_listed = any(entry["name"] == "PASSWORD" for entry in listing.json.get("vars", ()))
+            if not listing.ok or (listing.json["change"] or {}).get("status") == "running" or kept and not is_listed:
                 yield f"{via.name}: the variable is lost or its change is unfinished: {listing.text}"
             for value in filter(None, map(self.value_of, listing.json.get("vars", ()))):
                 if order.index(value) < max(kept, default=0):
@@ -63,7 +66,10 @@ class Variables(Workload):
                     call = host.request("POST", "/rpc/shop/look", {"target": "local"}, quiet=True)
                     if (call.json.get("result") or {}).get("password") != value or value not in saved_on(host):
                         yield f"{host.name} does not use or has not saved {value}: {call.text}"
+                    else:
+                        self.is_used = True
 
     def check(self) -> None:
+        self.ledger.saw(Seen.SECRET_USED, self.is_used)
         for host in self.world.hosts.values():
             self.ledger.require(MARK not in host.text(), HIDDEN, f"the log of {host.name} has it")

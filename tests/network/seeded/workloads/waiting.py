@@ -5,6 +5,7 @@ from random import Random
 
 from seeded.host import Host
 from seeded.jobs import JobWorkload
+from seeded.ledger import Span
 from seeded.world import World
 
 WEEK_MS = 7 * 86_400_000  # less than the largest step of a clock
@@ -21,7 +22,7 @@ class Waiting(JobWorkload):
         off = [host.name for host in self.world.members() if not host.is_on]
         for via in dict.fromkeys([self.world.writer(), self.world.coordinator(chance)]):
             for kind, nodes in (("off", off), ("mixed", sorted({*off, *self.world.some(chance)}))):
-                if via.is_on and nodes:
+                if via.is_on and nodes and (off or chance.random() < 0.4):
                     name = f"waiting-{number}-{via.name}-{kind}"
                     self.submit(via, name, nodes, command=f"trace {name}; echo result", wait_offline_ms=WEEK_MS)
 
@@ -40,7 +41,7 @@ class Waiting(JobWorkload):
         yield from super().unsettled()
         for work, job_id, started in self.acknowledged():
             owner = self.world.hosts[started.json["node_id"]]
-            if self.ledger.had("restore recover", started.begin) or any(
+            if self.losses.was_warned_of(Span(started.begin)) or any(
                     self.ledger.had("kill full_disk", started.begin, on=host.name) for host in self.world.members("coordinator")):
                 continue  # see "When output can be lost" in docs/guide/run-commands.md
             if lost := self.stored.get(job_id, set()) - self.output(owner, job_id):
