@@ -91,13 +91,21 @@ void Reservations::expire(Instant now) {
   std::erase_if(changing_until_, [now](const auto& each) { return each.second <= now; });
 }
 
+/// The nodes behind a hub go down only with it. Until then their copies can replace the hub's own, or its drain would never
+/// end. They are no replacement for a job that must keep the service available.
+FleetNode::Claim Reservations::claim_of(const Entry& entry) const {
+  const auto [first, last] = entries_.equal_range(entry.machine);
+  const bool is_draining = !entry.keeps_available && std::any_of(first, last, [&](const auto& each) {
+    return each.second.job == entry.job && !each.second.is_down;
+  });
+  return entry.is_down && !is_draining ? FleetNode::Claim::down : FleetNode::Claim::announced;
+}
+
 void Reservations::mark(FleetNodes& fleet, Instant now) const {
   for (FleetNode& node : fleet) {
     node.claim = FleetNode::Claim::none;
     for (auto [at, end] = entries_.equal_range(node.id); at != end; ++at)
-      if (now < at->second.until)
-        node.claim =
-            std::max(node.claim, at->second.is_down ? FleetNode::Claim::down : FleetNode::Claim::announced);
+      if (now < at->second.until) node.claim = std::max(node.claim, claim_of(at->second));
   }
 }
 
@@ -110,7 +118,8 @@ void Reservations::record(const ReservationRequest& request, const MachineClaim&
               request.is_one_batch,
               request.has_stopped,
               false,
-              now + (request.job.empty() ? drain_claim_time : job_claim_time)};
+              now + (request.job.empty() ? drain_claim_time : job_claim_time),
+              request.keeps_available};
   for (const std::string& node : claim.dependants) entries_.emplace(node, entry);
   for (auto [at, end] = entries_.equal_range(claim.node); at != end && request.job.empty(); ++at)
     at->second.is_down = true;

@@ -39,9 +39,11 @@ class Reservations {
     std::string machine;  // the claim's own node
     bool is_down = false, is_one_batch = false, has_stopped = false, asks_itself = false;
     Instant until{};
+    bool keeps_available = false;
   };
 
   void expire(Instant now);
+  [[nodiscard]] FleetNode::Claim claim_of(const Entry& entry) const;
   void mark_changing(Availability& copies) const;
   [[nodiscard]] Clearances decide_change(const ReservationRequest& request, Availability copies,
                                          Authority authority, Instant now);

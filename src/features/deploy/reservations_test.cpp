@@ -109,6 +109,20 @@ TEST_F(ReservedMachines, a_later_drain_does_not_overtake_a_reboot_that_still_mov
   EXPECT_THAT(claim("", {"a"}).warnings, testing::IsEmpty());
 }
 
+TEST_F(ReservedMachines, a_copy_behind_a_hub_can_replace_the_hubs_own_unless_the_service_must_stay_up) {
+  const auto claim_of_edge = [this] {
+    FleetNodes fleet{{.id = "edge"}};
+    reservations_.mark(fleet, now_);
+    return fleet.front().claim;
+  };
+  claim("one", {"a", reboot, {"edge"}}, true);
+  EXPECT_EQ(claim_of_edge(), FleetNode::Claim::down);
+  claim("one", {"a", reboot, {"edge"}});
+  EXPECT_EQ(claim_of_edge(), FleetNode::Claim::announced);
+  EXPECT_EQ(claim("", {"a"}).verdict, granted);
+  EXPECT_EQ(claim_of_edge(), FleetNode::Claim::down);
+}
+
 TEST_F(ReservedMachines, a_drain_outwaits_a_declared_warm_up) {
   shop().moving_from = {"a"};
   shop().is_warming_up = true;
