@@ -16,7 +16,6 @@ from seeded.ledger import Ledger, Span
 from seeded.situations import Seen
 
 MARK = re.compile(r"mark-[\w-]+|\b[0-9a-f]{64}\b")  # the mark of a deployment is its package
-WARNING = {"recover": re.compile("outdated"), "restore": re.compile("restore")}
 
 
 def marks_in(files: Iterable[pathlib.Path]) -> set[str]:
@@ -51,8 +50,10 @@ class Recovery:
         return self.on_survivors - self.in_backup if self.kind == "restore" else set()
 
     def has_warned(self) -> bool:
-        in_output, in_status = (bool(WARNING[self.kind].search(text)) for text in (self.printed, "\n".join(self.status)))
-        return in_output and in_status if self.kind == "recover" else in_output or in_status
+        status = "\n".join(self.status)
+        if self.kind == "recover":
+            return all("may be outdated" in text for text in (self.printed, status))
+        return "after the backup are lost" in self.printed if self.printed else "paused by a restore" in status
 
 
 class Losses:

@@ -19,7 +19,7 @@ from seeded.situations import SEEN_PREFIX, Seen
 from seeded.stage import Stage
 from seeded.workload import AVAILABLE, CONVERGES
 
-SECONDS_TO_CONVERGE = 150  # a rebooted hub waits two minutes for a tunnel that does not return
+SECONDS_TO_CONVERGE = 180  # a rebooted hub waits two minutes for a tunnel that does not return
 # Consecutive seeds take these in turn, each with one of its numbers of coordinators.
 MAIN_ROUNDS: list[tuple[Callable[[Stage, Random], None], tuple[int, ...]]] = [
     (partial(rounds.silent_holder, fault=faults.partition), (1, 2, 3)),

@@ -25,6 +25,9 @@ class Schedules(Workload):
         self.results: dict[str, set[str]] = collections.defaultdict(set)
         self.jobs: dict[tuple[str, str], set[str]] = collections.defaultdict(set)  # by name and due time
 
+    def prepare(self) -> None:
+        self.step(0, Random(0))
+
     def step(self, number: int, chance: Random) -> None:
         self.dues = self.dues or {f"minute-{each}": (int(time.time()) // 60 + each) * 60 for each in range(1, MINUTES + 1)}
         crons = {name: time.strftime("%M %H %d %m *", time.gmtime(due)) for name, due in self.dues.items()}

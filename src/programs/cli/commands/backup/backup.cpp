@@ -236,6 +236,7 @@ Result<int> restore_backup(const Invocation& args, CliContext& cli) {
   if (!restored->replaced.empty())
     cli.terminal.note("The replaced state, with its keys and audit log, is kept in " +
                       restored->replaced.native() + '\n');
+  cli.terminal.note("Changes made after the backup are lost, unless another node has a copy of them.\n");
   cli.terminal.note(steps_after_restore(*restored, state->folder, args.has("state-dir")));
   return 0;
 }
