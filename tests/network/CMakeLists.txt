@@ -6,7 +6,7 @@ endif()
 set(seconds 600)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # each command starts much more slowly
   set(seconds 1800)
-  set(arguments_of_seeded --jobs 1)   # three clusters at once overload two cores
+  set(arguments_of_seeded --jobs 1)   # four clusters at once overload two cores
 endif()
 file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
 foreach(test ${tests})

@@ -26,7 +26,10 @@ from seeded.situations import SEEN_PREFIX, Seen
 
 # Each with the situations that it is here for.
 FIXED_SEEDS = {
-    7: [Seen.TWICE],
+    5: [Seen.RECOVERED_OUTDATED, Seen.REPORTED_LOSS, Seen.FULL_DISK],
+    6: [Seen.FREEZE, Seen.FAILED_OVER, Seen.CLOCK_STEP],
+    7: [Seen.TWICE, Seen.STANDBY_RUNNING, Seen.STANDBY_RETURNED, Seen.TAKEN_BACK, Seen.SUPERSEDED, Seen.BROKEN_PATH],
+    43: [Seen.STALL, Seen.OUTLASTED_STALL, Seen.MOVED, Seen.TOLD_FAILURE],
 }
 SKIPPED = 77
 # All processes, mounts and networks of a seed end with these namespaces. The shell reaps orphans.
@@ -73,7 +76,7 @@ def required(ranges: list[list[int]]) -> list[Seen]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("seeds", nargs="*", type=seeds_in, metavar="SEED[-LAST]")
-    parser.add_argument("--jobs", type=int, default=3, help="how many seeds run at a time")
+    parser.add_argument("--jobs", type=int, default=4, help="how many seeds run at a time")
     parser.add_argument("--logs", type=pathlib.Path, help="a folder for the history and the logs of each seed")
     args = parser.parse_args()
     if reason := why_not():

@@ -25,7 +25,7 @@ slow(150 network.dial_out_faults network.quorum_failover)
 slow(120 network.quorum_etcd)
 slow(40 network.stranded network.simultaneous_changes)
 slow(80 network.service_store)
-slow(130 network.seeded)
+slow(220 network.seeded)
 slow(120 api.services network.dial_out network.job_faults network.vars)
 slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.going_back network.standby network.wait_offline)
 slow(60 api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
