@@ -73,7 +73,7 @@ class SimultaneousChanges(NetworkCase):
         def summary(tool, **arguments):
             result = client.request("POST", "/mcp", {"jsonrpc": "2.0", "id": 1, "method": "tools/call",
                                                      "params": {"name": tool, "arguments": arguments}})["result"]
-            self.assertFalse(result["isError"], result)
+            self.assertFalse(result.get("isError"), result)
             return result["content"][0]["text"]
 
         self.assertIn(f"Warning: {OUTAGE}", summary("plan_job", reboot={}, select={"nodes": ["web1"]}))
