@@ -66,7 +66,7 @@ class StalledDisk(QuorumCase):
         of_workers = main_loop_syncs(*self.workers)
         ops = receiver_on(self, self.hubs, 9001, "ops", "--after", "3s")
         monitor = receiver_on(self, self.hubs, 9002, "monitor", "--heartbeat", "1s")
-        self.api.set("trim", "false", {"nodes": ["hub"]})
+        self.api.set("trim", "false", {"nodes": ["web1", "web2"]})
         self.hub.run("user", "add", "ann", "--role", "admin")
         self.hub.run("var", "set", "COLOUR=red", "--node", "*", "--for", "solo")
         self.hub.run("deploy", self.solo.write(self.hub.home, ""), "--copies", "1", "--node", "web1,web2",
@@ -82,6 +82,13 @@ class StalledDisk(QuorumCase):
         ops.wait("problem", kind="missing")
         until(lambda: self.solo.runs()[-1].node != holder.name, self.logs, 90)
         wait_beats(monitor, 2)
+        self.assertEqual(main_loop_syncs(*others), before, self.logs())
+
+        first = self.writer()
+        other = self.others(first)[0]
+        with stalled(first):  # the next heartbeat notices it
+            until(lambda: self.writer(other) is not first, self.logs, 60)
+            Schedules(socket_of(other)).wait("trim", self.clock.next_hour(), "failed")
         self.assertEqual(main_loop_syncs(*others), before, self.logs())
 
     def test_a_coordinator_serves_calls_reports_the_stall_and_starts_nothing_unrecorded(self):

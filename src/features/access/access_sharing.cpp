@@ -72,8 +72,9 @@ Result<void> AccessFeature::begin_writing() {
   sync_->table().changed(true);  // merges tables that have diverged, and resumes a change of keys
   const std::string& self = node_.facts.node_id;
   const bool is_other = store_->table()->roster.members.front().node_id != self;
-  Result<void> committed =
-      sync_->table().commit([&self](AccessTable& table) { return table.make_writer(self); });
+  Result<void> committed;  // AccessStore reports inside the call
+  sync_->table().commit_later([&self](AccessTable& table) { return table.make_writer(self); },
+                              [&committed](const Result<void>& result) { committed = result; });
   if (committed && is_other) node_.audit.record_own("coordinators.elect", self);
   return committed;
 }

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/disk_wait.hpp"
 #include "net/http_client_connection.hpp"
 #include "net/server_clock.hpp"
 #include "store/etcd_store.hpp"
@@ -16,6 +17,7 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds writer_check_interval{3}, pause_between_handovers{15};
+constexpr std::chrono::minutes pause_after_stall{1};
 constexpr int failed_checks_to_object = 2;
 /// The writer dates certificates and tokens.
 constexpr std::chrono::minutes max_writer_clock_offset{5};
@@ -54,7 +56,16 @@ std::string EtcdStore::objection() const {
                      writer(), check_.fault);
 }
 
+/// A writer with a stalled disk objects to itself. It does not step down, since leases need a writer even if all disks stall.
 void EtcdStore::yield_to_objectors() {
+  if (now() >= yield_at_ && !check_disk_responds()) {
+    std::vector<std::string> others = voters();
+    std::erase_if(others, [this](const std::string& node) { return node == self() || !reaches(node); });
+    if (others.empty()) return;
+    yield_at_ = now() + pause_after_stall;
+    parts_.member.log.warn("Store", "this node hands over, because its disk is stalled");
+    return member_->transfer_to(others[parts_.random.next() % others.size()]);
+  }
   if (now() < yield_at_ || !is_writer_rejected(voters(), objectors_)) return;
   yield_at_ = now() + pause_between_handovers;
   parts_.member.log.warn(
