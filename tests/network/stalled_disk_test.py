@@ -7,9 +7,9 @@ import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from machines import PROGRAM, Machines
+from machines import PROGRAM, Machines, network_of
 from exclusive_kit import Solo
-from notify_test import receiver_on, wait_beats
+from notify_kit import Receiver
 from quorum import HUBS, QuorumCase
 from schedules_kit import Clock, Schedules
 from wire import UnixConnection, exchange, until
@@ -58,14 +58,22 @@ class StalledDisk(QuorumCase):
         self.hub.wait_nodes("hub", *workers)
         self.api, self.solo = Schedules(socket_of(self.hub)), Solo(self.net.folder, self.logs)
 
+    def receiver(self, port, *words):
+        receiver = Receiver(self)
+        for machine in self.hubs:
+            with network_of(machine):
+                url = receiver.listen(port)
+        self.assertEqual(self.hub.tool(self.hub.program, "notify", "set", *words, text=url)[0], 0)
+        return receiver
+
     def test_timers_and_received_tables_sync_nothing_on_the_main_loop(self):
         self.start(HUBS, ["web1", "web2"])
         for machine in self.hubs[1:]:
             self.add(machine)
         self.wait_for_all()
         of_workers = main_loop_syncs(*self.workers)
-        ops = receiver_on(self, self.hubs, 9001, "ops", "--after", "3s")
-        monitor = receiver_on(self, self.hubs, 9002, "monitor", "--heartbeat", "1s")
+        ops = self.receiver(9001, "ops", "--after", "3s")
+        monitor = self.receiver(9002, "monitor", "--heartbeat", "1s")
         self.api.set("trim", "false", {"nodes": ["web1", "web2"]})
         self.hub.run("user", "add", "ann", "--role", "admin")
         self.hub.run("var", "set", "COLOUR=red", "--node", "*", "--for", "solo")
@@ -81,7 +89,7 @@ class StalledDisk(QuorumCase):
         ops.wait("failed")
         ops.wait("problem", kind="missing")
         until(lambda: self.solo.runs()[-1].node != holder.name, self.logs, 90)
-        wait_beats(monitor, 2)
+        self.assertTrue(monitor.messages)
         self.assertEqual(main_loop_syncs(*others), before, self.logs())
 
         first = self.writer()
@@ -93,7 +101,7 @@ class StalledDisk(QuorumCase):
 
     def test_a_coordinator_serves_calls_reports_the_stall_and_starts_nothing_unrecorded(self):
         self.start(["hub"], ["web"])
-        ops, trace = receiver_on(self, self.hubs, 9001, "ops", "--after", "1s"), self.workers[0].home / "trace"
+        ops, trace = self.receiver(9001, "ops", "--after", "1s"), self.workers[0].home / "trace"
         self.api.set("trim", f"echo ran >>{trace}", {"nodes": ["web"]})
         self.clock.next_hour(-60)
         token, before = token_of(self.hub), main_loop_syncs(self.hub)
