@@ -36,9 +36,9 @@ class GoingBack(NetworkCase):
             self.hub.run("restore", "backup.tar.gz")
         self.hub.start("coordinator")
 
-    def change(self, name, value):
+    def change(self, name, value, code=0):
         self.hub.run("var", "set", f"{name.upper()}={value}", "--node", "hub")
-        self.hub.run("runbook", "set", name, "--node", "hub", "--", "echo", value)
+        self.hub.run("runbook", "set", name, "--node", "hub", "--", "echo", value, code=code)
         until(lambda: isinstance(ask(self.web, "store_put", name, value), str), self.hub.text, 60)
 
     def wait_for_standby(self):
@@ -53,7 +53,7 @@ class GoingBack(NetworkCase):
         self.assertEqual({row["name"].lower(): row["value"] for row in variables if not row["removed"]}, expected)
         self.assertEqual(self.hub.run("runbook", "ls", "-o", "name").split(), sorted(expected))
         for name, value in expected.items():
-            self.assertIn(value, self.hub.run("runbook", "show", name))
+            self.assertIn(value, self.hub.run("runbook", "ls", name))
 
     def test_a_standby_returns_what_has_not_changed_since_and_the_rest_is_kept_in_a_file(self):
         net = self.enterContext(cluster("hub", "web", spare={"standby"}))
@@ -65,8 +65,10 @@ class GoingBack(NetworkCase):
             self.change(name, "first")
         self.hub.run("backup", "backup.tar.gz")
         self.hub.stop()
-        subprocess.run(["tar", "-cf", self.hub.home / "state.tar", "-C", self.hub.state.parent, self.hub.state.name], check=True)
+        subprocess.run(["tar", "-cf", self.hub.home / "state.tar", "-C", self.hub.state.parent, self.hub.state.name], check=True,
+                       capture_output=True)
         self.hub.start("coordinator")
+        self.hub.wait_nodes("hub", "standby", "web")
         later = dict.fromkeys(("both", "gone", "later"), "second")
         for name, value in later.items():
             self.change(name, value)
@@ -80,20 +82,30 @@ class GoingBack(NetworkCase):
 
         self.standby.stop(signal.SIGKILL)
         self.restore(by_hand=True)
-        self.change("both", "third")
+        self.change("both", "third", code=7)   # the standby does not confirm
         self.hub.run("var", "rm", "GONE", "--node", "hub", "--yes")
-        self.hub.run("runbook", "rm", "gone", "--yes")
+        self.hub.run("runbook", "rm", "gone", "--yes", code=7)
         self.hub.run("store", "rm", "notes", "gone")
         self.standby.start("coordinator")
         self.assert_has({"both": "third", "later": "second"})
         lost = superseded(self.hub)
         self.assertEqual(sorted(lost), ["runbook both", "runbook gone", "store notes key both", "store notes key gone",
-                                        "variable BOTH --node hub", "variable GONE --node hub"])
+                                        "variable BOTH --node 'hub'", "variable GONE --node 'hub'"])
         self.assertTrue(all("second" in json.dumps(value) for value in lost.values()), lost)
         until(lambda: all(name in self.hub.ran("status").stdout for name in lost), lambda: self.hub.ran("status").stdout)
         for file in self.hub.state.glob("superseded/*"):
             file.unlink()
         until(lambda: "superseded" not in self.hub.ran("status").stdout, self.hub.text)
+
+        self.standby.stop(signal.SIGKILL)
+        self.hub.run("var", "set", "BOTH=fourth", "--node", "hub")
+        self.hub.stop()
+        self.standby.start("coordinator")
+        until(lambda: self.standby.run("coordinators", "recover", "--yes"), self.standby.text, 60)
+        self.assertEqual(self.hub.beside("coordinator").wait(60), 78)
+        self.assertEqual(list(superseded(self.standby)), ["the table 'vars' of the removed coordinator hub"])
+        self.assertIn("fourth", str(superseded(self.standby)))
+        self.assertNotIn("fourth", self.standby.run("var", "ls"))
 
     def test_a_worker_returns_a_deployment_and_epochs_do_not_go_back(self):
         net = self.enterContext(cluster("hub", "web"))

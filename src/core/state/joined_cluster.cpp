@@ -67,7 +67,7 @@ Result<Files> files_of_own_cluster(const StateDir& state) {
                                  "deployment-options.json"};
   for (std::size_t number = 1; number <= max_other_access_files; ++number)
     names.push_back(other_access_file(number));
-  for (const std::string_view folder : {"jwt", "tls", "nodes"}) {
+  for (const std::string_view folder : {"jwt", "tls", "nodes", "store-lineage"}) {
     auto found = state.names_in(folder);
     if (!found) return fail(std::move(found.error()));
     for (std::string& name : *found)

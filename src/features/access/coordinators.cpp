@@ -5,7 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "access/parting_tables.hpp"
 #include "access/peer_identity.hpp"
+#include "model/value_text.hpp"
 #include "net/host_port.hpp"
 #include "pki/serial_number.hpp"
 #include "state/joined_cluster.hpp"
@@ -115,25 +117,52 @@ void Coordinators::ask(Peers& peers, const AccessTable::Coordinator& other, std:
                      if (parts_.store.hash() != sent) return ask(peers, other, 0, std::move(done));
                      if (index + 1 < parts_.store.documents().size())
                        return ask(peers, other, index + 1, std::move(done));
-                     retire(other.node_id);
-                     done();
+                     hand_over_tables(peers, other, 0, {}, std::move(done));
                    });
 }
 
-void Coordinators::retire(const std::string& other) {
+/// A failure does not delay the deletion of the CA's key.
+void Coordinators::hand_over_tables(Peers& peers, const AccessTable::Coordinator& other, std::size_t index,
+                                    std::vector<std::string> failed, Job done) {
+  if (index == parting_tables.size()) {
+    retire(other.node_id, failed);
+    return done();
+  }
+  const Value message = parting_table(parts_.node.state, parting_tables.at(index));
+  if (message["table"].is_null())
+    return hand_over_tables(peers, other, index + 1, std::move(failed), std::move(done));
+  peers.request_at(
+      parts_.tls.address_of(endpoint_of_coordinator(other).value(), other.node_id, "coordinator"), route,
+      {.body = {{"parting", message}}},
+      [this, &peers, other, index, failed = std::move(failed),
+       done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
+        if (!response || response->status != 200) failed.emplace_back(parting_tables.at(index));
+        hand_over_tables(peers, other, index + 1, std::move(failed), std::move(done));
+      });
+}
+
+void Coordinators::retire(const std::string& other, const std::vector<std::string>& lost_tables) {
   if (std::exchange(has_retired_, true)) return;
   const Result<void> deleted = give_up_ca(parts_.node.state, parts_.node.random);
   parts_.exit(fmt::format(
       "{} is no longer a coordinator of this cluster: it was removed, or replaced by 'coordinators recover', "
-      "so it exits. {} now has all of its changes to users and revocations. {} To use this machine again, "
+      "so it exits. {} now has all of its changes to users and revocations. {}{} To use this machine again, "
       "join it with a token from 'p2p_admin token join' or 'p2p_admin token join --coordinator'",
       parts_.node.facts.node_id, other,
+      lost_tables.empty() ? ""
+                          : "Its tables " + names_text(lost_tables, all_names) +
+                                " could not be handed over, so any changes that only it had are lost. ",
       deleted ? "Its copy of the CA's key is deleted."
               : "Its copy of the CA's key could not be deleted: " + deleted.error().message() + '.'));
 }
 
 Result<Value> Coordinators::exchange(const PeerCall& call) {
   if (parts_.node.facts.role != "coordinator") return fail(parts_.node.leadership.not_leader());
+  if (const Value& parting = call.body["parting"];
+      !parting.is_null() && call.from.amr == PeerIdentity::revoked_certificate) {
+    const Result<void> kept = keep_parting_table(parts_.node.state, call.from.subject, parting);
+    return kept ? Result<Value>(Value::object()) : fail(kept.error());
+  }
   const Value& document = call.body["document"];
   if (!document.is_string()) return fail(Errc::invalid_request, "document: expected the signed access table");
   const Result<bool> accepted = parts_.table.accept(document.as_string());

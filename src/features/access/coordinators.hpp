@@ -85,7 +85,9 @@ class Coordinators {
   void ask_all(Peers& peers, std::vector<AccessTable::Coordinator> others, Job done);
   /// Sends the `index`th of this node's tables, and then the following ones.
   void ask(Peers& peers, const AccessTable::Coordinator& other, std::size_t index, Job done);
-  void retire(const std::string& other);
+  void retire(const std::string& other, const std::vector<std::string>& lost_tables);
+  void hand_over_tables(Peers& peers, const AccessTable::Coordinator& other, std::size_t index,
+                        std::vector<std::string> failed, Job done);
   void update_addresses();
   [[nodiscard]] Result<void> check_recovery() const;
   [[nodiscard]] Result<void> mark_recovery(bool pauses_schedules);

@@ -75,18 +75,26 @@ void StoreCopy::record(const Lineage::Change& change, const std::string& name,
 Object StoreCopy::merge(const std::string& name, const StoreCopy& other, std::uint64_t generation,
                         std::size_t room) {
   const bool exists = !origin.empty() || lineage.is_recorded();
-  if (!exists && other.text.size() <= room) *this = other;
+  // Without a lineage, it may come from local mode or from another cluster.
+  const bool was_lost = !exists && (generation > 0 || other.lineage.is_recorded());
+  if (was_lost && other.text.size() <= room) *this = other;
   if (includes(other)) return {};
   const std::string noun = store_key_noun(name);
   const TableRows kinds[] = {{.member = "entries", .noun = noun}};
   const LineageEntries own = entries_of_table(text, kinds), others = entries_of_table(other.text, kinds);
   // A writer that has never gone back has the newer copy.
-  if (origin != other.origin) return generation == 0 && exists ? Object() : differing_entries(others, own);
+  if (origin != other.origin) return generation == 0 && exists ? Object() : lost_to(name, other, *this);
   Lineage::Merged merged = lineage.merge(own, other.lineage, others, generation);
   const std::string whole = table_with_entries(text, kinds, merged.entries);
   if (whole.size() > room) return differing_entries(others, own);
   *this = with_text(whole);
   return std::move(merged.superseded);
+}
+
+Object lost_to(const std::string& name, const StoreCopy& lost, const StoreCopy& kept) {
+  const std::string noun = store_key_noun(name);
+  const TableRows kinds[] = {{.member = "entries", .noun = noun}};
+  return differing_entries(entries_of_table(lost.text, kinds), entries_of_table(kept.text, kinds));
 }
 
 std::string store_file(const std::string& name) { return "stores/" + name + ".json"; }
@@ -108,6 +116,9 @@ Result<void> write_store_copy(const StateDir& state, const std::string& name, co
     }
     descents.set(copy.hash, descent_of(copy));
     if (auto written = state.write(store_lineage_file(name), json::dump(descents)); !written) return written;
+  } else {
+    std::error_code ignored;  // it describes no other text
+    std::filesystem::remove(state.path() / store_lineage_file(name), ignored);
   }
   return state.write(store_file(name), copy.text);
 }

@@ -38,6 +38,8 @@ struct StoreCopy {
                              std::size_t room);
 };
 
+/// What is superseded if `kept` replaces `lost`. Neither is damaged.
+[[nodiscard]] Object lost_to(const std::string& name, const StoreCopy& lost, const StoreCopy& kept);
 [[nodiscard]] std::string store_file(const std::string& name);
 /// A file that cannot be read gives a damaged copy.
 [[nodiscard]] StoreCopy read_store_copy(const StateDir& state, const std::string& name);

@@ -127,8 +127,12 @@ void StoreFiles::begin_commit(Commit commit) {
 
 void StoreFiles::adopt(const std::string& name, std::optional<std::string_view> text) {
   const auto old = copies_.find(name);
-  if (old != copies_.end() && old->second.text == text.value_or(empty_store)) return;
+  const bool has_lineage = old != copies_.end() && old->second.lineage.is_recorded();
+  if (old != copies_.end() && old->second.text == text.value_or(empty_store) && !has_lineage) return;
   StoreCopy next(text.value_or(empty_store));
+  // This node may have been restored from a time without etcd, and have served the store while the others were off.
+  if (has_lineage && has_gone_back_ && next.keys && control_.is_shared())
+    superseded_[name] = lost_to(name, old->second, next);
   if (old != copies_.end() && old->second.keys > 0U && (!text || !next.keys)) {
     node_.log.warn("Store", "the writer's store of {} is {}; keeping this node's copy as {}.old", name,
                    text ? "damaged" : "missing", store_file(name));
@@ -153,7 +157,7 @@ void StoreFiles::save_next() {
   const std::string old = displaced_.contains(last_saved_) ? displaced_.at(last_saved_) : "";
   auto write = [&state = node_.state, name = last_saved_, old,
                 copy = commit_ ? commit_->copy : copies_.at(last_saved_),
-                superseded = commit_ ? commit_->superseded : Object()] {
+                superseded = commit_ ? commit_->superseded : superseded_[last_saved_]] {
     Result<void> written = raise_format_for_copies(state);
     if (written && !old.empty()) written = state.write(store_file(name) + ".old", old);
     if (written) written = keep_superseded(state, "store-" + name, superseded);
@@ -161,8 +165,12 @@ void StoreFiles::save_next() {
     return written ? written : fail(store_write_error(state, name, copy.text, written.error()));
   };
   run_on_pool(node_.loop, alive_, std::move(write),
-              [this, is_commit = commit_.has_value(), has_old = !old.empty()](const Result<void>& written) {
-                if (written && has_old) displaced_.erase(last_saved_);
+              [this, is_commit = commit_.has_value(),
+               has_old = !old.empty() || !superseded_[last_saved_].empty()](const Result<void>& written) {
+                if (written && has_old) {
+                  displaced_.erase(last_saved_);
+                  superseded_.erase(last_saved_);
+                }
                 save_error_ = written ? "" : written.error().detail()["cause"].as_string();
                 // `tick` then writes what has been committed, which also shows when the disk works again.
                 if (!written) unsaved_.insert(copies_.try_emplace(last_saved_).first->first);

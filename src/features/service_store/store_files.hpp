@@ -84,6 +84,7 @@ class StoreFiles {
   Copies copies_;
   std::set<std::string> unsaved_;
   std::map<std::string, std::string> displaced_;  // good texts to save before their files are replaced
+  std::map<std::string, Object> superseded_;      // likewise
   std::optional<Commit> commit_;                  // to a file
   std::optional<Offer> offer_;                    // waits for that commit
   Instant awaits_standby_until_{};
