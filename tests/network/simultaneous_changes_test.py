@@ -2,6 +2,8 @@
 
 import concurrent.futures
 import pathlib
+import shutil
+import signal
 import sys
 import unittest
 
@@ -25,8 +27,8 @@ DISABLE = ("service", "disable", "shop")
 
 class SimultaneousChanges(NetworkCase):
     def setUp(self):
-        net = self.enterContext(cluster("ctl", "web1", "web2"))
-        self.ctl, self.web1, self.web2 = net["ctl"], net["web1"], net["web2"]
+        net = self.enterContext(cluster("ctl", "web1", "web2", spare=("slow",)))
+        self.ctl, self.web1, self.web2, self.slow = net["ctl"], net["web1"], net["web2"], net["slow"]
         (self.ctl.home / "shop").mkdir()
         (self.ctl.home / "shop/main.py").write_text(SERVICE)
         for name in ("web1", "web2"):
@@ -43,6 +45,15 @@ class SimultaneousChanges(NetworkCase):
         for name in ("web1", "web2"):
             until(lambda name=name: self.ctl.run("forget", name, "--remove", "--dry-run", "--keep-available"), self.ctl.text)
 
+    def delay_surveys(self):
+        """Commands then see both copies ready at once, and wait seconds for the holder of another service before they act."""
+        self.slow.joins(self.ctl)
+        self.ctl.wait_nodes("ctl", "web1", "web2", "slow")
+        shutil.copytree(self.ctl.home / "shop", self.ctl.home / "mail")
+        self.ctl.run("deploy", "mail", "--node", "slow", "--healthy-for", "1s")
+        self.slow.node.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.slow.stop, signal.SIGKILL)
+
     def at_once(self, *commands):
         with concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
             return list(pool.map(lambda command: command[0].ran(*command[1:]), commands))
@@ -55,6 +66,7 @@ class SimultaneousChanges(NetworkCase):
         self.assertIn(("web1", "web2")[refused], self.serving())
 
     def test_of_two_commands_that_each_stop_one_of_two_copies_the_second_refuses_or_warns(self):
+        self.delay_surveys()
         self.only_one_succeeds((self.web1, *DISABLE), (self.web2, *DISABLE))
         self.enable_both()
         results = self.at_once((self.web1, *DISABLE), (self.ctl, *DISABLE, "--node", "web2"))
