@@ -12,6 +12,7 @@
 #include "access/change_outcome.hpp"
 #include "access/rule_texts.hpp"
 #include "feature/service_impact.hpp"
+#include "fleet/confirmation.hpp"
 #include "fleet/fan_out.hpp"
 #include "fleet/replicated_table.hpp"
 #include "model/protocol_level.hpp"
@@ -78,16 +79,18 @@ void notify_machine(NodeContext& node, const InventorySync& inventory, const std
     return done(fail(Errc::node_unreachable, "the machine is off; it gets its labels when it returns"));
   if (protocol_level_of(node.view.row_of(*member)) < label_level)
     return done(fail(Errc::unavailable, "it runs an older release, and gets its labels when it is upgraded"));
-  node.peers.request(label_notice, {.node = id, .body = machine->labels.document()},
-                     [&node, &inventory, id, deadline, done = std::move(done)](Result<Value> stored) mutable {
-                       if (stored || stored.error().code() != Errc::conflict || node.is_stopping ||
-                           node.clock.now() >= deadline)
-                         return done(std::move(stored));
-                       node.loop.post_at(node.clock.now() + label_retry_pause,
-                                         [&node, &inventory, id, deadline, late = std::move(done)]() mutable {
-                                           notify_machine(node, inventory, id, deadline, std::move(late));
-                                         });
-                     });
+  request_confirmation(
+      node.peers, label_notice,
+      {.node = id, .body = machine->labels.document(), .timeout = Replication::confirm_timeout},
+      [&node, &inventory, id, deadline, done = std::move(done)](Result<Value> stored) mutable {
+        if (stored || stored.error().code() != Errc::conflict || node.is_stopping ||
+            node.clock.now() >= deadline)
+          return done(std::move(stored));
+        node.loop.post_at(node.clock.now() + label_retry_pause,
+                          [&node, &inventory, id, deadline, late = std::move(done)]() mutable {
+                            notify_machine(node, inventory, id, deadline, std::move(late));
+                          });
+      });
 }
 
 /// `rows`: as from InventorySync::change_labels. Machines without a change are notified too, so that a repeated request

@@ -9,6 +9,7 @@
 
 #include "base/secret.hpp"
 #include "base/transient_error.hpp"
+#include "fleet/confirmation.hpp"
 #include "fleet/lineage.hpp"
 #include "model/var_name.hpp"
 
@@ -298,8 +299,8 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
                                             node, spec_.format.name, peers_.self(), node)));
     });
   };
-  peers_.request(spec_.notice_route(), {.node = node, .body = notice->version, .timeout = confirm_timeout},
-                 std::move(check));
+  request_confirmation(peers_, spec_.notice_route(),
+                       {.node = node, .body = notice->version, .timeout = confirm_timeout}, std::move(check));
 }
 
 /// Another node has a newer table: it says so, or a node that gossip does not reach sends it.

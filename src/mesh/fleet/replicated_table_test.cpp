@@ -63,6 +63,7 @@ struct ReplicatedTableTest : testing::Test {
     const Instant end = clock.now() + std::min(nodes.at(request.node).delay, request.timeout);
     loop.post_at(end, [this, from, request = std::move(request), done = std::move(done)]() mutable {
       if (nodes.at(request.node).delay > request.timeout) return done(fail(Errc::timeout, "no response"));
+      if (!nodes.at(request.node).is_on) return done(fail(Errc::node_unreachable, "dead"));
       test_fleet::deliver(nodes.at(request.node).peers, from, request, std::move(done));
     });
   }
@@ -112,6 +113,16 @@ TEST_F(ReplicatedTableTest, a_slow_node_is_waited_for_and_a_stalled_one_is_told_
   const Confirmations confirmations = add('y').value();
   EXPECT_THAT(confirmations.unreachable, testing::ElementsAre("a", "b"));
   EXPECT_THAT(confirmations.slow, testing::ElementsAre("a"));
+}
+
+TEST_F(ReplicatedTableTest, a_node_that_is_declared_dead_meanwhile_still_confirms_if_it_returns_in_time) {
+  nodes.at("a").delay = std::chrono::seconds(1);
+  nodes.at("b").delay = Replication::confirm_timeout;
+  loop.post([this] { nodes.at("a").is_on = false; });
+  loop.post_at(clock.now() + std::chrono::seconds(5), [this] { nodes.at("a").is_on = true; });
+  EXPECT_EQ(add('x').value().confirmed, 2U);
+  loop.post([this] { nodes.at("a").is_on = false; });
+  EXPECT_THAT(add('y').value().unreachable, testing::ElementsAre("a"));
 }
 
 TEST_F(ReplicatedTableTest, a_node_that_cannot_write_does_not_confirm_and_tries_again) {
