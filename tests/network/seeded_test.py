@@ -26,10 +26,10 @@ from seeded.situations import SEEN_PREFIX, Seen
 
 # Each with the situations that it is here for.
 FIXED_SEEDS = {
-    5: [Seen.RECOVERED_OUTDATED, Seen.REPORTED_LOSS, Seen.FULL_DISK],
     6: [Seen.FREEZE, Seen.FAILED_OVER, Seen.CLOCK_STEP],
-    7: [Seen.TWICE, Seen.STANDBY_RUNNING, Seen.STANDBY_RETURNED, Seen.TAKEN_BACK, Seen.SUPERSEDED, Seen.BROKEN_PATH],
-    43: [Seen.STALL, Seen.OUTLASTED_STALL, Seen.MOVED, Seen.TOLD_FAILURE],
+    43: [Seen.STALL, Seen.OUTLASTED_STALL, Seen.MOVED, Seen.DRAINED, Seen.TOLD_FAILURE],
+    137: [Seen.TWICE, Seen.STANDBY_RUNNING, Seen.STANDBY_RETURNED, Seen.TAKEN_BACK, Seen.SUPERSEDED, Seen.FULL_DISK],
+    343: [Seen.RECOVERED_OUTDATED, Seen.REPORTED_LOSS],  # three coordinators
 }
 SKIPPED = 77
 # All processes, mounts and networks of a seed end with these namespaces. The shell reaps orphans.

@@ -53,7 +53,7 @@ def broken_path(world: World, host: Host, chance: Random) -> Iterator[None]:
     world.ledger.note(f"{host.name} cannot reach {peer.name}")
     with host.output_rule(f"ip daddr {ROUTER if peer.name in world.edges else peer.address} counter drop") as has_dropped:
         yield
-        world.ledger.saw(Seen.BROKEN_PATH, has_dropped())
+        world.ledger.saw(Seen.BROKEN_PATH, pause(has_dropped, 10))
 
 
 def stalled_disk(world: World, host: Host, chance: Random) -> Iterator[None]:
