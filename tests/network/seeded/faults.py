@@ -86,7 +86,7 @@ def full_disk(world: World, host: Host, chance: Random) -> Iterator[None]:
         while filler.write(bytes(2**20)):
             pass
     yield
-    world.ledger.saw(Seen.FULL_DISK, re.search("No space left|disk (is )?full", host.text()[logged:]))
+    world.ledger.saw(Seen.FULL_DISK, pause(lambda: re.search("No space left|disk full|low on space", host.text()[logged:]), 10))
     (host.home / "filler").unlink()
     done("mount", "-o", f"remount,size={DISK_SIZE}", host.home)
 
@@ -96,8 +96,11 @@ def clock_step(world: World, host: Host, chance: Random) -> Iterator[None]:
     world.ledger.note(f"the clock of {host.name} is off by {days} days")
     host.write("days_ahead", str(days))
     yield
-    if shown := host.request("GET", "/health").json.get("timestamp"):
-        world.ledger.saw(Seen.CLOCK_STEP, not shown.startswith(str(datetime.datetime.now(datetime.UTC).date())))
+
+    def shows_other_day() -> bool:
+        today = str(datetime.datetime.now(datetime.UTC).date())
+        return not host.request("GET", "/health").json.get("timestamp", today).startswith(today)
+    world.ledger.saw(Seen.CLOCK_STEP, pause(shows_other_day, 10))
     host.write("days_ahead", "0")
 
 

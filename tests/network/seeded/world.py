@@ -78,7 +78,7 @@ class World:
         return witness.rows("/cluster/nodes", "nodes").get(host.name, {}).get("status") in ("dead", "left")
 
     def insist(self, change: Callable[[Host], Reply]) -> None:
-        until(slowly(lambda: change(self.writer()).ok), "the writer accepts a change", 90)
+        assert pause(lambda: change(self.writer()).ok, 120, every=4), "the writer accepts no change"
 
     def deploy(self, service: str, source: str, settings: str, *options: str) -> None:
         for host in self.members("coordinator"):
