@@ -87,6 +87,10 @@ void CaRotation::follow() {
   const std::string& certificates = table->authority.certificates;
   if (certificates.empty() || (certificates == followed_ && !parts_.tls.lacks_newest_key())) return;
   const bool drops_ca = !certificates.starts_with(split_certificates(parts_.tls.ca_certificate()).front());
+  if (drops_ca && parts_.store.writes().is_busy())
+    return parts_.store.writes().after_writes([this](const Result<void>& ended) {
+      if (ended) follow();
+    });
   if (drops_ca && (parts_.store.has_diverged() || !parts_.store.save_error().empty())) return;
   const Result<void> trusted = parts_.tls.trust(parts_.node.state, certificates);
   const std::string problem =

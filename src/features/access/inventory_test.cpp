@@ -167,7 +167,7 @@ TEST_F(InventoryTest, a_worker_verifies_the_signatures_of_labels_on_the_pool) {
   ASSERT_TRUE(hub->enrol({.name = "forged", .labels = {.values = prod}}));
   pass(3s);
   EXPECT_EQ(worker->inventory().find("m0"), nullptr);
-  EXPECT_EQ(loop.held(), 1U);
+  EXPECT_EQ(loop.held(), 2U) << "the verification, and a write of the file";
   loop.run_pool();
   ASSERT_NE(worker->inventory().find("m9"), nullptr);
   EXPECT_EQ(worker->inventory().find("m9")->labels.values, prod);
