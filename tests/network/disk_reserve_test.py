@@ -9,7 +9,7 @@ import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, done
+from machines import IP, Machines, NetworkCase, done
 from wire import until
 
 # Takes every block, or every inode, as soon as it is free.
@@ -22,6 +22,14 @@ for number in itertools.count():
     except OSError:
         if (failures := failures + 1) == 10:
             print("full", flush=True)
+"""
+# Says whether an abstract socket keeps the connection of a user.
+VISITOR = """
+import os, select, socket, sys
+os.setuid(int(sys.argv[1]))
+visit = socket.socket(socket.AF_UNIX)
+visit.connect((chr(0) + sys.argv[2]).ljust(108, chr(0)))
+print("closed" if select.select([visit], [], [], 2)[0] and not visit.recv(1) else "open")
 """
 HEAD = "import asyncio, os\nfrom service_framework import BaseService, service_method\nclass Run(BaseService):\n"
 STOCK = HEAD + """
@@ -99,13 +107,12 @@ class DiskReserve(NetworkCase):
         for files, count in ("recordings/*.cast", 1), ("jobs/*.rows", 2):
             self.assertEqual(sum(f"{mark}-42" in file.read_text() for file in hub.state.glob("nodes/*/" + files)), count)
 
-    def check_freeing(self, what="blocks", restarts=True):
+    def check_freeing(self, what="blocks"):
         until(lambda: self.spares() == 96, self.hub.text)
         with self.filling(what):
             self.administer("first")
-            if restarts:
-                self.hub.stop()
-                self.hub.start("coordinator")
+            self.hub.stop()
+            self.hub.start("coordinator")
             self.administer("second")
             self.assertLess(self.spares(), 96)
             self.assertEqual(len(self.hub.json("jobs")["jobs"]), 4)
@@ -136,6 +143,16 @@ class DiskReserve(NetworkCase):
     def test_a_disk_without_inodes_can_be_freed(self):
         self.start("-t", "tmpfs", "-o", "size=48m,nr_inodes=1000", "tmpfs")
         self.check_freeing("inodes")
+        with self.filling("inodes"):
+            shell = self.enterContext(subprocess.Popen(self.hub.words("shell", "hub"), env=self.hub.env, text=True,
+                                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+            print("echo open", file=shell.stdin, flush=True)
+            self.assertIn("open", shell.stdout.readline())
+            file = max((path.stat() for path in self.hub.state.glob("nodes/*/run/shells/*.sock")), key=lambda s: s.st_mtime)
+            name = "p2p_admin/{}/{}/{}.{}".format(file.st_dev, file.st_ino, *divmod(file.st_mtime_ns, 10**9))
+            for user, outcome in (self.web.user, "closed\n"), (self.hub.user, "open\n"):
+                self.assertEqual(done(IP, "netns", "exec", self.hub.space, sys.executable, "-c", VISITOR, user, name), outcome)
+            shell.communicate("exit\n", 30)
 
     def start_services(self, env=None):
         for machine, name, code in (self.hub, "stock", STOCK), (self.web, "shop", SHOP):
@@ -174,7 +191,11 @@ class DiskReserve(NetworkCase):
             until(lambda: "uses its reserve" in self.hub.ran("status").stdout, self.hub.text)
             self.traffic(1000)
             self.administer("full")
+            log = next(self.hub.state.glob("nodes/*/audit.jsonl"))
+            while log.stat().st_blocks * 512 - log.stat().st_size > 48 << 10:  # until it is well into its reserve of 64 KiB
+                self.hub.run("call", "system.execute_command", "true " + "x" * 2000)
             self.hub.run("nodes", "--token", "a.b.c", code=4)
+            until(lambda: "records are left out" in self.hub.text(), self.hub.text)
         self.hub.stop()
         self.assertEqual(sum(call.get("count", 1) for call in self.calls(True)), 18000)
         self.assertEqual(self.records('"deny"'), [])

@@ -11,6 +11,7 @@
 #include <boost/asio/basic_stream_socket.hpp>
 
 #include "net/impl/async_socket.hpp"
+#include "net/socket_stand_in.hpp"
 
 namespace p2p {
 namespace {
@@ -89,6 +90,9 @@ class ConnectAttempt : public std::enable_shared_from_this<ConnectAttempt> {
 };
 
 Result<StreamSocket> connect_unix_nonblocking(const std::string& path) {
+  if (is_socket_stand_in(path)) {
+    if (UniqueFd socket = connect_to_stand_in(path)) return StreamSocket(std::move(socket));
+  }
   sockaddr_un name{};
   name.sun_family = AF_UNIX;
   if (path.size() >= sizeof name.sun_path) return fail(unreachable(path, "the path is too long"));

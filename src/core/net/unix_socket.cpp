@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/process_limits.hpp"
+#include "net/socket_stand_in.hpp"
 #include "net/try_connect_unix.hpp"
 
 namespace p2p {
@@ -46,6 +47,11 @@ Result<UnixAddress> address_of(const std::string& path) {
 }
 
 Result<UniqueFd> connect_with_flags(const std::string& path, int flags) {
+  if (is_socket_stand_in(path)) {
+    UniqueFd socket = connect_to_stand_in(path);
+    if (!socket || ::fcntl(socket.get(), F_SETFL, flags) != 0) return socket_failed(path, errno);
+    return socket;
+  }
   const Result<UnixAddress> address = address_of(path);
   if (!address) return fail(address.error());
   UniqueFd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0));
@@ -64,6 +70,11 @@ LocalPeer local_peer(const UniqueFd& connection) {
 }
 
 Result<UniqueFd> listen_on_path(const std::string& path, int backlog) {
+  if (is_socket_stand_in(path)) {
+    UniqueFd socket = listen_at_stand_in(path, backlog);
+    if (!socket) return socket_failed(path, errno);
+    return socket;
+  }
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return socket_failed(path, errno);
   const Result<UnixAddress> address = address_of(path);
   if (!address) return fail(address.error());

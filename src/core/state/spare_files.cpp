@@ -125,14 +125,4 @@ Result<void> SpareFiles::retry(Result<void> attempt, const fs::path& path, std::
   return sync_file(lock.get(), path.native());
 }
 
-bool SpareFiles::release() const {
-  const UniqueFd lock = lock_spares(folder_);
-  return lock && delete_a_spare(folder_, {});
-}
-
-bool SpareFiles::rename(const fs::path& from, const fs::path& to) const {
-  const UniqueFd lock = lock_spares(folder_);
-  return lock && rename_among_spares(from, to);
-}
-
 }  // namespace p2p

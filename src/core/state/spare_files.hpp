@@ -30,11 +30,6 @@ class SpareFiles {
   [[nodiscard]] Result<void> retry(Result<void> attempt, const std::filesystem::path& path,
                                    std::string_view text) const;
 
-  /// Deletes one, for something that a file cannot become. False when none is left.
-  [[nodiscard]] bool release() const;
-  /// Renames a file in the folder, and releases spare files if there is no room for the new name.
-  [[nodiscard]] bool rename(const std::filesystem::path& from, const std::filesystem::path& to) const;
-
  private:
   std::filesystem::path folder_;
 };

@@ -9,6 +9,7 @@
 #include "base/file_io.hpp"
 #include "base/pool_job.hpp"
 #include "channel/channel.hpp"
+#include "feature/task_socket.hpp"
 #include "jobs/job_request.hpp"
 #include "net/unix_socket.hpp"
 
@@ -18,7 +19,6 @@ namespace {
 constexpr std::size_t max_task_requests = 256;  // at a time; each has a thread
 constexpr std::size_t max_task_response = std::size_t{4} << 20;
 constexpr std::size_t task_name_bytes = 16;
-constexpr std::size_t spare_task_sockets = 12;
 constexpr int task_backlog = 4096;  // connecting blocks when it is full
 constexpr std::chrono::seconds time_for_task{20};
 /// A start that is repeated later than this would run the command again.
@@ -103,7 +103,6 @@ CommandTasks::CommandTasks(Executor& loop, ChannelHost& channels, const StateDir
       channels_(channels),
       state_(state),
       folder_(std::move(folder)),
-      sockets_(state, folder_, spare_task_sockets, task_backlog),
       is_closing_(::eventfd(0, EFD_CLOEXEC)) {}
 
 CommandTasks::~CommandTasks() { (void)::eventfd_write(is_closing_.get(), 1); }
@@ -115,10 +114,11 @@ std::string CommandTasks::socket_of(const std::string& job) const {
 
 bool CommandTasks::knows(const std::string& job) const { return ::access(socket_of(job).c_str(), F_OK) == 0; }
 
-Result<std::vector<UniqueFd>> CommandTasks::descriptors_for(const system_service::DetachedOrder& order) {
+Result<std::vector<UniqueFd>> CommandTasks::descriptors_for(
+    const system_service::DetachedOrder& order) const {
   if (auto folder = state_.directory(folder_); !folder) return fail(folder.error());
   const std::string path = socket_of(order.job);
-  Result<UniqueFd> listener = sockets_.listen(path);
+  Result<UniqueFd> listener = listen_for_task(path, task_backlog);
   if (!listener) return fail(listener.error());
   std::vector<UniqueFd> all;
   all.push_back(*std::move(listener));

@@ -14,7 +14,6 @@
 #include <system/detached_commands.hpp>
 
 #include "channel/channel_host.hpp"
-#include "feature/spare_sockets.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
@@ -51,7 +50,8 @@ class CommandTasks {
 
  private:
   [[nodiscard]] std::string socket_of(const std::string& job) const;
-  [[nodiscard]] Result<std::vector<UniqueFd>> descriptors_for(const system_service::DetachedOrder& order);
+  [[nodiscard]] Result<std::vector<UniqueFd>> descriptors_for(
+      const system_service::DetachedOrder& order) const;
   void ask(const std::string& job, Value request, Reply done);
   void read_to_end(const std::string& job, const Value& previous, std::function<void(Value)> done);
 
@@ -59,7 +59,6 @@ class CommandTasks {
   ChannelHost& channels_;
   const StateDir& state_;
   const std::string folder_;
-  SpareSockets sockets_;
   const UniqueFd is_closing_;  // interrupts the threads
   std::list<std::jthread> requests_;
   Instant next_cleaning_{};

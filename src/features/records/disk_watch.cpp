@@ -17,9 +17,9 @@ struct SpareFolder {
 };
 
 constexpr std::array spare_folders = std::to_array<SpareFolder>({
-    {"/run", 8, 64},           // the API's socket after a restart, and the keys of jobs
-    {"/commands", 16, 64},     // the sockets of commands with --as or --stdin
-    {"/run/shells", 24, 64},   // the owner and the socket of each shell
+    {"/run", 16, 128},         // the API's socket after a restart, and the keys of jobs
+    {"/commands", 32, 8},      // the sockets of commands with --as or --stdin
+    {"/run/shells", 24, 8},    // the owner and the socket of each shell
     {"/recordings", 12, 256},  // the output of each shell
     {"/jobs", 96, 64},         // the record and the output of each job
 });

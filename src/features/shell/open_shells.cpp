@@ -3,6 +3,7 @@
 #include "base/read_text.hpp"
 #include "base/staged_file.hpp"
 #include "channel/channel.hpp"
+#include "feature/task_socket.hpp"
 #include "model/rights.hpp"
 #include "net/try_connect_unix.hpp"
 #include "state/spare_files.hpp"
@@ -10,7 +11,6 @@
 namespace p2p {
 namespace {
 
-constexpr std::size_t spare_shell_sockets = 4;
 constexpr int shell_backlog = 16;
 constexpr std::size_t max_owner_file = std::size_t{64} << 10;
 constexpr std::string_view unrecorded_end =
@@ -20,10 +20,7 @@ constexpr std::string_view unrecorded_end =
 }  // namespace
 
 OpenShells::OpenShells(NodeContext& node, RecordingFiles recordings)
-    : node_(node),
-      recordings_(std::move(recordings)),
-      folder_(node.home + "/run/shells"),
-      sockets_(node.state, folder_, spare_shell_sockets, shell_backlog) {
+    : node_(node), recordings_(std::move(recordings)), folder_(node.home + "/run/shells") {
   std::error_code error;
   for (std::filesystem::directory_iterator at(node.state.path() / folder_, error), end; !error && at != end;
        at.increment(error))
@@ -55,11 +52,11 @@ Result<void> OpenShells::save(const std::string& id, const Owner& owner) const {
       .retry(write_atomically(file, text, {.is_durable = false}), file, text);
 }
 
-Result<std::vector<UniqueFd>> OpenShells::create_files(const std::string& id, const Owner& owner) {
+Result<std::vector<UniqueFd>> OpenShells::create_files(const std::string& id, const Owner& owner) const {
   for (const std::string& folder : {folder_, node_.home + "/recordings"})
     if (auto made = node_.state.directory(folder); !made) return fail(made.error());
   if (auto saved = save(id, owner); !saved) return fail(saved.error());
-  Result<UniqueFd> listener = sockets_.listen(path(id, ".sock"));
+  Result<UniqueFd> listener = listen_for_task(path(id, ".sock"), shell_backlog);
   if (!listener) return fail(listener.error());
   Result<UniqueFd> recording = recordings_.create(id);
   if (!recording) return fail(recording.error());

@@ -10,7 +10,6 @@
 
 #include "channel/channel_host.hpp"
 #include "feature/feature.hpp"
-#include "feature/spare_sockets.hpp"
 #include "shell/recording_files.hpp"
 
 namespace p2p {
@@ -37,7 +36,7 @@ class OpenShells {
 
   void load(const std::string& id);
   [[nodiscard]] Result<void> save(const std::string& id, const Owner& owner) const;
-  [[nodiscard]] Result<std::vector<UniqueFd>> create_files(const std::string& id, const Owner& owner);
+  [[nodiscard]] Result<std::vector<UniqueFd>> create_files(const std::string& id, const Owner& owner) const;
   void remove_files(const std::string& id) const;
   [[nodiscard]] bool is_revoked(const Owner& owner) const;
   [[nodiscard]] bool has_ended(const std::string& id) const;
@@ -48,7 +47,6 @@ class OpenShells {
   NodeContext& node_;
   const RecordingFiles recordings_;
   const std::string folder_;  // in the state directory
-  SpareSockets sockets_;
   std::map<std::string, Owner> shells_;
 };
 

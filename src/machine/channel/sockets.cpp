@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "base/file_io.hpp"
+#include "net/socket_stand_in.hpp"
 
 namespace p2p {
 namespace {
@@ -44,7 +45,9 @@ Result<LoopbackListener> listen_on_loopback(std::uint16_t port) {
 }
 
 UniqueFd accept_connection(int listener) {
-  return UniqueFd(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC));
+  UniqueFd connection(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC));
+  if (connection && is_stranger_at_stand_in(listener, connection.get())) connection.reset();
+  return connection;
 }
 
 void detect_dead_peer(const StreamSocket& socket) {

@@ -142,9 +142,16 @@ void P2PAdminSystem::Parts::listen_on_api_socket() {
   const std::filesystem::path name = api_socket(listen.port);
   const std::string path = state->path() / name;
   const auto folder = state->directory(name.parent_path().native());
+  std::error_code ignored;
+  std::filesystem::remove(path, ignored);  // it may be the stand-in of an earlier start
   Result<void> listens = folder ? server.listen_unix(path) : Result<void>(fail(folder.error()));
-  while (folder && !listens && is_full_disk(listens.error()) && SpareFiles(*folder).release())
+  if (folder && !listens && is_full_disk(listens.error()) && SpareFiles(*folder).take(path)) {
+    log.warn("Http",
+             "the disk has no room for the socket {}, so only the command line can use it; free some space, "
+             "and restart the node",
+             path);
     listens = server.listen_unix(path);
+  }
   if (listens)
     log.info("Http", "Unix socket {}, for root and the user who runs the node", path);
   else
