@@ -82,12 +82,12 @@ class GoingBack(NetworkCase):
 
         self.standby.stop(signal.SIGKILL)
         self.restore(by_hand=True)
-        self.change("both", "third", code=7)   # the standby does not confirm
+        self.change("both", "first", code=7)   # the value of the backup; the standby does not confirm
         self.hub.run("var", "rm", "GONE", "--node", "hub", "--yes")
         self.hub.run("runbook", "rm", "gone", "--yes", code=7)
         self.hub.run("store", "rm", "notes", "gone")
         self.standby.start("coordinator")
-        self.assert_has({"both": "third", "later": "second"})
+        self.assert_has({"both": "first", "later": "second"})
         lost = superseded(self.hub)
         self.assertEqual(sorted(lost), ["runbook both", "runbook gone", "store notes key both", "store notes key gone",
                                         "variable BOTH --node 'hub'", "variable GONE --node 'hub'"])

@@ -51,8 +51,6 @@ std::vector<std::string> private_tables(const StateDir& state) {
   for (const std::string& node : state.names_in("nodes").value_or(std::vector<std::string>()))
     if (std::filesystem::exists(state.path() / node / "own-vars.json", ignored))
       names.push_back(node + "/own-vars.json");
-  std::ranges::move(state.names_in(superseded_folder).value_or(std::vector<std::string>()),
-                    std::back_inserter(names));
   return names;
 }
 
@@ -67,7 +65,7 @@ Result<Files> files_of_own_cluster(const StateDir& state) {
                                  "deployment-options.json"};
   for (std::size_t number = 1; number <= max_other_access_files; ++number)
     names.push_back(other_access_file(number));
-  for (const std::string_view folder : {"jwt", "tls", "nodes", "store-lineage"}) {
+  for (const std::string_view folder : {"jwt", "tls", "nodes"}) {
     auto found = state.names_in(folder);
     if (!found) return fail(std::move(found.error()));
     for (std::string& name : *found)
@@ -92,6 +90,19 @@ const FileChange* find_file(const Files& files, std::string_view name) {
 bool is_stored(const Files& own, const FileChange& file) {
   const FileChange* stored = find_file(own, file.name);
   return stored != nullptr && stored->bytes->reveal() == file.bytes->reveal();
+}
+
+/// They may be too large for `write_together`. A standby would offer the stores to its new writer.
+Result<void> move_large_folders(const StateDir& state, const std::string& folder) {
+  for (const std::string_view name :
+       std::initializer_list<std::string_view>{"stores", "store-lineage", superseded_folder}) {
+    std::error_code error;
+    std::filesystem::rename(state.path() / name, state.path() / folder / name, error);
+    if (error && error != std::errc::no_such_file_or_directory)
+      return fail(Errc::unavailable,
+                  (state.path() / name).native() + ": cannot be moved to " + folder + ": " + error.message());
+  }
+  return {};
 }
 
 /// Keys that were set aside are never overwritten: a machine may leave the same cluster twice.
@@ -139,15 +150,17 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
   if (!idle) return fail(idle.error());
 
   Files changes;
-  if (!again && !own->empty()) {
-    const std::string folder = unused_folder(state, *own_id);
+  const bool leaves = !again && !own->empty();
+  const std::string folder = unused_folder(state, *own_id);
+  if (leaves) {
     for (FileChange& file : *own) {
       if (find_file(*files, file.name) == nullptr) changes.push_back({file.name, std::nullopt});
       changes.push_back({folder + "/" + file.name, std::move(file.bytes)});
     }
   }
   std::ranges::move(*files, std::back_inserter(changes));
-  return state.write_together(changes);
+  if (auto written = state.write_together(changes); !written || !leaves) return written;
+  return move_large_folders(state, folder);
 }
 
 Result<void> give_up_ca(const StateDir& state, Random& random) {

@@ -11,6 +11,7 @@
 #include "net/host_port.hpp"
 #include "pki/serial_number.hpp"
 #include "state/joined_cluster.hpp"
+#include "state/superseded.hpp"
 
 namespace p2p {
 namespace {
@@ -144,14 +145,17 @@ void Coordinators::hand_over_tables(Peers& peers, const AccessTable::Coordinator
 void Coordinators::retire(const std::string& other, const std::vector<std::string>& lost_tables) {
   if (std::exchange(has_retired_, true)) return;
   const Result<void> deleted = give_up_ca(parts_.node.state, parts_.node.random);
+  std::string notes;
+  if (!lost_tables.empty())
+    notes = "Its tables " + names_text(lost_tables, all_names) +
+            " could not be handed over, so any changes that only it had are lost. ";
+  if (const auto kept = parts_.node.state.names_in(superseded_folder); kept && !kept->empty())
+    notes += "Its folder 'superseded' stays, and may hold secrets; check it, and then delete it. ";
   parts_.exit(fmt::format(
       "{} is no longer a coordinator of this cluster: it was removed, or replaced by 'coordinators recover', "
       "so it exits. {} now has all of its changes to users and revocations. {}{} To use this machine again, "
       "join it with a token from 'p2p_admin token join' or 'p2p_admin token join --coordinator'",
-      parts_.node.facts.node_id, other,
-      lost_tables.empty() ? ""
-                          : "Its tables " + names_text(lost_tables, all_names) +
-                                " could not be handed over, so any changes that only it had are lost. ",
+      parts_.node.facts.node_id, other, notes,
       deleted ? "Its copy of the CA's key is deleted."
               : "Its copy of the CA's key could not be deleted: " + deleted.error().message() + '.'));
 }

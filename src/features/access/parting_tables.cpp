@@ -36,8 +36,11 @@ Result<void> keep_parting_table(const StateDir& state, const std::string& sender
     return {};
   const Value entries{
       {fmt::format("the table '{}' of the removed coordinator {}", name, sender), message["table"]}};
-  return state.write(fmt::format("{}/{}-of-{}.json", superseded_folder, name, sender),
-                     json::dump(Value{{"entries", entries}}));
+  const std::string file = fmt::format("{}/{}-of-{}.json", superseded_folder, name, sender),
+                    text = json::dump(Value{{"entries", entries}});
+  const Result<Secret> earlier = state.read(file);
+  if (!earlier) return state.write(file, text);
+  return earlier->reveal() == text ? Result<void>() : fail(Errc::conflict, file + ": exists already");
 }
 
 }  // namespace p2p

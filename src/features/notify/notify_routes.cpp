@@ -88,6 +88,7 @@ Result<void> Notifier::set(const Change& change) {
                   fmt::format("{} would no longer get {}; choose another name, or remove it first", to->name,
                               to->heartbeat.count() > 0 ? "events" : "its --heartbeat"));
     table.receivers[to->name] = *to;
+    table.written.push_back("receiver " + to->name);
     if (table.receivers.size() <= NotifyTable::max_receivers) return to->describe();
     return fail(Errc::conflict,
                 fmt::format("there are already {} receivers; remove one", NotifyTable::max_receivers));

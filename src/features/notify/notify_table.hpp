@@ -42,6 +42,7 @@ struct NotifyTable {
   std::uint64_t version = 0;
   std::map<std::string, NotifyReceiver> receivers{};
   std::vector<NotifyMute> mutes{};
+  std::vector<std::string> written{};  ///< see TableCopy
 
   [[nodiscard]] std::string serialise() const;
   [[nodiscard]] static Result<NotifyTable> parse(std::string_view text);

@@ -75,15 +75,14 @@ void StoreCopy::record(const Lineage::Change& change, const std::string& name,
 Object StoreCopy::merge(const std::string& name, const StoreCopy& other, std::uint64_t generation,
                         std::size_t room) {
   const bool exists = !origin.empty() || lineage.is_recorded();
-  // Without a lineage, it may come from local mode or from another cluster.
-  const bool was_lost = !exists && (generation > 0 || other.lineage.is_recorded());
-  if (was_lost && other.text.size() <= room) *this = other;
+  if (!exists && other.text.size() <= room) *this = other;
   if (includes(other)) return {};
   const std::string noun = store_key_noun(name);
   const TableRows kinds[] = {{.member = "entries", .noun = noun}};
   const LineageEntries own = entries_of_table(text, kinds), others = entries_of_table(other.text, kinds);
-  // A writer that has never gone back has the newer copy.
-  if (origin != other.origin) return generation == 0 && exists ? Object() : lost_to(name, other, *this);
+  // A writer that has never gone back, and has not begun the store anew, has the newer copy.
+  if (origin != other.origin)
+    return generation == 0 && !origin.empty() ? Object() : lost_to(name, other, *this);
   Lineage::Merged merged = lineage.merge(own, other.lineage, others, generation);
   const std::string whole = table_with_entries(text, kinds, merged.entries);
   if (whole.size() > room) return differing_entries(others, own);

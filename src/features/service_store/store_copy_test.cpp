@@ -34,6 +34,14 @@ TEST(StoreCopy, what_does_not_fit_or_has_no_known_order_is_superseded) {
   EXPECT_EQ(full.text + unordered.text, backup.text + backup.text);
 }
 
+TEST(StoreCopy, a_writer_that_has_lost_a_store_takes_it_back_or_keeps_it_as_superseded) {
+  const StoreCopy standby(after_put({}, "a", 1).text);
+  StoreCopy missing, begun_anew = after_put({}, "b", 2);
+  EXPECT_TRUE(missing.merge("shop", standby, 0, max_store_bytes).empty());
+  EXPECT_EQ(missing.text, standby.text);
+  EXPECT_EQ(Value(begun_anew.merge("shop", standby, 0, max_store_bytes))["store shop key a"][1], Value(1));
+}
+
 TEST(StoreCopy, a_store_that_was_emptied_after_a_restore_stays_empty) {
   const StoreCopy backup = after_put({}, "a", 1), standby = after_put(backup, "b", 1);
   StoreCopy writer = backup.with_text(empty_store);

@@ -73,8 +73,7 @@ struct Confirmations {
 /// The part of ReplicatedTable that does not depend on the type of the table.
 class Replication {
  public:
-  /// The wait for a node ends earlier if gossip declares it dead. The three changes of a key rotation must fit into the
-  /// 30 seconds for which clients wait.
+  /// The three changes of a key rotation must fit into the 30 seconds for which clients wait.
   static constexpr std::chrono::seconds confirm_timeout{8}, poll_interval{5};
   using Confirmed = std::move_only_function<void(Result<Confirmations>)>;
   /// A newer table that this node has fetched but could not write.

@@ -1,12 +1,14 @@
 // TableCopy: a replicated table with its Lineage. `Table` has the member `version` and the functions `serialise` and `parse`.
 // Copies can be merged if it also has `rows` (table_rows.hpp). For rules across entries it may have `reconcile`, which is called on
-// the result with each of the two copies.
+// the result with each of the two copies. An edit names in its optional member `written` the entries that a user has set, so that they
+// count as changed even if their value is the same.
 //
 // Pure. Threads: any.
 #pragma once
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "fleet/table_rows.hpp"
 
@@ -30,6 +32,18 @@ struct TableCopy {
   [[nodiscard]] LineageEntries entries() const { return entries_of_table(table.serialise(), rows()); }
   [[nodiscard]] bool includes(const TableCopy& other) const { return lineage.includes(other.lineage); }
 
+  /// Records the edit that has made this copy of `before`.
+  void record(const Lineage::Change& change, const TableCopy& before) {
+    LineageEntries old = before.entries();
+    for (const std::string& name : take_written()) old.erase(name);
+    lineage.record(change, old, entries());
+  }
+  /// In place of `record`, for local mode, which has only one copy.
+  void forget_lineage() {
+    take_written();
+    lineage = Lineage(table.version);
+  }
+
   /// Returns what is superseded. That is all of `other` unless the result `fits`.
   [[nodiscard]] Object merge(const TableCopy& other, std::uint64_t generation,
                              const std::function<bool(const TableCopy&)>& fits) {
@@ -50,6 +64,10 @@ struct TableCopy {
   }
 
  private:
+  std::vector<std::string> take_written() {
+    if constexpr (requires { table.written; }) return std::exchange(table.written, {});
+    return {};
+  }
   [[nodiscard]] static std::vector<TableRows> rows() {
     if constexpr (has_rows) return Table::rows();
     return {};

@@ -59,7 +59,7 @@ class TableFile final : public TableStore {
 
   [[nodiscard]] bool includes(std::string_view document, std::string_view other) const override {
     const Result<Copy> one = read(document, false), another = read(other, false);
-    return one && another && one->includes(*another);
+    return one && another && has_all_of(*one, *another);
   }
 
   /// Makes the next version, which is also greater than those that other nodes have `announced`. It is on disk when this
@@ -136,7 +136,7 @@ class TableFile final : public TableStore {
     Result<Copy> found = read(document->reveal(), true);
     if (!found)
       return fail(Errc::unavailable, (state_.path() / file_).native() + ": " + found.error().message());
-    if (found->table.version <= version()) return false;
+    if (!continues(*found)) return false;
     use(*std::move(found), document->reveal());
     return true;
   }
@@ -159,10 +159,17 @@ class TableFile final : public TableStore {
   // ---------------------------------------------------------------- copies of other nodes
 
   [[nodiscard]] bool is_writer() const { return run_ && leadership_->is_leader(); }
+  [[nodiscard]] bool has_all_of(const Copy& one, const Copy& other) const {
+    if (!is_writer()) return one.includes(other);
+    return one.lineage.includes(other.lineage, read_generation(state_).value_or(0));
+  }
+  /// The writer could not merge what a replaced CA has signed.
   [[nodiscard]] bool is_replaced_by(const Copy& other) const {
-    if (is_writer()) return other.lineage.includes(own_.lineage, read_generation(state_).value_or(0));
-    return other.includes(own_) ||
-           !read(document_, false);  // the writer cannot merge what a replaced CA has signed
+    return has_all_of(other, own_) || (!is_writer() && !read(document_, false));
+  }
+  /// For a copy that another node of this machine has saved. If it has diverged, the writer fetches it from that node.
+  [[nodiscard]] bool continues(const Copy& saved) const {
+    return saved.table.version > version() && (!is_writer() || has_all_of(saved, own_));
   }
 
   /// Decides while no write is under way, and anew after each wait. `kept`: what is already in the folder `superseded`.
@@ -229,12 +236,12 @@ class TableFile final : public TableStore {
   [[nodiscard]] Result<void> advance(Copy& next, const Copy& before) {
     ++next.table.version;
     if (!run_) {
-      next.lineage = Lineage(next.table.version);
+      next.forget_lineage();
       return {};
     }
     const Result<Lineage::Change> made = run_->change(next.table.version);
     if (!made) return fail(made.error());
-    next.lineage.record(*made, before.entries(), next.entries());
+    next.record(*made, before);
     return {};
   }
 
@@ -277,7 +284,7 @@ class TableFile final : public TableStore {
     if (!old.empty() && old != document_) {
       Result<Copy> current = read(old, true);  // another node of this machine may have changed it
       if (!current) return fail(current.error());
-      if (current->table.version > version()) next = *std::move(current);
+      if (continues(*current)) next = *std::move(current);
     }
     if (auto made = step(next); !made) return fail(made.error());
     Result<std::string> text = document_of(next);

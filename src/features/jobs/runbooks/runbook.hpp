@@ -44,6 +44,7 @@ struct RunbookTable {
 
   std::uint64_t version = 0;
   std::map<std::string, Runbook> runbooks{};
+  std::vector<std::string> written{};  ///< see TableCopy
 
   [[nodiscard]] Value exported() const;
   [[nodiscard]] std::string serialise() const;

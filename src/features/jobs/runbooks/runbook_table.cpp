@@ -107,6 +107,7 @@ Result<Value> RunbookChange::apply(RunbookTable& table, const std::string& user,
     Runbook& stored = table.runbooks[name];
     const bool is_same = stored.definition() == runbook.definition();
     (is_same ? unchanged : stored.name.empty() ? added : changed).emplace_back(name);
+    table.written.push_back("runbook " + name);
     if (is_same) continue;
     Value job = stored.job == runbook.job ? stored.job : runbook.job;  // its digest depends on the order
     stored = runbook;

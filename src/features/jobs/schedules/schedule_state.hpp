@@ -70,6 +70,7 @@ struct ScheduleTable {
   std::uint64_t version = 0;
   std::map<std::string, ScheduleState> schedules{};
   std::vector<std::string> restores{};  ///< those for which the schedules have been paused
+  std::vector<std::string> written{};   ///< see TableCopy
 
   [[nodiscard]] std::string serialise() const;
   [[nodiscard]] static Result<ScheduleTable> parse(std::string_view text);

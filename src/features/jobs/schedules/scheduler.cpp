@@ -93,6 +93,7 @@ void Scheduler::advance(bool is_disk_checked) {
   const Result<Schedules> schedules = list_();
   if (!schedules || !table_.read()) return;
   ScheduleTable next = table_.snapshot();
+  pause_returned(next, *schedules);
   adopt(next, *schedules);
   const std::vector<RunKey> claimed = decide(next, *schedules);
   // A writer with a full disk notices it only after the majority has committed, and steps down. If that happened with the
@@ -129,6 +130,16 @@ void Scheduler::changed() {
     adopt(table, *schedules);
     return Result<void>();
   }));
+}
+
+/// A user's change is adopted at once. So a schedule that is new to a timer has returned with another node's runbooks, and its
+/// pause may not have arrived.
+void Scheduler::pause_returned(ScheduleTable& table, const Schedules& schedules) const {
+  if (node_.leadership.store().is_shared()) return;
+  for (const auto& [name, spec] : schedules)
+    if (ScheduleState& state = table.schedules[name];
+        state.expression.empty() && read_generation(node_.state).value_or(0) > 0)
+      state.paused_by = paused_by_restore;
 }
 
 /// The claims of a removed schedule stay while there is room, since it may be set again.
@@ -323,6 +334,7 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
   const auto edit = [&](ScheduleTable& table) {
     adopt(table, *schedules);
     ScheduleState& state = table.schedules[name];
+    table.written.push_back("schedule " + name);
     for (ScheduledRun& run : state.runs) run.is_dismissed = !run.is_open();
     if (!std::exchange(state.paused_by, is_paused ? user : "").empty()) {
       state.pass_over(now());

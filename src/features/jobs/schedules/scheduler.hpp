@@ -54,6 +54,7 @@ class Scheduler {
   [[nodiscard]] ScheduleState state_of(const std::string& name) const;
   [[nodiscard]] std::string restore_mark() const;
   void forget_restore();
+  void pause_returned(ScheduleTable& table, const Schedules& schedules) const;
   void adopt(ScheduleTable& table, const Schedules& schedules) const;
   [[nodiscard]] std::vector<RunKey> decide(ScheduleTable& table, const Schedules& schedules);
   void advance(bool is_disk_checked);

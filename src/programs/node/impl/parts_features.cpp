@@ -33,8 +33,12 @@ namespace p2p {
 /// Those after `access`, in the order in which they are called.
 Result<void> P2PAdminSystem::Parts::install_features() {
   // An archive may be unpacked by hand. The feature `jobs` removes this sign of it.
-  if (leadership->signer().ca != nullptr && is_restored_folder(*state, context->home + "/jobs"))
+  if (leadership->signer().ca != nullptr && is_restored_folder(*state, context->home + "/jobs")) {
+    log.warn("Cluster",
+             "the state directory comes from a backup or copy; later changes are lost unless another node "
+             "has them");
     if (auto raised = raise_generation(*state, clock.wall()); !raised) return raised;
+  }
   const auto reachability = [this](NodeContext& given) {
     return install_reachability(
         given, loop, *access,
