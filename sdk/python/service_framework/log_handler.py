@@ -34,6 +34,7 @@ LEVELS = {
     "warn": logging.WARNING,
     "error": logging.ERROR,
 }
+CUT = "\n[truncated]\n"  # the node masks the beginning of a secret before it
 OFF = logging.CRITICAL + 1
 KNOWN = {"message", "asctime", "taskName", *vars(logging.makeLogRecord({}))}  # other attributes of a record are fields
 
@@ -107,10 +108,7 @@ class LogHandler(logging.Handler):
         line: dict[str, Any] = {"level": _level(record.levelno), "logger": record.name}
         if record.levelno >= logging.ERROR and record.exc_info and record.exc_info[1] is not None:
             # Sent separately, because the node escapes the line ends of a message.
-            text = record.exc_text or traceback_of(record.exc_info[1])
-            half = LONGEST // 2
-            end = text[-half:].partition("\n")[2]  # the node cannot mask a secret that has lost its beginning
-            line["traceback"] = text if len(text) <= LONGEST else f"{text[:half]}\n[truncated]\n{end}"
+            line["traceback"] = _shortened(record.exc_text or traceback_of(record.exc_info[1]))
             record = copy.copy(record)
             record.exc_info = record.exc_text = None
         line["message"] = self.format(record)[:LONGEST]
@@ -122,6 +120,19 @@ class LogHandler(logging.Handler):
         if record.levelno < self._usual:
             line["wanted"] = True  # by a level that the service has set
         return line
+
+
+def _shortened(traceback: str) -> str:
+    """After a cut, the text resumes at the start of a line: the node cannot mask a secret that has lost its beginning."""
+    if len(traceback) <= LONGEST:
+        return traceback
+    half = LONGEST // 2
+    last_line = traceback.rstrip("\n").rfind("\n") + 1
+    if last_line <= half:
+        return traceback[:LONGEST] + CUT
+    if len(traceback) - last_line >= half:
+        return traceback[:half] + CUT + traceback[last_line:last_line + half] + CUT
+    return traceback[:half] + CUT + traceback[-half:].partition("\n")[2]
 
 
 def _handle(logger: logging.Logger, record: logging.LogRecord) -> bool:

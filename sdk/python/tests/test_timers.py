@@ -57,6 +57,10 @@ class Timers(unittest.TestCase):
         self.assertTrue(line["message"].endswith(": lambda at main.py:8: ValueError: no disk"), line)
         self.assertIn('main.py", line 15, in scan', line["traceback"].splitlines()[1])
 
+    def test_a_long_last_line_of_a_traceback_keeps_its_beginning(self):
+        self.start(r"lambda: self.logger.error('long', exc_info=ValueError('line\n' * 2000 + 'cause' + 'x' * 9000))")
+        self.assertRegex(self.node.logged("long")["traceback"], r"\[truncated]\ncausex{8187}\n\[truncated]\n$")
+
     def test_a_timer_can_be_a_call_to_another_service(self):
         self.start("self.proxy.stock.count, lambda: self.proxy.stock.order(amount=1)")
         self.assertEqual({self.node.expect("call")["params"]["method"] for _ in range(2)}, {"count", "order"})

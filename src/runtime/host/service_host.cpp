@@ -356,11 +356,14 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
 /// Logs the traceback line by line, because the log escapes line ends.
 void ServiceHost::log_traceback(const Value& detail) {
   if (!detail["traceback"].is_string()) return;
-  const std::string& given = detail["traceback"].as_string();
-  const std::size_t cut = given.find("\n[truncated]\n");
-  const std::string traceback = cut == given.npos
-                                    ? masked_text(given)
-                                    : masked_cut_text(given.substr(0, cut)) + masked_text(given.substr(cut));
+  constexpr std::string_view mark = "\n[truncated]\n";
+  std::string_view given = detail["traceback"].as_string();
+  std::string traceback;
+  for (std::size_t cut = given.find(mark); cut != given.npos; cut = given.find(mark)) {
+    traceback.append(masked_cut_text(given.substr(0, cut))).append(mark);
+    given.remove_prefix(cut + mark.size());
+  }
+  traceback += masked_text(std::string(given));
   std::string_view rest = traceback;
   while (!rest.empty() && (process_ == nullptr || process_->may_log())) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
