@@ -37,6 +37,24 @@ std::string quoted_typed_words(std::span<const std::string> words) {
   return text;
 }
 
+/// The command whose name `text` begins with, or null.
+const Command* command_offered_in(std::string_view text) {
+  const auto words = split_text(text.substr(0, text.find_first_of("`',;)\n")), ' ');
+  if (words.empty()) return nullptr;
+  const Command* const verb =
+      words.size() > 1 ? find_command(std::string(words[0]) + ' ' + std::string(words[1])) : nullptr;
+  return verb != nullptr ? verb : find_command(words[0]);
+}
+
+/// Whether an option keeps another command in the same cluster, or a dry run. A command's own --coord, such as that of
+/// `worker`, has another meaning than the shared one.
+bool carries_over(const Option* typed, const Option* offered) {
+  if (typed == nullptr || offered == nullptr) return false;
+  const std::string_view key = typed->key();
+  if (key == "dry-run" || key == "context") return key == offered->key();
+  return typed == offered && (key == "coord" || key == "state-dir" || key == "token-file");
+}
+
 }  // namespace
 
 const Option* option_in(const Command& command, std::string_view word) {
@@ -103,22 +121,25 @@ std::string TypedLine::corrected(const std::vector<std::string>& arguments) cons
 
 Error TypedLine::with_options_in_hint(Error error) const {
   std::string hint = string_or_empty(error.detail()["hint"]);
-  const std::string command = "p2p_admin " + full_name(meant_);
-  const std::size_t at = hint.find(command + ' ');
-  if (at == hint.npos) return error;
-  const std::size_t end = at + command.size();
-  const auto offered = split_text(std::string_view(hint).substr(end + 1), ' ');
-  const auto is_offered = [&](const Command& verb) {
-    return offered.front().substr(0, offered.front().find_first_of("`',;)")) == verb.name;
-  };
-  if (offered.empty() || std::ranges::any_of(meant_.subcommands, is_offered)) return error;
-  std::string kept;
-  for (const auto& words : options_) {
-    const Option* const option = option_in(meant_, words.front());
-    const auto sets_it = [&](std::string_view word) { return option_in(meant_, word) == option; };
-    if (option == nullptr || std::ranges::none_of(offered, sets_it)) kept += quoted_typed_words(words);
+  constexpr std::string_view program = "p2p_admin ";
+  for (std::size_t at = hint.find(program); at != hint.npos; at = hint.find(program, at)) {
+    at += program.size();
+    const std::string text = hint.substr(at, hint.find(program, at) - at);
+    const Command* const offered = command_offered_in(text);
+    if (offered == nullptr) continue;
+    const std::string name = full_name(*offered);
+    const bool is_correction = offered == &meant_ && text.starts_with(name + ' ');
+    std::string kept;
+    for (const auto& words : options_) {
+      const Option* const option = option_in(*offered, words.front());
+      const auto sets_it = [&](std::string_view word) { return option_in(*offered, word) == option; };
+      if (option != nullptr && std::ranges::any_of(split_text(text, ' '), sets_it)) continue;
+      if (is_correction || carries_over(option_in(meant_, words.front()), option))
+        kept += quoted_typed_words(words);
+    }
+    error.with("hint", hint.insert(at + name.size(), kept));
+    at += name.size() + kept.size();
   }
-  error.with("hint", hint.insert(end, kept));
   return error;
 }
 

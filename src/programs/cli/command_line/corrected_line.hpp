@@ -38,6 +38,7 @@ class TypedLine {
   /// The line for the meant command, with these arguments and all typed options.
   [[nodiscard]] std::string corrected(const std::vector<std::string>& arguments) const;
   /// If the error's hint offers this command with other arguments, adds the typed options that the hint does not set itself.
+  /// Any other command in it gets those that choose the cluster, and --dry-run, if it accepts them.
   [[nodiscard]] Error with_options_in_hint(Error error) const;
 
  private:

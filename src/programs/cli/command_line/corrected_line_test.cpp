@@ -50,7 +50,7 @@ TEST(CorrectedLine, shows_no_secret_of_an_option) {
   EXPECT_EQ(line_offered_for("exec --token=hunter2 --env A=hunter2 id"), "run '--token=TOKEN' --env A -- id");
 }
 
-TEST(CorrectedLine, a_later_hint_for_the_same_command_gets_the_options_that_it_does_not_set) {
+TEST(CorrectedLine, a_later_hint_gets_the_options_that_it_does_not_set) {
   const TypedLine line(words_typed("--context a deploy x --batch 2 --dry-run"), *find_command("deploy"),
                        "deploy");
   const auto shown = [&](const char* hint) {
@@ -59,7 +59,11 @@ TEST(CorrectedLine, a_later_hint_for_the_same_command_gets_the_options_that_it_d
   };
   EXPECT_EQ(shown("try: p2p_admin deploy y --batch 1"),
             "try: p2p_admin deploy --context a --dry-run y --batch 1");
-  EXPECT_EQ(shown("see `p2p_admin deploy ls`"), "see `p2p_admin deploy ls`");
+  EXPECT_EQ(shown("see `p2p_admin deploy ls`"), "see `p2p_admin deploy ls --context a`");
+  EXPECT_EQ(shown("p2p_admin drain web, or p2p_admin nodes"),
+            "p2p_admin drain --context a --dry-run web, or p2p_admin nodes --context a");
+  for (const char* same : {"p2p_admin nodes --context b", "p2p_admin worker", "p2p_admin is too old"})
+    EXPECT_EQ(shown(same), same);
 }
 
 }  // namespace
