@@ -11,8 +11,10 @@
 namespace p2p {
 namespace {
 
-/// Enough for a round trip to a machine that works. A removal is delayed by this much at most.
+/// Enough for a round trip to a machine that works.
 constexpr std::chrono::milliseconds longest_urgent_survey{500};
+/// The writer may wait a second for the machines' reports before it decides on a claim.
+constexpr std::chrono::milliseconds longest_urgent_claim{1500};
 /// Longer than the claims of a finished change last, and than a new writer needs to learn those of jobs.
 constexpr std::chrono::seconds longest_claim_wait{10};
 constexpr std::chrono::milliseconds claim_pause{500};
@@ -115,13 +117,14 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   void on_survey(const Availability& now) {
     if (!done_) return;
     known_ = now;
+    is_surveyed_ = true;
     const bool is_refused = question_.options.keeps_available &&
                             std::ranges::any_of(losses_of(now, question_.change), &takes_last_copy);
     if (is_refused || reservation(false).claims.empty()) return conclude();
     const std::string unanswered =
         "the copies could not be reserved in time, so other work may stop the remaining ones";
     clearance_ = {.verdict = Clearance::Verdict::pending, .obstacle = unanswered, .warnings = {unanswered}};
-    after(longest_claim_wait, &Assessment::conclude);
+    after(is_hurried() ? longest_urgent_claim : longest_claim_wait, &Assessment::conclude);
     claim();
   }
 
@@ -143,7 +146,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   }
 
   void conclude_early() {
-    if (!done_) return;
+    if (is_surveyed_) return;
     known_ = node_.placements->availability(began_);
     conclude();
   }
@@ -181,6 +184,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   NodeDone done_;  // null once it is concluded
   Proceed proceed_;
   Availability known_;
+  bool is_surveyed_ = false;
   Clearance clearance_;
   std::weak_ptr<const void> changing_;  // until `proceed_` has responded
 };
