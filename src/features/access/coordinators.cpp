@@ -66,16 +66,21 @@ void Coordinators::ask_before_start() {
 
 void Coordinators::tick() {
   const Instant now = parts_.node.clock.now();
-  // A writer that cannot record changes refuses all of them.
-  if (is_shared() && parts_.etcd->may_write() && !parts_.node.audit.has_room() && now >= hand_over_at_) {
-    hand_over_at_ = now + Replication::poll_interval;
-    if (hand_over())
-      parts_.node.log.warn("Store",
-                           "another coordinator becomes the writer, because this node cannot write its audit "
-                           "log or its disk is full");
-  }
   if (now < ask_at_ || is_asking_ || parts_.node.is_stopping) return;
   ask_at_ = now + Replication::poll_interval;
+  // A writer that cannot record changes refuses all of them. The others' disks may be full too, so after a few quick
+  // attempts it hands over only once in each pause.
+  constexpr std::chrono::minutes pause{10};
+  constexpr int quick_attempts = 3;
+  if (parts_.node.audit.has_room()) {
+    hand_over_at_ = {};
+  } else if (is_shared() && parts_.etcd->may_write() && hand_over_at_ <= now + quick_attempts * pause &&
+             hand_over()) {
+    hand_over_at_ = std::max(hand_over_at_, now) + pause;
+    parts_.node.log.warn("Store",
+                         "another coordinator becomes the writer, because this node cannot write its audit "
+                         "log or its disk is full");
+  }
   update_addresses();
   std::vector<AccessTable::Coordinator> others = partners();
   if (parts_.node.leadership.check_may_order() && !parts_.node.leadership.store().is_down())
