@@ -30,6 +30,7 @@ struct DetachedOrder {
   p2p::Value patch{};       ///< instead of a command: the member `patch` of POST /jobs
   p2p::Value restart{};     ///< how to treat what is in the way of a reboot
   std::vector<std::string> secrets{};  ///< as in CommandRequest
+  std::string by{};                    ///< the caller's name; empty: the node itself
 };
 
 class DetachedCommands {

@@ -206,6 +206,7 @@ Task<> Run::start_detached(DetachedOrder order) {
   const Context& call = co_await this_call();
   DetachedCommands& detached = detached_for_job(call);
   job_commands_.refuse_if_cancelled(order.job);
+  order.by = call.caller.user;
   order.is_by_rule = jobs().is_by_rule(call) && !jobs().is_of_runbook(call);
   if (order.user.empty())
     order.variables.insert(order.variables.begin(), job_pool_.environment().begin(),

@@ -8,13 +8,14 @@ bool is_start_recorded(ApiContext& api, const Request& request, HttpExchange& ex
                        std::string object) {
   constexpr std::string_view consequence = "nothing was changed";
   if (request.audit_call != 0) return true;
-  if (!api.node.audit().writable()) {
+  // Where rules apply, a user with a lower role does an administrator's work.
+  const bool waits =
+      request.caller != nullptr && (request.caller->role == Role::admin || request.route->policy.rules != 0);
+  if (!(waits ? api.node.audit().writable() : api.node.audit().has_room())) {
     respond_error(api, request, exchange, api.node.audit().cannot_record(consequence));
     return false;
   }
-  // Where rules apply, a user with a lower role does an administrator's work.
-  if (request.caller == nullptr || (request.caller->role != Role::admin && request.route->policy.rules == 0))
-    return true;
+  if (!waits) return true;
   auto copy = std::make_shared<WholeRequestCopy>(request);
   copy->request.audit_call = api.node.audit().record_start(
       make_audit_event(request, std::move(action), std::move(object)),

@@ -63,7 +63,7 @@ void join(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExc
 }
 
 void renew(NodeContext& node, Enrolment& enrolment, const PeerCall& call, NodeDone reply) {
-  if (!node.audit.writable()) return reply(fail(node.audit.cannot_record("nothing was changed")));
+  if (!node.audit.has_room()) return reply(fail(node.audit.cannot_record("nothing was changed")));
   AuditEvent event = call.event;
   event.action = "certificate.renew";
   event.object = call.from.subject;

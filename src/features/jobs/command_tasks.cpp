@@ -5,6 +5,7 @@
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 
+#include "audit/reserve_use.hpp"
 #include "base/digest.hpp"
 #include "base/file_io.hpp"
 #include "base/pool_job.hpp"
@@ -118,7 +119,8 @@ Result<std::vector<UniqueFd>> CommandTasks::descriptors_for(
     const system_service::DetachedOrder& order) const {
   if (auto folder = state_.directory(folder_); !folder) return fail(folder.error());
   const std::string path = socket_of(order.job);
-  Result<UniqueFd> listener = listen_for_task(path, task_backlog);
+  Result<UniqueFd> listener =
+      is_unattended(order.by) ? listen_on_path(path, task_backlog) : listen_for_task(path, task_backlog);
   if (!listener) return fail(listener.error());
   std::vector<UniqueFd> all;
   all.push_back(*std::move(listener));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "audit/reserve_use.hpp"
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
 #include "jobs/job_output_rows.hpp"
@@ -386,7 +387,7 @@ void JobRun::flush() {
       calls_.loop, alive_,
       [log = log_, files = files_, id = job_.id, rows = std::exchange(pending_, {}),
        record = std::move(record), is_change, journal = journal_,
-       may_use_spare = !job_.by.subject.starts_with("service:"),
+       may_use_spare = !is_unattended(job_.by.subject),
        stops = !job_.spec.wait_offline || !job_.stopped_by.empty() || (on_first_save_ && !is_group_saved_),
        ended = std::move(ended), needed_from = slowest - std::min(slowest, resend_margin)] {
         Written written{.rows = log->append(rows, needed_from, may_use_spare),

@@ -19,7 +19,8 @@ system_service::DetachedOrder patch_command(const system_service::DetachedOrder&
           .user = "root",
           .command = std::move(command),
           .timeout_ms = order.timeout_ms,
-          .credential = order.credential};
+          .credential = order.credential,
+          .by = order.by};
 }
 
 }  // namespace

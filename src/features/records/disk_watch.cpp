@@ -3,6 +3,7 @@
 #include <array>
 
 #include "audit/node_audit.hpp"
+#include "audit/reserve_use.hpp"
 #include "base/pool_job.hpp"
 #include "state/spare_files.hpp"
 
@@ -74,8 +75,10 @@ void DiskWatch::add_problems(std::vector<FeatureProblem>& problems) const {
   if (space == AuditSpace::low)
     problems.push_back(
         {.kind = "space",
-         .reason = "the disk of the audit log is low on space: the calls of services are recorded as a "
-                   "summary once a minute; free some space",
+         .reason = std::string("the disk of the audit log is low on space: the calls of services are ") +
+                   (withholds_summaries(node_.audit) ? "only counted in memory, and refused for admin methods"
+                                                     : "recorded as a summary once a minute") +
+                   "; free some space",
          .is_warning = true});
   if (!fills_within_a_week()) return;
   std::string reason =

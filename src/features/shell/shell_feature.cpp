@@ -33,7 +33,7 @@ class ShellFeature final : public Feature {
   void tick() override {
     if (shells_.check()) prune_at_ = {};
     // A recording is removed only when the audit log can say so.
-    if (!is_pruning_ && node_.clock.now() >= prune_at_ && node_.audit.writable()) prune();
+    if (!is_pruning_ && node_.clock.now() >= prune_at_ && node_.audit.has_room()) prune();
   }
 
  private:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "audit/audit_log.hpp"
+#include "audit/reserve_use.hpp"
 #include "base/file_io.hpp"
 
 namespace p2p {
@@ -12,6 +13,17 @@ namespace {
 constexpr std::uint64_t seal_bytes = 180;  // that seal_audit adds to a body, at most
 /// With less room the log counts as unwritable, instead of alternating with the sizes of its records.
 constexpr std::uint64_t least_audit_room = 4096;
+constexpr std::uint64_t room_for_gap_notes = 1024;  // the two at the beginning and the end of a gap
+
+AuditRecord opening_of_gap() {
+  AuditRecord record;
+  record.actor = "node";
+  record.action = "audit.gap";
+  record.set_params({{"lost", 1}, {"open", true}}, true);
+  return record;
+}
+
+std::string full_disk_problem() { return "disk full (" + std::generic_category().message(ENOSPC) + ')'; }
 
 AuditSpace space_after(AuditSpace before, const AuditRoom& room) {
   if (room.bytes < room.reserve || room.disk.available < room.reserve / 8) return AuditSpace::full;
@@ -21,13 +33,12 @@ AuditSpace space_after(AuditSpace before, const AuditRoom& room) {
 
 }  // namespace
 
-/// The second half is for actions that are refused without their record. A monitor that polls with an administrator's
-/// token does not reach it.
+/// The second half of the reserve is for administrators' actions that need their record, and for the ends of their jobs.
+/// Their other calls, such as a monitor's polls, get only the first half.
 AuditLog::Share AuditLog::share_of(const AuditRecord& record, Durability durability) {
   if (record.decision == "deny" || record.actor.starts_with("service:")) return Share::none;
-  const bool is_entitled = record.role == "admin" || !record.rule.empty();
-  return is_entitled && (durability == Durability::now || record.action == "job.end") ? Share::all
-                                                                                      : Share::half;
+  const bool is_needed = durability == Durability::now || record.action == "job.end";
+  return is_needed && may_use_whole_reserve(record) ? Share::all : Share::half;
 }
 
 void AuditLog::count_call(AuditRecord call) {
@@ -38,7 +49,7 @@ void AuditLog::count_call(AuditRecord call) {
     summaries_.add(std::move(call), clock_.now());
 }
 
-/// Counts lose nothing by waiting for space in memory, until the node stops.
+/// Adds the summaries and the note that ends a gap, once there is space or the node stops. A crash loses their counts.
 void AuditLog::add_postponed(std::vector<Item>& batch, bool last) {
   std::unique_lock held(mutex_);
   const bool are_due = last || summaries_.is_due(clock_.now());
@@ -46,16 +57,17 @@ void AuditLog::add_postponed(std::vector<Item>& batch, bool last) {
   if (!are_due && left_out_ == 0) return;
   note_room(writer_.make_room(least_audit_room));
   if (!last && (!writable() || space() == AuditSpace::full || room_.disk.is_nearly_full())) return;
-  if (left_out_ > 0) batch.insert(batch.begin(), make_gap_note(std::exchange(left_out_, 0)));
-  if (!are_due) return;
   held.lock();
-  const std::vector<AuditRecord> records = summaries_.take();
+  const std::vector<AuditRecord> records = are_due ? summaries_.take() : std::vector<AuditRecord>();
   held.unlock();
   for (const AuditRecord& record : records)
-    batch.emplace_back(make_item(record, Durability::soon, {})).share = Share::half;
+    batch.emplace_back(make_item(record, Durability::soon, {})).share = last ? Share::all : Share::half;
+  if (last) keep_what_fits(batch);  // no later note could count what this batch loses
+  // The note that opened the gap has counted the first record.
+  if (left_out_ > 0) batch.push_back(make_gap_note(std::exchange(left_out_, 0) - 1));
 }
 
-/// Nothing is written on the off chance: a failed write is undone by truncating the file, which releases the reserve.
+/// Decides before the write, because a failed write is undone by truncating the file, which releases the reserve.
 void AuditLog::keep_what_fits(std::vector<Item>& batch) {
   std::uint64_t wanted = least_audit_room, used = 0;
   for (const Item& item : batch) wanted += item.body.size() + seal_bytes;
@@ -69,7 +81,8 @@ void AuditLog::keep_what_fits(std::vector<Item>& batch) {
   for (Item& item : std::exchange(batch, {})) {
     const std::uint64_t bytes = item.body.size() + seal_bytes;
     std::uint64_t untouched = item.share == Share::none ? room_.reserve : room_.reserve / 2;
-    if (item.share == Share::all || item.is_own_note) untouched = 0;
+    if (item.share == Share::all) untouched = room_for_gap_notes;
+    if (item.is_own_note) untouched = 0;
     // Such as a job that a service starts: it cannot be summarised, so it is refused before the disk is full.
     const bool must_wait = item.share == Share::none && item.on_done && room_.disk.is_nearly_full();
     if (must_wait || used + bytes + untouched > room_.bytes) {
@@ -80,13 +93,16 @@ void AuditLog::keep_what_fits(std::vector<Item>& batch) {
     batch.push_back(std::move(item));
   }
   appended_.fetch_add(used, std::memory_order_relaxed);
-  if (!refused.empty()) leave_out(std::move(refused));
+  if (refused.empty()) return;
+  // Written at once, so that the log does not look complete after a crash.
+  if (left_out_ == 0) batch.emplace_back(make_item(opening_of_gap(), Durability::now, {})).is_own_note = true;
+  leave_out(std::move(refused));
 }
 
 void AuditLog::leave_out(std::vector<Item> items) {
   {
     const std::unique_lock held(mutex_);
-    problem_ = "disk full (" + std::generic_category().message(ENOSPC) + ')';
+    problem_ = full_disk_problem();
   }
   if (left_out_ == 0)
     log_.error("Audit",
@@ -99,13 +115,18 @@ void AuditLog::leave_out(std::vector<Item> items) {
 
 void AuditLog::note_room(const AuditRoom& room) {
   room_ = room;
-  const AuditSpace now = space_after(space(), room), before = space_.exchange(now);
+  const AuditSpace now = space_after(space(), room);
+  if (writable()) {
+    const std::unique_lock held(mutex_);
+    problem_ = now == AuditSpace::full || room.disk.is_nearly_full() ? full_disk_problem() : "";
+  }
+  const AuditSpace before = space_.exchange(now);
   if (now == before) return;
   if (now == AuditSpace::enough)
     log_.info("Audit", "the disk has enough space again");
   else if (before == AuditSpace::enough)
     log_.warn("Audit",
-              "the disk is low on space, so the calls of services are only counted, once a minute; "
+              "the disk is low on space, so the calls of services are only counted; "
               "free some space");
 }
 

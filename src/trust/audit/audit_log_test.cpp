@@ -14,6 +14,7 @@
 
 #include "audit/audit_chain.hpp"
 #include "audit/audit_test_kit.hpp"
+#include "audit/reserve_use.hpp"
 #include "base/file_io.hpp"
 #include "base/json.hpp"
 #include "base/unique_fd.hpp"
@@ -71,6 +72,91 @@ struct AuditLogTest : testing::Test {
     return found->broken ? found->broken->reason : "sound " + std::to_string(found->records);
   }
 };
+
+struct AuditReserveTest : AuditLogTest {
+  NodeAudit node{"n1"};
+
+  void open_with(std::uint64_t room, std::uint64_t available) {
+    disk->room = room;
+    disk->available = available;
+    open();
+    node.open(*audit, file, executor);
+    ASSERT_TRUE(is_recorded(event_of("ann", Role::admin)));
+  }
+
+  static AuditEvent event_of(std::string subject, Role role) {
+    auto caller = std::make_shared<Caller>();
+    caller->subject = std::move(subject);
+    caller->role = role;
+    AuditEvent event;
+    event.caller = caller;
+    event.action = "act";
+    return event;
+  }
+
+  bool is_recorded(const AuditEvent& event) {
+    std::optional<bool> written;
+    node.record(event, [&](bool worked) { written = worked; });
+    EXPECT_TRUE(executor.run_until([&] { return written.has_value(); }));
+    return written == true;
+  }
+};
+
+TEST_F(AuditReserveTest, a_command_runs_only_if_its_records_are_kept) {
+  open_with(Disk::reserve / 4, 0);
+  for (const Role role : {Role::viewer, Role::admin}) {
+    bool has_run = false, has_ended = false;
+    const auto command = [&](NodeAudit::Done done) {
+      has_run = true;
+      done(Value());
+    };
+    node.run_recorded(event_of("bob", role), command, [&](const Result<Value>&) { has_ended = true; });
+    ASSERT_TRUE(executor.run_until([&] { return has_ended; }));
+    EXPECT_EQ(has_run, role == Role::admin);
+  }
+  EXPECT_EQ(actions(file), "act " + std::string(audit_start_action) + " act ");
+}
+
+TEST_F(AuditReserveTest, automatic_callers_are_left_out_and_the_gap_shows_at_once) {
+  open_with(Disk::reserve / 4, 0);
+  EXPECT_FALSE(is_recorded(event_of("schedule:trim", Role::admin)));
+  EXPECT_FALSE(is_recorded(event_of("notify:ops", Role::admin)));
+  EXPECT_TRUE(is_recorded(event_of("ann", Role::admin)));
+  EXPECT_EQ(actions(file), "act audit.gap act ");
+}
+
+TEST_F(AuditReserveTest, each_of_the_last_summaries_is_written_or_counted_as_lost) {
+  open_with(Disk::reserve / 4, 0);
+  for (int i = 0; i < 100; ++i) {
+    AuditRecord call = record("rpc");
+    call.actor = "service:a@n" + std::to_string(i);
+    audit->count_call(call);
+  }
+  audit->stop();
+  std::int64_t written = 0, lost = 0;
+  std::istringstream lines(content(file));
+  for (std::string line; std::getline(lines, line);) {
+    const Value row = *json::parse(line);
+    if (row["action"] == Value("rpc")) ++written;
+    if (row["action"] == Value("audit.gap")) lost += row["params"]["lost"].as_int();
+  }
+  EXPECT_GT(written, 0);
+  EXPECT_GT(lost, 0);
+  EXPECT_EQ(written + lost, 100);
+}
+
+TEST_F(AuditReserveTest, a_service_calls_no_admin_method_while_summaries_are_withheld) {
+  open_with(2 * Disk::reserve, 8 << 20);
+  AuditedCall call;
+  call.caller = service_caller("shop", "n1", Role::admin);
+  std::optional<bool> written;
+  ASSERT_TRUE(node.record_start(call, [&](bool worked) { written = worked; }));
+  ASSERT_TRUE(executor.run_until([&] { return written.has_value(); }));
+  EXPECT_EQ(written, false);
+  disk->available = 100 << 20;
+  ASSERT_TRUE(append("later"));
+  EXPECT_FALSE(withholds_summaries(node));
+}
 
 TEST_F(AuditLogTest, after_the_file_was_moved_the_chain_continues_in_a_new_file) {
   open();

@@ -15,6 +15,8 @@ struct Disk {
   std::atomic<bool> sync_fails{false};
   std::atomic<bool> cut_fails{false};
   std::atomic<int> syncs{0};
+  std::atomic<std::uint64_t> room{DiskSpace::unlimited}, available{DiskSpace::unlimited};
+  static constexpr std::uint64_t reserve = 64 << 10;
 };
 
 class FailingStore final : public AuditStore {
@@ -26,6 +28,9 @@ class FailingStore final : public AuditStore {
     if (!disk_->full) return real_->append(bytes);
     if (auto part = real_->append(bytes.substr(0, bytes.size() / 2)); !part) return part;
     return fail(Errc::unavailable, "No space left on device", Value{{"reason", "disk_full"}});
+  }
+  [[nodiscard]] AuditRoom make_room(std::uint64_t) override {
+    return {disk_->room, Disk::reserve, {.available = disk_->available}};
   }
   [[nodiscard]] Result<void> sync() override {
     ++disk_->syncs;

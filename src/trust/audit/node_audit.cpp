@@ -8,6 +8,7 @@
 
 #include "audit/audit_files.hpp"
 #include "audit/audit_reader.hpp"
+#include "audit/reserve_use.hpp"
 
 namespace p2p {
 namespace {
@@ -106,8 +107,8 @@ std::uint64_t NodeAudit::call_of_end(std::uint64_t call) {
 bool NodeAudit::record_start(AuditedCall& call, std::move_only_function<void(bool)> done) {
   if (is_read_for_list(call)) return false;
   const bool waits = static_cast<bool>(done);
-  // On a full disk, an admin method must not run with a count that may never be written.
-  if (has_identity_of_service(call) && log_->summarises() && (!waits || has_room())) {
+  // An admin method must not run while its count would be withheld. It gets a start record then, which the log refuses.
+  if (has_identity_of_service(call) && log_->summarises() && (!waits || !withholds_summaries(*this))) {
     call.id = 0;
     return false;
   }
@@ -203,8 +204,10 @@ void NodeAudit::record_outcome(AuditEvent event, Result<Value> result, Done done
 }
 
 void NodeAudit::run_recorded(AuditEvent event, const std::function<void(Done)>& command, Done done) {
-  if (!writable()) return done(fail(cannot_record("the command was not run")));
-  if (event.call == 0) event.call = record_start(event, nullptr);
+  if (!can_record(*this, event.caller)) return done(fail(cannot_record("the command was not run")));
+  // Only a start record with a callback may use the whole reserve.
+  if (event.call == 0)
+    event.call = record_start(event, has_room() ? AuditLog::OnDone() : AuditLog::OnDone([](bool) {}));
   command([this, event = std::move(event), done = std::move(done)](Result<Value> result) mutable {
     event.outcome = result ? "ok" : errc_name(result.error().code());
     record(event, [this, result = std::move(result), done = std::move(done)](bool written) mutable {

@@ -1,6 +1,7 @@
 // POST /admin/broadcast, and GET and DELETE of a broadcast by its id.
 #include <p2p/convert.hpp>
 
+#include "audit/reserve_use.hpp"
 #include "model/rights.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
@@ -49,7 +50,8 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
   Request admitted = request;
   admitted.caller = *by;
   if (options->dry_run) return respond_json(api, request, exchange, plan(api, nodes["nodes"], chosen, *path));
-  if (!api.node.audit().writable()) return refuse(api.node.audit().cannot_record("the command was not run"));
+  if (!can_record(api.node.audit(), admitted.caller))
+    return refuse(api.node.audit().cannot_record("the command was not run"));
   if (api.broadcasts->full())
     return refuse(Error(Errc::rate_limited,
                         std::to_string(Broadcasts::max_running) +
