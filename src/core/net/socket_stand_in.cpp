@@ -61,7 +61,7 @@ UniqueFd connect_to_stand_in(const std::string& path) {
   return UniqueFd();
 }
 
-bool is_stranger_at_stand_in(int listener, int connection) {
+bool is_other_user_at_stand_in(int listener, int connection) {
   sockaddr_un name{};
   socklen_t size = sizeof name;
   if (::getsockname(listener, reinterpret_cast<sockaddr*>(&name), &size) != 0) return true;

@@ -21,6 +21,6 @@ namespace p2p {
 [[nodiscard]] UniqueFd connect_to_stand_in(const std::string& path);
 
 /// Whether `listener` is such a socket, and `connection` comes neither from the user who created it nor from root.
-[[nodiscard]] bool is_stranger_at_stand_in(int listener, int connection);
+[[nodiscard]] bool is_other_user_at_stand_in(int listener, int connection);
 
 }  // namespace p2p

@@ -46,7 +46,7 @@ Result<LoopbackListener> listen_on_loopback(std::uint16_t port) {
 
 UniqueFd accept_connection(int listener) {
   UniqueFd connection(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC));
-  if (connection && is_stranger_at_stand_in(listener, connection.get())) connection.reset();
+  if (connection && is_other_user_at_stand_in(listener, connection.get())) connection.reset();
   return connection;
 }
 
