@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "audit/exec_actions.hpp"
+#include "audit/open_gap.hpp"
 #include "base/transient_error.hpp"
 
 namespace p2p {
@@ -127,7 +128,12 @@ void AuditLog::append(AuditRecord record, Durability durability, OnDone on_done)
     return wake_.notify_one();
   }
   failed_.fetch_add(1, std::memory_order_relaxed);
-  if (item.on_done) executor_.post([done = std::move(item.on_done)]() mutable { done(false); });
+  if (item.on_done) {
+    executor_.post([done = std::move(item.on_done)]() mutable { done(false); });
+  } else if (!stopping_ && (queue_.empty() || !queue_.back().is_own_note)) {
+    // No caller learns of this loss, so the log itself must show it.
+    queue_.emplace_back(make_item(opening_of_gap(), Durability::now, {})).is_own_note = true;
+  }
 }
 
 bool AuditLog::enqueue(Item& item) {

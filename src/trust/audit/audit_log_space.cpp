@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "audit/audit_log.hpp"
+#include "audit/open_gap.hpp"
 #include "audit/reserve_use.hpp"
 #include "base/file_io.hpp"
 
@@ -14,14 +15,6 @@ constexpr std::uint64_t seal_bytes = 180;  // that seal_audit adds to a body, at
 /// With less room the log counts as unwritable, instead of alternating with the sizes of its records.
 constexpr std::uint64_t least_audit_room = 4096;
 constexpr std::uint64_t room_for_gap_notes = 1024;  // the two at the beginning and the end of a gap
-
-AuditRecord opening_of_gap() {
-  AuditRecord record;
-  record.actor = "node";
-  record.action = "audit.gap";
-  record.set_params({{"lost", 1}, {"open", true}}, true);
-  return record;
-}
 
 std::string full_disk_problem() { return "disk full (" + std::generic_category().message(ENOSPC) + ')'; }
 

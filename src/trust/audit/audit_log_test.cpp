@@ -361,6 +361,14 @@ TEST_F(AuditLogTest, a_record_larger_than_the_queue_fails) {
   EXPECT_FALSE(append("r"));
 }
 
+TEST_F(AuditLogTest, a_record_that_finds_the_queue_full_leaves_a_gap_in_the_log) {
+  settings.max_queued_records = 0;
+  open();
+  audit->append(record("r"), Durability::soon);
+  audit->stop();
+  EXPECT_EQ(actions(file), "audit.gap ");
+}
+
 TEST_F(AuditLogTest, a_callback_never_runs_inside_append) {
   settings.max_queued_records = 0;
   open();

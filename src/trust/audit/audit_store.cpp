@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/disk_wait.hpp"
 #include "base/file_io.hpp"
 #include "state/ownership.hpp"
 
@@ -117,6 +118,7 @@ Result<void> AuditFile::sync() {
   if (::fstat(file_.get(), &facts) == 0 && facts.st_nlink == 0)
     return fail(Errc::unavailable,
                 path_.native() + ": was deleted while in use; restart the node to begin a new one");
+  const DiskWait wait(path_.native());
   while (::fdatasync(file_.get()) != 0) {
     if (errno != EINTR) return system_failure(path_.native(), "fsync");
   }
