@@ -37,7 +37,9 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     log.warn("Cluster",
              "the state directory comes from a backup or copy; later changes are lost unless another node "
              "has them");
-    if (auto raised = raise_generation(*state, clock.wall()); !raised) return raised;
+    // The node must start even so, or nobody could free its disk.
+    if (auto raised = raise_generation(*state, clock.wall()); !raised)
+      log.error("Cluster", "{}; copies of services keep the epochs of that backup", raised.error().message());
   }
   const auto reachability = [this](NodeContext& given) {
     return install_reachability(
