@@ -119,13 +119,18 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
   if (first == words.end() || (option == words.end() && !has_more)) return;
   const std::string ours = option == words.end() ? "--" : *option;
   const std::string corrected = divided_line(words, first, has_more ? "" : ours);
+  // A lone word before -- is usually a node. As a command, it would run on all of them.
+  const bool may_be_node = has_more && !is_inside && first + 1 == std::min(option, word);
   if (is_inside || has_more)
-    line.error =
-        Error(Errc::invalid_params,
-              ours + " is inside the command that starts with " + *first +
-                  ", but would be read as an option of run; nothing was run",
-              Value{{"hint",
-                     "put options first, separate several nodes with commas, and put the command after --: " +
+    line.error = Error(
+        Errc::invalid_params,
+        ours + " is inside the command that starts with " + *first +
+            ", but would be read as an option of run; nothing was run",
+        Value{{"hint",
+               may_be_node
+                   ? "to choose nodes, put --node before their names, separated by commas; put the whole "
+                     "command after --"
+                   : "put options first, separate several nodes with commas, and put the command after --: " +
                          corrected}});
   else
     line.warning = "warning: " + ours + " was read as an option of run and is not passed to " + *first +

@@ -68,6 +68,12 @@ TEST(RunCommand, our_options_between_its_words_are_refused) {
   }
 }
 
+TEST(RunCommand, a_hint_does_not_turn_the_name_of_a_node_into_a_command_for_all_nodes) {
+  const ParsedCommandLine line = parse_command_line(Words{"run", "web-1", "--dry-run", "--", "uptime"});
+  const std::string hint = line.error.value().detail()["hint"].as_string();
+  EXPECT_TRUE(hint.contains("--node") && !hint.contains("p2p_admin")) << hint;
+}
+
 TEST(RunCommand, our_options_after_its_words_still_apply_and_cause_a_warning) {
   const ParsedCommandLine line = parse_command_line({"run", "apt-get", "upgrade", "-y", "--node", "web-1"});
   EXPECT_FALSE(line.error);
