@@ -11,6 +11,8 @@
 namespace p2p {
 namespace {
 
+constexpr std::string_view restored_origin = "restored ";
+
 std::string store_lineage_file(const std::string& name) { return "store-lineage/" + name + ".json"; }
 std::string store_key_noun(const std::string& name) { return "store " + name + " key"; }
 std::string store_hash(std::string_view text) { return hex(as_text(sha256(text))); }
@@ -48,6 +50,10 @@ StoreCopy StoreCopy::with_text(std::string_view content) const {
   return next;
 }
 
+void StoreCopy::mark_as_restored() {
+  if (origin == hash && !lineage.is_recorded()) origin.insert(0, restored_origin);
+}
+
 Value StoreCopy::message() const { return descent_of(*this).set("text", text); }
 
 Result<StoreCopy> StoreCopy::read_message(const Value& message) {
@@ -76,17 +82,22 @@ Object StoreCopy::merge(const std::string& name, const StoreCopy& other, std::ui
                         std::size_t room) {
   const bool exists = !origin.empty() || lineage.is_recorded();
   if (!exists && other.text.size() <= room) *this = other;
+  if (origin == std::string(restored_origin) + other.origin) origin = other.origin;
   if (includes(other)) return {};
   const std::string noun = store_key_noun(name);
   const TableRows kinds[] = {{.member = "entries", .noun = noun}};
   const LineageEntries own = entries_of_table(text, kinds), others = entries_of_table(other.text, kinds);
+  const bool is_related = origin == other.origin;
   // A writer that has never gone back, and has not begun the store anew, has the newer copy.
-  if (origin != other.origin)
-    return generation == 0 && !origin.empty() ? Object() : lost_to(name, other, *this);
-  Lineage::Merged merged = lineage.merge(own, other.lineage, others, generation);
+  if (!is_related && !origin.starts_with(restored_origin))
+    return generation == 0 && !origin.empty() ? Object() : differing_entries(others, own);
+  Lineage::Merged merged = lineage.merge(own, is_related ? other.lineage : Lineage(1), others, generation);
   const std::string whole = table_with_entries(text, kinds, merged.entries);
   if (whole.size() > room) return differing_entries(others, own);
-  *this = with_text(whole);
+  *this = is_related ? with_text(whole) : StoreCopy(whole);
+  // The standby is only presumed to be newer than such a backup, so the backup's values are kept too.
+  for (Member& replaced : is_related ? Object() : differing_entries(own, merged.entries))
+    if (!replaced.second.is_null()) merged.superseded.push_back(std::move(replaced));
   return std::move(merged.superseded);
 }
 

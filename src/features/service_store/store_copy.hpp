@@ -22,6 +22,8 @@ struct StoreCopy {
   /// A text of unknown descent: from etcd, an earlier release or an administrator.
   explicit StoreCopy(std::string_view content);
   [[nodiscard]] StoreCopy with_text(std::string_view content) const;
+  /// If it has no lineage, a standby's copy is then presumed to be newer.
+  void mark_as_restored();
 
   /// Between coordinators.
   [[nodiscard]] Value message() const;

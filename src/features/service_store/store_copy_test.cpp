@@ -42,6 +42,16 @@ TEST(StoreCopy, a_writer_that_has_lost_a_store_takes_it_back_or_keeps_it_as_supe
   EXPECT_EQ(Value(begun_anew.merge("shop", standby, 0, max_store_bytes))["store shop key a"][1], Value(1));
 }
 
+TEST(StoreCopy, a_backup_without_a_lineage_takes_what_has_not_changed_since_from_the_standby) {
+  StoreCopy writer(after_put(after_put({}, "a", 1), "b", 1).text);
+  const StoreCopy standby(after_put(after_put(writer, "a", 2), "b", 2).text);
+  writer.mark_as_restored();
+  writer = after_put(writer, "a", 3);
+  const Value superseded = writer.merge("shop", standby, 3, max_store_bytes);
+  EXPECT_EQ(writer.text, R"({"format":1,"entries":{"a":["3",1],"b":["2",1]}})");
+  EXPECT_EQ(superseded.to_json(), R"({"store shop key a":["2",1],"store shop key b":["1",1]})");
+}
+
 TEST(StoreCopy, a_store_that_was_emptied_after_a_restore_stays_empty) {
   const StoreCopy backup = after_put({}, "a", 1), standby = after_put(backup, "b", 1);
   StoreCopy writer = backup.with_text(empty_store);

@@ -71,8 +71,10 @@ Result<void> StoreFiles::load() {
   for (const auto& [name, copy] : copies_) share(name);
   const std::uint64_t generation = read_generation(node_.state).value_or(0);
   has_gone_back_ = generation > 0;
-  if (generation > microseconds_of(node_.clock.wall() - recent_restore))
+  if (generation > microseconds_of(node_.clock.wall() - recent_restore) && !control_.is_shared()) {
     awaits_standby_until_ = node_.clock.now() + time_for_standby;
+    for (auto& [name, copy] : copies_) copy.mark_as_restored();
+  }
   return {};
 }
 

@@ -139,7 +139,10 @@ Lineage::Merged Lineage::merge(const LineageEntries& own, const Lineage& other, 
       merged.entries[name] = winner;
     // Entries can differ without a known change if an earlier release has written both copies.
     const bool is_plain_update = verdict == Verdict::own || verdict == Verdict::other;
-    if (!is_plain_update && (has_intent ? intents_differ : mine.content != theirs.content))
+    // Nor has such a release recorded removals, so an entry that its copy lacks may never have been there.
+    const bool is_only_absent =
+        !takes_theirs && theirs.value.is_null() && other.stamp_of(content_key(name)).run == 0;
+    if (!is_plain_update && !is_only_absent && (has_intent ? intents_differ : mine.content != theirs.content))
       merged.superseded.push_back({name, takes_theirs ? mine.value : theirs.value});
   }
   add_changes_of(other, current);

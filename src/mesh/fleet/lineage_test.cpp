@@ -60,7 +60,7 @@ TEST(Lineage, a_higher_version_of_an_earlier_release_does_not_undo_the_current_g
   Branch writer = Branch().set("a", "old").set("b", "old").restored(200);
   standby.lineage = Lineage(7);
   writer.lineage = Lineage(3);
-  writer.set("a", "new");
+  writer.set("a", "new").set("c", "new");
   EXPECT_TRUE(standby.lineage.includes(writer.lineage));
   EXPECT_FALSE(standby.lineage.includes(writer.lineage, writer.generation));
   EXPECT_EQ(writer.merge(standby), (Value{{"a", "later"}}));

@@ -29,6 +29,7 @@
 #include "state/network_files.hpp"
 #include "state/restore_mark.hpp"
 #include "state/running_node.hpp"
+#include "state/superseded.hpp"
 
 namespace p2p::backup {
 namespace {
@@ -229,6 +230,19 @@ Result<void> keep_access_tables(const fs::path& old, const StateDir& state, Rest
   return {};
 }
 
+/// They stay reported until an administrator deletes them.
+Result<void> keep_superseded_files(const fs::path& old, const StateDir& state) {
+  std::error_code missing;
+  for (const fs::directory_entry& file : fs::directory_iterator(old / superseded_folder, missing)) {
+    if (file.path().extension() != ".json" || file.is_symlink(missing) || !file.is_regular_file(missing))
+      continue;
+    const fs::path name = fs::path(superseded_folder) / file.path().filename();
+    if (auto written = state.write(name.native(), read_text(file.path(), StateDir::max_file_bytes)); !written)
+      return written;
+  }
+  return {};
+}
+
 /// A node starts no further commands for the jobs of a folder whose `origin` is not the one that it wrote.
 Result<void> mark_jobs_as_restored(const StateDir& state, const Contents& contents) {
   for (const auto& [name, entry] : contents.entries)
@@ -261,8 +275,10 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
         "'p2p_admin runbook ls', and resume each with 'p2p_admin runbook resume NAME'");
   const Value old_id =
       json::parse(read_text(folder / "cluster.json", max_pem_bytes)).value_or(Value())["cluster_id"];
-  if (!old_id.is_string() || old_id == Value(restored.cluster_id))
+  if (!old_id.is_string() || old_id == Value(restored.cluster_id)) {
+    if (auto kept = keep_superseded_files(folder, *state); !kept) return kept;
     return keep_access_tables(folder, *state, restored);
+  }
   restored.warnings.push_back("the replaced state belongs to another cluster, with the id " +
                               shown_name(old_id.as_string()));
   return {};
