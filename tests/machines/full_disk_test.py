@@ -36,7 +36,9 @@ class FullDisk(MachinesTest):
             wait_for("the reserve", lambda: machine.succeeds(f"test $(stat -c %b {STATE}/nodes/*/jobs/.spare-*-95) -gt 0"))
             machine.run("touch /srv/old; cat /dev/zero >/srv/log; "
                         "systemd-run -u filler sh -c 'while :; do cat /dev/zero >>/srv/log 2>/dev/null; done'")
-            machine.run(f"systemctl restart p2p-admin@{role}")
+            machine.run(f"systemctl stop p2p-admin@{role}")
+            machine.run("mount -t tmpfs -o nr_inodes=1 no-room-for-folders /tmp")
+            machine.run(f"systemctl start p2p-admin@{role}")
         wait_for("the worker", lambda: ctl.succeeds("p2p_admin call system.ping --node web-1"))
 
         for machine, node in (web, "web-1"), (ctl, "coordinator-8001"):

@@ -29,6 +29,20 @@ class Standby(MachinesTest):
         wait_for("the earlier writer to exit", lambda: ctl.succeeds("systemctl is-failed p2p-admin@coordinator"))
         self.assertEqual(ctl.run("find /var/lib/p2p_admin -name ca.key").out, "")
 
+        def join(role, option=""):
+            token = standby.run(f"p2p_admin token join {option} -q").out.strip()
+            ctl.run(f"p2p_admin setup {role} --coord {standby.address}:8001 --join-token {token}")
+
+        join("worker")
+        self.assertFalse(ctl.succeeds("systemctl is-enabled p2p-admin@coordinator"))
+        ctl.run("systemctl disable --now p2p-admin@worker")
+        join("coordinator", "--coordinator")
+        ctl.run("systemctl stop p2p-admin@coordinator")
+        ctl.small_disk("/srv", 16)
+        ctl.run("cp -a /var/lib/p2p_admin /srv/state && mount --bind /srv/state /var/lib/p2p_admin && ! cat /dev/zero >/srv/log")
+        ctl.run("systemctl start p2p-admin@coordinator")
+        wait_for("the standby with a full disk", lambda: standby.succeeds("p2p_admin coordinators"))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/transient_error.hpp"
 #include "net/host_port.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
@@ -128,7 +129,10 @@ bool NodeTls::is_due(WallTime now) const {
 
 Result<void> NodeTls::issue(const StateDir& state, const std::vector<std::string>& hosts, WallTime now) {
   const Result<std::string> certificate = next_certificate(state, hosts, now);
-  return certificate ? renewed(state, *certificate) : fail(certificate.error());
+  if (!certificate) return fail(certificate.error());
+  const Result<void> saved = renewed(state, *certificate);
+  // A coordinator that has joined again cannot start without its epoch, and issues such a certificate at each start.
+  return !saved && epoch_ != 0 && is_full_disk(saved.error()) ? use(*certificate) : saved;
 }
 
 Result<std::string> NodeTls::next_certificate(const StateDir& state, const std::vector<std::string>& hosts,

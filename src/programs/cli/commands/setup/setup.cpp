@@ -16,9 +16,20 @@
 #include "cli/commands/setup/node_start.hpp"
 #include "cli/commands/setup/ssh_enrolment.hpp"
 #include "cli/settings/installation.hpp"
+#include "state/network_files.hpp"
 
 namespace p2p {
 namespace {
+
+/// Without the CA's key, that unit would fail at every boot.
+Result<void> disable_removed_coordinator(const std::filesystem::path& state_dir) {
+  const PackagedUnit unit = PackagedUnit::read("coordinator");
+  if (!unit.is_enabled || unit.is_active() || ::access((state_dir / ca_key_file).c_str(), F_OK) == 0)
+    return {};
+  if (auto disabled = systemctl({"disable", unit.name}); !disabled) return fail(disabled.error());
+  (void)systemctl({"reset-failed", unit.name});
+  return {};
+}
 
 constexpr std::chrono::seconds default_setup_timeout{60};
 constexpr std::string_view archive_installer = "install";
@@ -123,6 +134,9 @@ Result<int> set_up_node(const Invocation& args, CliContext& cli) {
   const PackagedUnit unit = PackagedUnit::read(role);
   const Result<EnrolResult> enrolled = enrol_packaged_node(unit, *std::move(order), cli);
   if (!enrolled) return fail(enrolled.error());
+  if (role == "worker")
+    if (auto disabled = disable_removed_coordinator(enrolled->state_dir); !disabled)
+      return fail(disabled.error());
   // A run that ends before the restart leaves this file, so that the next one does not keep the old settings.
   const std::string restart_mark = "/run/p2p-admin-" + role + ".needs-restart";
   if (enrolled->has_changed && !UniqueFd(::open(restart_mark.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
