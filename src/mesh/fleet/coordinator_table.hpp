@@ -45,16 +45,20 @@ class CoordinatorTable {
     else if (*newer)
       damage_.clear();
     if (!damage_.empty() && file_.version() == 0) return fail(Errc::unavailable, damage_);
+    if (awaits_merge()) return fail(Errc::unavailable, problem());
     return &snapshot();
   }
   /// For Feature::problems; empty: there is none.
   [[nodiscard]] std::string problem() const {
+    if (awaits_merge())
+      return "this standby does not use its " + name_ +
+             " until the restored writer has merged them; see the writer's log";
     const Result<void> kept = file_.version() == 0 ? Result<void>() : check_coordinators();
     return kept ? damage_ : kept.error().message();
   }
 
   void tick() {
-    if (!leadership_.signer().may_sign() || !read()) return;
+    if (!leadership_.signer().may_sign() || (!read() && !awaits_merge())) return;
     if (file_.lacks_signature())
       table_.commit_later(&skip_versions, [](const Result<void>&) {});  // the next tick tries again
     table_.cluster_changed(*peers_.members());
@@ -84,6 +88,10 @@ class CoordinatorTable {
   }
 
  private:
+  /// The copy may have a secret that has been replaced since.
+  [[nodiscard]] bool awaits_merge() const {
+    return file_.has_diverged() && leadership_.is_standby() && !leadership_.store().is_shared();
+  }
   static Result<void> skip_versions(Table& table) {
     constexpr std::uint64_t versions_to_skip = 1000;  // more than a writer that was cut off has made
     table.version += versions_to_skip;

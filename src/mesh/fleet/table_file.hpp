@@ -178,7 +178,7 @@ class TableFile final : public TableStore {
     if (writes().is_busy()) return writes().after_writes(then_take(std::move(other), kept, std::move(done)));
     if (is_replaced_by(other.copy)) return replace(std::move(other), std::move(done));
     if (is_writer()) return merge(std::move(other), kept, std::move(done));
-    has_diverged_ = true;
+    has_diverged_ = other.copy.lineage.is_recorded();  // an earlier release does not merge
     done(false);
   }
   [[nodiscard]] WriteQueue::Done then_take(Version other, Value kept, Accepted done) {

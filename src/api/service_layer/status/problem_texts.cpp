@@ -195,7 +195,7 @@ Problem ProblemTexts::text_of(const Value& problem) const {
   if (kind == "recovery")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
             "p2p_admin coordinators dismiss" + coord_option(nodes, ids)};
-  if (kind == "boot")
+  if (kind == "boot" || kind == "superseded")
     return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin nodes " + cell_text(ids[0])};
   if (kind == "notify") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin notify ls"};
   if (kind == "schedule" || kind == "scheduled_run" || kind == "runbook")
