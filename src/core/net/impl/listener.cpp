@@ -11,7 +11,6 @@
 #include <sys/resource.h>
 
 #include "base/process_limits.hpp"
-#include "net/socket_stand_in.hpp"
 
 namespace p2p {
 namespace {
@@ -122,7 +121,6 @@ void Listener::accept_some() {
       if (errno != EAGAIN) pause();  // no descriptors or memory: retried once a second
       return;
     }
-    if (address.get()->sa_family == AF_UNIX && is_other_user_at_stand_in(socket_.get(), fd.get())) continue;
     const bool last = fd.get() >= max_descriptor_;
     set_option(fd.get(), IPPROTO_TCP, TCP_NODELAY);
     on_accept_(std::move(fd), from_sockaddr(address));
