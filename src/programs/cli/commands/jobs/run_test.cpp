@@ -69,7 +69,8 @@ TEST(RunCommand, our_options_between_its_words_are_refused) {
 }
 
 TEST(RunCommand, a_hint_does_not_turn_the_name_of_a_node_into_a_command_for_all_nodes) {
-  const ParsedCommandLine line = parse_command_line(Words{"run", "web-1", "--dry-run", "--", "uptime"});
+  const ParsedCommandLine line =
+      parse_command_line(std::vector<std::string>{"run", "web-1", "--dry-run", "--", "uptime"});
   const std::string hint = line.error.value().detail()["hint"].as_string();
   EXPECT_TRUE(hint.contains("--node") && !hint.contains("p2p_admin")) << hint;
 }
