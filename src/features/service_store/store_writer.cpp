@@ -4,6 +4,7 @@
 
 #include "base/pool_job.hpp"
 #include "feature/placements.hpp"
+#include "framework/service_registry.hpp"
 
 namespace p2p {
 namespace {
