@@ -132,10 +132,10 @@ void Scheduler::changed() {
   }));
 }
 
-/// A user's change is adopted at once. So a schedule that is new to a timer has returned with another node's runbooks, and its
+/// A user's change is adopted at once. So a schedule that is new to a timer has returned with the standby's runbooks, and its
 /// pause may not have arrived.
 void Scheduler::pause_returned(ScheduleTable& table, const Schedules& schedules) const {
-  if (node_.leadership.store().is_shared()) return;
+  if (node_.leadership.store().is_shared() || node_.leadership.other_coordinators().empty()) return;
   for (const auto& [name, spec] : schedules)
     if (ScheduleState& state = table.schedules[name];
         state.expression.empty() && read_generation(node_.state).value_or(0) > 0)
