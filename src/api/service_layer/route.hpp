@@ -16,6 +16,7 @@
 namespace p2p {
 
 struct ApiContext;
+struct DocumentType;
 struct Request;
 class HttpExchange;
 
@@ -61,7 +62,7 @@ class StatusCounts {
 };
 
 /// What /openapi.json says about a route, besides what follows from its path, query parameters and policy.
-/// A schema is either a name from openapi/schemas.json or JSON text.
+/// A schema is JSON text, or the name of one in openapi/schemas.json or of a document that some route names.
 struct RouteDoc {
   std::string_view id{};   ///< the operationId; empty: the route is left out
   std::string_view tag{};  ///< from openapi/tags.json
@@ -71,7 +72,11 @@ struct RouteDoc {
   std::string_view body{};  ///< a schema
   std::string_view body_media = "application/json";
   std::string_view example{};   ///< of the body, as JSON text
-  std::string_view response{};  ///< a schema; empty: the status is 204
+  std::string_view response{};  ///< a schema; without it and `response_type`, the status is 204
+  /// Documents whose field tables give the schemas, unless `body` or `response` is set.
+  const DocumentType *body_type = nullptr, *response_type = nullptr;
+  /// Further documents, to which schemas refer by name.
+  std::vector<const DocumentType*> other_types{};
   std::string_view media = "application/json";
   bool streams = false;  ///< can also respond with NDJSON or server-sent events
   bool is_call = false;  ///< responds with the errors of calls instead of `errors`
@@ -82,7 +87,7 @@ struct RouteDoc {
 struct Route {
   std::string_view verb;     ///< "GET" also covers HEAD
   std::string_view pattern;  ///< "/methods/{service}/{method}"
-  RouteHandler handler;
+  RouteHandler handler{};
   RoutePolicy policy;
   std::vector<std::string_view> query{};  ///< the query parameters that it accepts and documents
   std::size_t max_bytes = 0;              ///< of a body that is no JSON; 0: the route takes none
@@ -91,6 +96,8 @@ struct Route {
   bool needs_writer = false;  ///< among three or more coordinators, the request is passed to the writer
   bool accepts_idempotency_key = false;  ///< for single calls and commands; other routes ignore the key
   bool runs_on_side_loops = false;       ///< a GET route that must respond while the main loop is busy
+  bool reads_dry_run =
+      false;  ///< from its body, or it never changes anything; otherwise `dry_run` is refused
   RouteDoc doc{};
 
   mutable StatusCounts status_counts{};  ///< written by the loop that owns the table; any thread may read

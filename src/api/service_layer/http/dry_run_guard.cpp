@@ -34,7 +34,8 @@ Error dry_run_refusal(const Route& route) {
 void guard_dry_runs(Route& route) {
   if (route.verb == "GET" || route.policy.access == Access::by_method || route.policy.access == Access::peer)
     return;
-  const bool previews = route.verb == "POST" && std::ranges::count(previewing_routes, route.pattern) > 0;
+  const bool previews = route.reads_dry_run ||
+                        (route.verb == "POST" && std::ranges::count(previewing_routes, route.pattern) > 0);
   route.handler = [checks_body = !previews && route.max_bytes == 0, handler = std::move(route.handler)](
                       ApiContext& api, const Request& request, HttpExchange& exchange) {
     if (request.http.query.contains("dry_run") && !parse_query(api, request, exchange)) return;

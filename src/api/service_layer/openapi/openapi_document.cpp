@@ -128,7 +128,7 @@ std::size_t add_methods(const OpenApiRequest& request, Operations& operations, V
 }  // namespace
 
 std::string write_openapi(const OpenApiRequest& request) {
-  const ApiTexts texts = ApiTexts::read();
+  const ApiTexts texts = ApiTexts::read(request.routes);
   Operations operations;
   Value tags = request.routes.empty() ? Value::array() : texts.tags;
   add_routes(request, texts, operations);

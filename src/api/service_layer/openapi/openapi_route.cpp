@@ -5,16 +5,28 @@
 #include <vector>
 
 #include "base/json.hpp"
+#include "model/documents/document.hpp"
 #include "model/error_table.hpp"
 
 namespace p2p {
 
 extern const char* const openapi_files[][2];  // made by cmake/EmbedText.cmake
 
-ApiTexts ApiTexts::read() {
+ApiTexts ApiTexts::read(std::span<const Route> routes) {
   std::map<std::string_view, Value> files;
   for (const auto* file = openapi_files; (*file)[0] != nullptr; ++file)
     files[(*file)[0]] = json::parse((*file)[1]).value_or(Value::object());
+  const auto add = [&schemas = files["schemas.json"]](const DocumentType* type, DocumentForm form) {
+    if (type != nullptr) (void)document_schema(*type, form, schemas);
+  };
+  for (const Route& route : routes) {
+    add(route.doc.body_type, DocumentForm::request);
+    add(route.doc.response_type, DocumentForm::response);
+    for (const DocumentType* type : route.doc.other_types) {
+      add(type, DocumentForm::request);
+      add(type, DocumentForm::response);
+    }
+  }
   return {
       .tags = files["tags.json"], .parameters = files["parameters.json"], .schemas = files["schemas.json"]};
 }
@@ -29,8 +41,9 @@ Value security_of(std::string_view role) {
 
 namespace {
 
-/// JSON text, or the name of a schema of schemas.json.
-Value schema_value(std::string_view schema) {
+Value schema_value(std::string_view schema, const DocumentType* type, DocumentForm form) {
+  Value named;  // ApiTexts has them
+  if (schema.empty()) return document_schema(*type, form, named);
   return schema.starts_with('{') ? json::parse(schema).value_or(Value()) : component("schemas", schema);
 }
 
@@ -65,13 +78,14 @@ Result<Value> parameters(const Route& route, const ApiTexts& texts) {
 }
 
 Value request_body(const RouteDoc& doc) {
-  Value media{{"schema", schema_value(doc.body)}};
+  Value media{{"schema", schema_value(doc.body, doc.body_type, DocumentForm::request)}};
   if (!doc.example.empty()) media.set("example", json::parse(doc.example).value_or(Value()));
   return Value{{"content", Value{{std::string(doc.body_media), std::move(media)}}}};
 }
 
 Value success(const RouteDoc& doc) {
-  Value content{{std::string(doc.media), Value{{"schema", schema_value(doc.response)}}}};
+  Value content{{std::string(doc.media),
+                 Value{{"schema", schema_value(doc.response, doc.response_type, DocumentForm::response)}}}};
   if (doc.streams) {
     content.set("application/x-ndjson", Value{{"schema", component("schemas", "Lines")}});
     content.set("text/event-stream", Value{{"schema", component("schemas", "Events")}});
@@ -96,7 +110,7 @@ std::map<int, std::string> errors_of(const Route& route, bool needs_token) {
 
 Value responses(const Route& route, bool needs_token) {
   Value all = Value::object();
-  if (route.doc.response.empty())
+  if (route.doc.response.empty() && route.doc.response_type == nullptr)
     all.set("204", Value{{"description", "Done"}});
   else
     all.set("200", success(route.doc));
@@ -145,7 +159,7 @@ Result<Value> describe_route(const Route& route, const ApiTexts& texts, bool is_
   if (!doc.description.empty()) operation.set("description", doc.description);
   operation.set("security", security(policy, is_loopback));
   if (all_parameters->size() > 0) operation.set("parameters", *std::move(all_parameters));
-  if (!doc.body.empty()) operation.set("requestBody", request_body(doc));
+  if (!doc.body.empty() || doc.body_type != nullptr) operation.set("requestBody", request_body(doc));
   operation.set("responses", responses(route, needs_token));
   if (needs_token) operation.set("x-p2p", permission(policy));
   return operation;

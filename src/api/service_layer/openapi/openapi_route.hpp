@@ -16,7 +16,8 @@ namespace p2p {
 struct ApiTexts {
   Value tags, parameters, schemas;
 
-  [[nodiscard]] static ApiTexts read();
+  /// `schemas` also has those of the routes' documents.
+  [[nodiscard]] static ApiTexts read(std::span<const Route> routes = {});
 };
 
 /// The operation of a route; not_found names what the texts lack. `is_loopback`: as needs_no_token().

@@ -1,0 +1,88 @@
+#include "service_layer/change_route.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_audited_path_param = 256;  // bytes; longer than any valid name
+constexpr std::string_view change_not_started = "nothing was changed";
+
+Result<void> read_change(const ChangeSteps& steps, ChangeCall& call) {
+  const Route& route = *call.request.route;
+  if (!route.query.empty()) {
+    Result<Query> query = Query::parse(call.request.http.query, route.query);
+    if (!query) return fail(query.error());
+    call.query = *std::move(query);
+    call.query.fact_match = call.request.fact_match;
+  }
+  call.body = steps.make_body();
+  if (const DocumentType* const type = route.doc.body_type) {
+    const Result<Value> body = read_body(call.api, call.request);
+    if (!body) return fail(body.error());
+    if (auto read = decode_document(*type, DocumentForm::request, *body, call.body.get(), &call.ignored);
+        !read)
+      return read;
+  }
+  return steps.prepare(call);
+}
+
+/// Other callers get no start record, so that logins and joins cannot fill the disk. Where rules apply, a user with a lower
+/// role does an administrator's work.
+bool needs_start_record(const Request& request) {
+  return request.caller != nullptr &&
+         (request.caller->role == Role::admin || request.route->policy.rules != 0);
+}
+
+void start_change(const ChangeSteps& steps, ApiContext& api, const Request& request, HttpExchange& exchange) {
+  const auto call = std::make_shared<ChangeCall>(api, request, exchange, steps.action);
+  if (auto read = read_change(steps, *call); !read)
+    return respond_error(api, request, exchange, read.error());
+  if (call->is_dry_run) return steps.handle(call);
+  NodeAudit& audit = api.node.audit();
+  if (!(needs_start_record(request) ? audit.writable() : audit.has_room()))
+    return respond_error(api, request, exchange, audit.cannot_record(change_not_started));
+  if (!needs_start_record(request)) return steps.handle(call);
+  call->event.call = audit.record_start(call->event, [&steps, &audit, &exchange, call](bool written) {
+    const LogScope scope({call->request.trace, call->request.span});
+    if (!written)
+      return respond_error(call->api, call->request, exchange, audit.cannot_record(change_not_started));
+    if (call->api.runner.revocations().is_revoked(*call->request.caller))
+      return call->finish(fail(Errc::unauthenticated, "revoked"));
+    steps.handle(call);
+  });
+}
+
+}  // namespace
+
+ChangeCall::ChangeCall(ApiContext& context, const Request& original, HttpExchange& exchange,
+                       const char* action)
+    : copy_(original),
+      exchange_(exchange),
+      api(context),
+      request(copy_.request),
+      event(make_audit_event(request, action, path_param().substr(0, max_audited_path_param))) {}
+
+void ChangeCall::finish(Result<Value> result) {
+  if (std::exchange(has_responded_, true)) return;
+  const auto respond = [&context = api, &exchange = exchange_, copy = copy_request(request),
+                        success = status](const Result<Value>& recorded) {
+    if (!recorded) return respond_error(context, **copy, exchange, recorded.error());
+    respond_json(context, **copy, exchange, *recorded, success);
+  };
+  if (is_dry_run) return respond(result);
+  api.node.audit().record_outcome(event, std::move(result), respond);
+}
+
+Route route_with_steps(Route route, ChangeSteps steps) {
+  const auto add_error = [&errors = route.doc.errors](Errc code) {
+    if (code != Errc::invalid_request && std::ranges::count(errors, code) == 0) errors.push_back(code);
+  };
+  if (route.doc.body_type != nullptr) add_error(route.doc.body_type->rules.invalid_value);
+  add_error(Errc::audit_unavailable);
+  route.handler = std::bind_front(&start_change, std::move(steps));
+  return route;
+}
+
+}  // namespace p2p
