@@ -72,7 +72,7 @@ struct RunbookUse {
 struct JobSpec {
   std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob, PatchJob, ConfigJob> work{};
   Value select{};  ///< as in POST /jobs; null: all machines
-  std::optional<Amount> batch{}, max_failures{};
+  std::optional<Batch> batch{}, max_failures{};
   std::chrono::milliseconds batch_wait{};
   std::vector<std::string> first{};                           ///< these go one at a time, before the batches
   std::optional<std::chrono::milliseconds> timeout{};         ///< for each machine; zero: none

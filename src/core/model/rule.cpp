@@ -2,17 +2,19 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <fnmatch.h>
 
 #include "model/maintenance.hpp"
+#include "model/rule_terms.hpp"
 
 namespace p2p {
 namespace {
+
+using rule_terms::fits_glob;
+using rule_terms::is_made_of;
 
 constexpr std::array<std::string_view, 10> action_words{"run",  "shell", "cp",    "forward", "reboot",
                                                         "logs", "unit:", "call:", "deploy:", "runbook:"};
@@ -44,17 +46,6 @@ std::string object_in(std::string_view action) {
   return colon == std::string_view::npos ? std::string() : std::string(action.substr(colon + 1));
 }
 
-/// Backslashes are ordinary characters, because names of units contain them.
-bool fits_glob(const std::string& glob, const std::string& text) {
-  return !text.contains('\0') && ::fnmatch(glob.c_str(), text.c_str(), FNM_NOESCAPE) == 0;
-}
-
-bool is_made_of(std::string_view text, std::string_view punctuation) {
-  return !text.empty() && !text.starts_with('-') && std::ranges::all_of(text, [&](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || punctuation.contains(c);
-  });
-}
-
 /// As systemctl completes a name.
 std::string with_unit_suffix(const std::string& name) {
   constexpr std::array<std::string_view, 12> suffixes{".service", ".socket", ".target", ".device",
@@ -72,14 +63,6 @@ bool is_method_pattern(std::string_view text) {
          is_made_of(text.substr(slash + 1), "_*?");
 }
 
-bool is_label_term(std::string_view term) {
-  const std::size_t sign = term.find('=');
-  return sign != std::string_view::npos && is_made_of(term.substr(0, sign), "._/-") &&
-         (term.substr(sign + 1).starts_with('-') || is_made_of(term.substr(sign + 1), "._-*?[]"));
-}
-
-bool is_excluding(const std::string& term) { return term.starts_with('!'); }
-
 bool runs_under_account(Action action) {
   return action == Action::run || action == Action::shell || action == Action::cp;
 }
@@ -95,18 +78,6 @@ Result<void> check_rule_account(const WantedAction& act, const std::string& acco
     return invalid_rule("--as: only rules for run, shell and cp can name a Unix account; omit --as");
   if (!is_made_of(account, "._-@$\\"))
     return invalid_rule("--as: expected the name of one Unix account, such as postgres");
-  return {};
-}
-
-Result<void> check_rule_selection(const Rule& rule) {
-  for (const std::string& term : rule.nodes)
-    if (!is_made_of(std::string_view(term).substr(is_excluding(term) ? 1 : 0), "._-*?[]!"))
-      return invalid_rule("--node " + term.substr(0, 64) + ": expected a node id or a glob, such as 'db-*'");
-  for (const std::string& term : rule.labels)
-    if (!is_label_term(term))
-      return invalid_rule("--label " + term.substr(0, 64) + ": expected KEY=VALUE, such as team=shop");
-  if (rule.labels.empty() && std::ranges::all_of(rule.nodes, is_excluding))
-    return invalid_rule("the rule names no machines; add --node or --label, or --node '*' for all machines");
   return {};
 }
 
@@ -193,24 +164,7 @@ bool Rule::covers(const WantedAction& act) const {
   return false;
 }
 
-bool Rule::selects(const RuleMachine& machine) const {
-  bool has_names = false, is_named = false;
-  for (const std::string& term : nodes) {
-    if (is_excluding(term)) {
-      if (fits_glob(term.substr(1), machine.id)) return false;
-      continue;
-    }
-    has_names = true;
-    is_named = is_named || fits_glob(term, machine.id);
-  }
-  const auto has_label = [&](const std::string& term) {
-    const std::size_t sign = term.find('=');
-    const auto label = machine.labels.find(term.substr(0, sign));
-    return sign != std::string::npos && label != machine.labels.end() &&
-           fits_glob(term.substr(sign + 1), label->second);
-  };
-  return (has_names ? is_named : !labels.empty()) && std::ranges::all_of(labels, has_label);
-}
+bool Rule::selects(const RuleMachine& machine) const { return SelectionView{nodes, labels}.selects(machine); }
 
 /// A deployment is signed by the coordinator, so nodes of every release follow it.
 bool Rule::has_effect_on(const RuleMachine& machine) const {
@@ -224,11 +178,7 @@ bool Rule::is_like(const Rule& other) const {
          std::ranges::is_permutation(labels, other.labels) && std::ranges::is_permutation(ports, other.ports);
 }
 
-std::string Rule::selection_text() const {
-  std::string text = nodes.empty() ? "" : fmt::format("--node '{}'", fmt::join(nodes, ","));
-  for (const std::string& term : labels) text += (text.empty() ? "--label " : " --label ") + term;
-  return text;
-}
+std::string Rule::selection_text() const { return SelectionView{nodes, labels}.text(); }
 
 Result<void> Rule::check() const {
   const Result<WantedAction> act = WantedAction::parse(action);
@@ -242,7 +192,7 @@ Result<void> Rule::check() const {
   if (act->action != Action::forward && !ports.empty())
     return invalid_rule("--port: only rules for the action forward can name ports; omit --port");
   if (auto checked = check_rule_account(*act, account); !checked) return checked;
-  return check_rule_selection(*this);
+  return SelectionView{nodes, labels}.check_terms();
 }
 
 bool Rule::amounts_to_root() const {

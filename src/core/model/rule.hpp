@@ -20,6 +20,7 @@
 #include "base/result.hpp"
 #include "model/action.hpp"
 #include "model/method_path.hpp"
+#include "model/selection.hpp"
 
 namespace p2p {
 
@@ -37,14 +38,6 @@ struct WantedAction {
   [[nodiscard]] std::string text() const;
   /// Reads an action as users write it: "run", "unit:nginx". invalid_params.
   [[nodiscard]] static Result<WantedAction> parse(std::string_view text);
-};
-
-/// All that rules may know about a machine: what the cluster has signed, and nothing that the machine declares itself.
-struct RuleMachine {
-  std::string id;
-  std::map<std::string, std::string, std::less<>> labels{};
-  bool is_older = false;        ///< it runs a release without rules. This only explains a refusal
-  bool lacks_runbooks = false;  ///< the same for runbook rules and rules that expire
 };
 
 struct Rule {

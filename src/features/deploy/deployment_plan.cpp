@@ -145,7 +145,7 @@ Deployment::Canaries present_canaries(const Deployment& current) {
   return canaries;
 }
 
-std::vector<RolloutNode> steps_for(const Chosen& chosen, const std::string& service, const Amount& batch) {
+std::vector<RolloutNode> steps_for(const Chosen& chosen, const std::string& service, const Batch& batch) {
   std::vector<NodeToPlan> nodes;
   for (const FleetNode* node : chosen) {
     const ServiceReport* const report = node->report(service);

@@ -178,7 +178,7 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
   return true;
 }
 
-std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const Amount& batch) {
+std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const Batch& batch) {
   std::vector<NodeToPlan> nodes;
   for (const bool is_roaming : {false, true})
     std::ranges::copy_if(chosen, std::back_inserter(nodes), std::bind_front(std::equal_to(), is_roaming),

@@ -76,7 +76,7 @@ struct NodeToPlan {
 /// Roaming nodes come after the others, and never share the first step with them: their silence would not be noticed.
 /// Nodes that are off take no place in a batch and cannot fail. They are put into the last step, so that one that returns
 /// early does not get an untested version.
-[[nodiscard]] std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const Amount& batch);
+[[nodiscard]] std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const Batch& batch);
 
 /// Begins a rollout of `next`, whose `nodes` are planned, in place of what `current` wants (null: nothing). `next` has the
 /// service, the package and how the rollout is to go; for a canary also the rollout's package.

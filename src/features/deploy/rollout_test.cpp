@@ -15,7 +15,7 @@ using Outcome = RolloutNode::Outcome;
 
 /// Nodes as a rollout sees them, and its clock.
 struct Fleet {
-  explicit Fleet(std::vector<std::string> names, const Amount& batch = {1, false}) {
+  explicit Fleet(std::vector<std::string> names, const Batch& batch = {1, false}) {
     std::vector<NodeToPlan> plan;
     for (const std::string& name : names) {
       plan.push_back({.id = name, .folder = {}, .before = "old"});

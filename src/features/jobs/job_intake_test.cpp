@@ -233,8 +233,8 @@ struct CutOffJob : testing::Test {
   CutOffJob() {
     JobSpec spec = trim_disks;
     spec.select = selection_of({"web-1", "web-2"});
-    spec.batch = Amount{1};
-    spec.max_failures = Amount{0};
+    spec.batch = Batch{1};
+    spec.max_failures = Batch{0};
     id = text_in(keeper.submit(spec).value()["job_id"]);
     store.is_up = false;
   }
@@ -413,7 +413,7 @@ TEST(UnitKind, an_attached_job_starts_no_further_machine_without_its_client) {
   TestKeeper keeper;
   ASSERT_TRUE(keeper.submit({.work = restart_shop.work,
                              .select = selection_of({"web-1", "web-2"}),
-                             .batch = Amount{1},
+                             .batch = Batch{1},
                              .is_attached = true}));
   keeper.respond(Value{{"success", true}});
   keeper.pass(12s);

@@ -116,7 +116,7 @@ std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& 
 Value plan_document(const JobRecord& job) {
   Value rows = Value::array();
   for (const JobNode& each : job.nodes) rows.push_back(each.to_value());
-  const std::optional<Amount>& failures = job.spec.max_failures;
+  const std::optional<Batch>& failures = job.spec.max_failures;
   Value plan{{"dry_run", true},
              {"command", job.text()},
              {"total_count", job.nodes.size()},

@@ -43,7 +43,7 @@ std::size_t JobProgress::reachable_count() const {
 }
 
 std::vector<std::size_t> JobProgress::apply_stop_rules() {
-  const std::optional<Amount>& most = job_.spec.max_failures;
+  const std::optional<Batch>& most = job_.spec.max_failures;
   if (job_.stopped_by.empty() && most && failed_ > most->limit(reachable_count()))
     job_.stopped_by = "max_failures";
   std::vector<std::size_t> changed;

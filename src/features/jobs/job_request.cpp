@@ -83,7 +83,7 @@ Value spelled_out_members(const Value& body) {
   return members;
 }
 
-Value amount_value(const Amount& amount) {
+Value amount_value(const Batch& amount) {
   return amount.percent ? Value(std::to_string(amount.number) + '%') : Value(amount.number);
 }
 

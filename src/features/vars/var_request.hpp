@@ -13,7 +13,7 @@ struct VarRequest {
 
   VarEntries entries{};  ///< at least one, all with the same selection
   bool keeps_services = true;
-  Amount batch{.number = 25, .percent = true};
+  Batch batch{.number = 25, .percent = true};
   std::chrono::milliseconds healthy_for{5'000};
   bool is_forced = false, is_dry_run = false;
 

@@ -32,17 +32,10 @@ Result<std::vector<std::string>> parse_texts(std::string_view key, const Value& 
   return all;
 }
 
-Result<Amount> parse_amount(std::string_view key, const Value& value, bool majority) {
-  if (value.kind() == Value::Kind::integer && value.as_int() >= 0 && value.as_int() <= 1'000'000)
-    return Amount{static_cast<std::uint32_t>(value.as_int()), false};
-  const std::string_view text = value.is_string() ? std::string_view(value.as_string()) : std::string_view();
-  if (majority && text == "majority") return Amount{.majority = true};
-  std::uint32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const std::string_view rest = text.substr(static_cast<std::size_t>(end - text.data()));
-  if (text.empty() || error != std::errc() || (!rest.empty() && rest != "%") || (rest == "%" && number > 100))
-    return invalid_value(key, majority ? "a number, \"60%\" or \"majority\"" : "a number or \"25%\"");
-  return Amount{number, rest == "%"};
+Result<Batch> parse_quorum(std::string_view key, const Value& value) {
+  if (value == Value("majority")) return Batch{.majority = true};
+  if (Result<Batch> count = Batch::read(value, key)) return count;
+  return invalid_value(key, R"(a number, "60%" or "majority")");
 }
 
 Result<std::chrono::milliseconds> parse_milliseconds(std::string_view key, const Value& value) {
@@ -168,18 +161,18 @@ const std::array option_keys = std::to_array<Key<Options>>({
     {"timeout_ms", [](Options& to, auto key, Value& value) { return assign(to.node_timeout, parse_milliseconds(key, value)); }},
     {"total_timeout_ms",
      [](Options& to, auto key, Value& value) { return assign(to.total_timeout, parse_milliseconds(key, value)); }},
-    {"batch", [](Options& to, auto key, Value& value) { return assign(to.batch, parse_amount(key, value, false)); }},
+    {"batch", [](Options& to, auto key, Value& value) { return assign(to.batch, Batch::read(value, key)); }},
     {"batch_wait_ms", [](Options& to, auto key, Value& value) { return assign(to.batch_wait, parse_milliseconds(key, value)); }},
     {"max_failures",
-     [](Options& to, auto key, Value& value) { return assign(to.max_failures, parse_amount(key, value, false)); }},
+     [](Options& to, auto key, Value& value) { return assign(to.max_failures, Batch::read(value, key)); }},
     {"first",
      [](Options& to, auto key, Value& value) -> Result<void> {
-       const Result<Amount> read = parse_amount(key, value, false);
+       const Result<Batch> read = Batch::read(value, key);
        if (!read || read->percent || read->number == 0) return invalid_value(key, "a number of at least 1");
        to.first = read->number;
        return {};
      }},
-    {"quorum", [](Options& to, auto key, Value& value) { return assign(to.quorum, parse_amount(key, value, true)); }},
+    {"quorum", [](Options& to, auto key, Value& value) { return assign(to.quorum, parse_quorum(key, value)); }},
     {"order",
      [](Options& to, auto key, Value& value) -> Result<void> {
        if (value != Value("random")) return invalid_value(key, "\"random\", or nothing");
@@ -189,7 +182,42 @@ const std::array option_keys = std::to_array<Key<Options>>({
     {"dry_run", [](Options& to, auto key, Value& value) { return assign(to.dry_run, parse_flag(key, value)); }},
 });
 
+Result<void> check_targets(const NodeSelector& select, bool lists_nodes) {
+  if (auto valid = select.check(); !valid)
+    return fail(Errc::invalid_params, "select." + valid.error().message());
+  // An empty selector matches every node, which is never what a computed list that came out empty means.
+  if (lists_nodes && select.empty())
+    return fail(Error(Errc::node_not_found, "nodes: the list is empty, so no node matches")
+                    .with("reason", "no_match")
+                    .with("hint", R"(name at least one node, or select all nodes with ["*"])"));
+  return {};
+}
+
 }  // namespace
+
+Result<NodeSelector> read_targets(Value select) {
+  NodeSelector selector;
+  if (select.is_null()) return selector;
+  const bool lists_nodes = std::as_const(select)["nodes"].is_array();
+  if (auto read = read_members(selector, select, selector_keys); !read) return fail(std::move(read.error()));
+  if (auto valid = check_targets(selector, lists_nodes); !valid) return fail(std::move(valid.error()));
+  return selector;
+}
+
+Value MemberCodec<NodeSelector>::write(const NodeSelector& select) {
+  Value value = Value::object();
+  const auto add = [&](const char* key, const std::vector<std::string>& words) {
+    if (!words.empty()) value.set(key, Array(words.begin(), words.end()));
+  };
+  add("nodes", select.nodes);
+  add("role", select.roles);
+  add("tags", select.tags);
+  add("service", select.services);
+  add("status", select.status);
+  add("labels", select.labels);
+  if (select.among) value.set("among", Array(select.among->begin(), select.among->end()));
+  return value;
+}
 
 Result<NodeSelector> read_selector(Value select) {
   NodeSelector selector;
@@ -213,13 +241,7 @@ Result<BroadcastOptions> BroadcastOptions::read(Value body) {
   if (options.first && options.quorum)
     return fail(Errc::invalid_params,
                 "the broadcast options first and quorum cannot be combined; use only one of them");
-  if (auto valid = options.select.check(); !valid)
-    return fail(Errc::invalid_params, "select." + valid.error().message());
-  // An empty selector matches every node, which is never what a computed list that came out empty means.
-  if (lists_nodes && options.select.empty())
-    return fail(Error(Errc::node_not_found, "nodes: the list is empty, so no node matches")
-                    .with("reason", "no_match")
-                    .with("hint", R"(name at least one node, or select all nodes with ["*"])"));
+  if (auto valid = check_targets(options.select, lists_nodes); !valid) return fail(std::move(valid.error()));
   return options;
 }
 

@@ -30,9 +30,20 @@ struct BroadcastOptions : FanOutRules {
   [[nodiscard]] static Result<BroadcastOptions> read(Value body);
 };
 
-/// Parses and checks the member `select`, with the errors of BroadcastOptions::read.
+/// Parses and checks the member `select` of a request that acts on machines, with the errors of BroadcastOptions::read.
+/// Null selects all.
+[[nodiscard]] Result<NodeSelector> read_targets(Value select);
+/// The same for a filter, which must be an object, and whose list of nodes may be empty.
 [[nodiscard]] Result<NodeSelector> read_selector(Value select);
 /// One of its members: a string or a list of strings.
 [[nodiscard]] Result<std::vector<std::string>> read_selector_values(std::string_view key, const Value& value);
+
+/// Reads by the rules of a request in every form. Writes lists, and omits the empty ones.
+template <>
+struct MemberCodec<NodeSelector> {
+  static Result<NodeSelector> read(const Value& given) { return read_targets(given); }
+  static Value write(const NodeSelector& select);
+  static constexpr const char* schema = "Selector";
+};
 
 }  // namespace p2p

@@ -67,16 +67,6 @@ void fan_out(Executor& loop, std::vector<std::string> nodes, const FanOutRules& 
       ->begin();
 }
 
-std::size_t Amount::resolve(std::size_t total, std::size_t minimum) const noexcept {
-  if (majority) return total / 2 + 1;
-  if (!percent) return std::max<std::size_t>(number, minimum);
-  return std::max((total * number + 99) / 100, minimum);
-}
-
-std::size_t Amount::limit(std::size_t total) const noexcept {
-  return percent ? total * number / 100 : resolve(total);
-}
-
 std::string_view outcome_of(const Error& error) {
   switch (error.code()) {
     case Errc::timeout: return "timeout";

@@ -23,27 +23,17 @@
 
 #include "base/executor.hpp"
 #include "base/result.hpp"
+#include "model/batch.hpp"
 
 namespace p2p {
 
-/// A number of nodes, a percentage of the chosen ones, or the majority.
-struct Amount {
-  std::uint32_t number = 0;
-  bool percent = false;
-  bool majority = false;
-  /// The number of nodes, rounded up and at least `minimum`.
-  [[nodiscard]] std::size_t resolve(std::size_t total, std::size_t minimum = 0) const noexcept;
-  /// As a limit that may not be exceeded: the number of nodes, rounded down.
-  [[nodiscard]] std::size_t limit(std::size_t total) const noexcept;
-};
-
 /// How many nodes run at once, and when to stop.
 struct FanOutRules {
-  Amount batch{64, false};
+  Batch batch{64, false};
   std::chrono::milliseconds batch_wait{0};
-  std::optional<Amount> max_failures{};
+  std::optional<Batch> max_failures{};
   std::optional<std::uint32_t> first{};  ///< stop after this number of successes
-  std::optional<Amount> quorum{};
+  std::optional<Batch> quorum{};
   std::chrono::milliseconds total_timeout{0};  ///< 0: no limit
   /// Nodes that are off at the start get their rows at once, and count neither for `batch` nor for `max_failures`.
   bool skip_off = false;

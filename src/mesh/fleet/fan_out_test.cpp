@@ -49,7 +49,7 @@ TEST_F(FanOutTest, every_node_gets_one_row_and_no_more_than_a_batch_runs) {
     std::minstd_rand random(seed);
     const auto below = [&](std::size_t limit) { return static_cast<std::uint32_t>(random() % limit); };
     FanOutRules rules{.batch = {1 + below(5)}};
-    if (below(2) == 0) rules.max_failures = Amount{below(3)};
+    if (below(2) == 0) rules.max_failures = Batch{below(3)};
     const std::size_t count = below(20);
     start(count, rules, [&](std::size_t) { return below(4) == 0; });
     std::size_t failures = 0;

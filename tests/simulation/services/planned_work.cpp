@@ -100,12 +100,12 @@ bool PlannedWork::follow(Machine& machine, OperatorDrain& drain) {
 // ---------------------------------------------------------------- jobs
 
 void PlannedWork::start_job() {
-  JobSpec spec{.work = RebootJob(),
-               .batch = std::array{Amount{1}, Amount{50, true}, Amount{50, true}, Amount{100, true}}.at(
-                   cluster_.draw(4)),
-               .max_failures = Amount{0},
-               .timeout = job_timeout,
-               .keeps_available = cluster_.draw(3) == 0};
+  JobSpec spec{
+      .work = RebootJob(),
+      .batch = std::array{Batch{1}, Batch{50, true}, Batch{50, true}, Batch{100, true}}.at(cluster_.draw(4)),
+      .max_failures = Batch{0},
+      .timeout = job_timeout,
+      .keeps_available = cluster_.draw(3) == 0};
   if (cluster_.draw(2) == 0)
     spec.work = UpgradeJob{.healthy_for = 0s, .timeout = job_timeout, .is_prepared = true};
   std::vector<std::string> ids;

@@ -22,12 +22,12 @@ bool is_plain(const Envelope& envelope) {
   return !envelope.jsonrpc && envelope.method && envelope.params && envelope.id && envelope.id->is_string();
 }
 
-class Batch;
+class JsonRpcBatch;
 
 /// One request of a batch. They run concurrently, and each is authorized on its own.
 class BatchEntry final : public RpcCall {
  public:
-  explicit BatchEntry(Batch& batch) : batch_(batch) {}
+  explicit BatchEntry(JsonRpcBatch& batch) : batch_(batch) {}
   void on_result(Result<Value> result) override;
   [[nodiscard]] std::string peer() const override;
   [[nodiscard]] std::string_view http_route() const noexcept override { return "/rpc"; }
@@ -40,13 +40,13 @@ class BatchEntry final : public RpcCall {
   std::string response;
 
  private:
-  Batch& batch_;
+  JsonRpcBatch& batch_;
 };
 
 /// All calls of one HTTP request. Deletes itself when the last one has ended.
-class Batch final : public HttpExchangeListener {
+class JsonRpcBatch final : public HttpExchangeListener {
  public:
-  Batch(ApiContext& api, const Request& request, HttpExchange& exchange, bool single)
+  JsonRpcBatch(ApiContext& api, const Request& request, HttpExchange& exchange, bool single)
       : api_(api),
         exchange_(exchange),
         route_(request.route),
@@ -91,7 +91,7 @@ class Batch final : public HttpExchangeListener {
   /// An exception must not leave it: the caller would go on with a destroyed object.
   void finish_one() noexcept {
     if (--pending_ > 0) return;
-    const std::unique_ptr<Batch> self(this);
+    const std::unique_ptr<JsonRpcBatch> self(this);
     try {
       respond();
     } catch (const std::bad_alloc&) {
@@ -240,7 +240,7 @@ void json_rpc(ApiContext& api, const Request& request, HttpExchange& exchange) {
     if (auto allowed = check_request_rate(api, request, requests.size()); !allowed)
       return respond_error(api, request, exchange, allowed.error());
   }
-  (new Batch(api, request, exchange, single))->run(std::move(requests));  // deletes itself
+  (new JsonRpcBatch(api, request, exchange, single))->run(std::move(requests));  // deletes itself
 }
 
 }  // namespace

@@ -177,7 +177,7 @@ class DocumentDecoder {
   Result<void> read_value(const DocumentField& field, const MemberType& type, const Value& given,
                           void* member, const MemberPath& path) {
     using enum MemberType::Kind;
-    if (type.kind == custom) return classified(type.read(given, member));
+    if (type.kind == custom) return classified(type.read(given, field.name, member));
     if (type.kind == document && given.is_object()) return read_object(*type.document, given, member, path);
     if (type.kind == optional) {
       type.clear(member);

@@ -143,7 +143,7 @@ template <class T>
 
 /// Specialise this for a member's type that has a JSON form of its own, such as "a number or a percentage":
 ///
-///   static Result<T> read(const Value& given);   // its error is passed on unchanged
+///   static Result<T> read(const Value& given);   // may also take the member's name; its error is passed on unchanged
 ///   static Value write(const T& object);
 ///   static constexpr const char* schema = ...;   // JSON text, or a name in openapi/schemas.json
 template <class T>

@@ -49,7 +49,7 @@ struct MemberType {
 
   const DocumentType* document = nullptr;
   // MemberCodec.
-  Result<void> (*read)(const Value& given, void* object) = nullptr;
+  Result<void> (*read)(const Value& given, std::string_view member, void* object) = nullptr;
   Value (*write)(const void* object) = nullptr;
   const char* schema = nullptr;
 };
@@ -119,10 +119,18 @@ constexpr MemberType container_member_type() {
 }
 
 template <class T>
+Result<T> read_custom_member(const Value& given, [[maybe_unused]] std::string_view member) {
+  if constexpr (requires { MemberCodec<T>::read(given, member); })
+    return MemberCodec<T>::read(given, member);
+  else
+    return MemberCodec<T>::read(given);
+}
+
+template <class T>
 constexpr MemberType custom_member_type() {
   return {.kind = MemberType::Kind::custom,
-          .read = [](const Value& given, void* object) -> Result<void> {
-            Result<T> read = MemberCodec<T>::read(given);
+          .read = [](const Value& given, std::string_view member, void* object) -> Result<void> {
+            Result<T> read = read_custom_member<T>(given, member);
             if (!read) return fail(std::move(read.error()));
             *static_cast<T*>(object) = *std::move(read);
             return {};

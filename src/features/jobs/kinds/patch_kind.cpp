@@ -46,8 +46,8 @@ class PatchKind final : public JobKind {
       patch = {.security = patch.security, .preview = true};
       spec.is_forced = spec.waits_for_jobs = spec.keeps_available = spec.ignores_services = false;
     } else {
-      spec.batch = spec.batch.value_or(Amount{.number = 10, .percent = true});
-      spec.max_failures = spec.max_failures.value_or(Amount{0});
+      spec.batch = spec.batch.value_or(Batch{.number = 10, .percent = true});
+      spec.max_failures = spec.max_failures.value_or(Batch{0});
     }
     spec.timeout = spec.timeout.value_or(std::chrono::hours(1));
     if (patch.reboot_timeout < std::chrono::seconds(1) || patch.reboot_timeout > std::chrono::days(1))

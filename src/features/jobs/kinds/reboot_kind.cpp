@@ -41,8 +41,8 @@ class RebootKind final : public JobKind {
 
   /// One machine at a time, and none after a failure.
   [[nodiscard]] Result<void> complete(JobSpec& spec) const override {
-    spec.batch = spec.batch.value_or(Amount{1});
-    spec.max_failures = spec.max_failures.value_or(Amount{0});
+    spec.batch = spec.batch.value_or(Batch{1});
+    spec.max_failures = spec.max_failures.value_or(Batch{0});
     spec.timeout = spec.timeout.value_or(default_timeout);
     if (spec.timeout->count() == 0) return invalid_job("timeout_ms: a reboot needs a time limit");
     if (spec.wait_offline) return invalid_job("wait_offline_ms: not valid with reboot");

@@ -254,8 +254,8 @@ class UpgradeKind final : public JobKind {
     const std::chrono::milliseconds wait = spec.wait_offline.value_or(std::chrono::days(30));
     spec.wait_offline = wait.count() == 0 ? std::nullopt : std::optional(wait);
     upgrade.keep = std::chrono::duration_cast<std::chrono::seconds>(wait) + std::chrono::days(1);
-    spec.batch = spec.batch.value_or(Amount{.number = 10, .percent = true});
-    spec.max_failures = spec.max_failures.value_or(Amount{0});
+    spec.batch = spec.batch.value_or(Batch{.number = 10, .percent = true});
+    spec.max_failures = spec.max_failures.value_or(Batch{0});
     spec.time_to_return = spec.time_to_return.value_or(2 * upgrade.timeout + time_to_restore);
     return {};
   }

@@ -233,7 +233,7 @@ Result<bool> can_run_unit_job(P2PClient& client, const Value& body) {
 Value batches_of_plan(const Value& plan) {
   if (plan["batches"].is_array()) return plan["batches"];
   JobRecord job;
-  job.spec.batch = Amount{plan["batch_size"].get<std::uint32_t>()};
+  job.spec.batch = Batch{plan["batch_size"].get<std::uint32_t>()};
   (void)read_job_texts(plan, "first", job.spec.first);
   for (const Value& row : plan["nodes"].as_array())
     if (row["status"] == Value("waiting") && row["offline"].is_null())
