@@ -77,6 +77,15 @@ class CoordinatorTable {
     if (auto kept = check_coordinators(); !kept && !is_urgent) return done(fail(kept.error()));
     table_.propose(edit, std::move(done));
   }
+  /// For the handlers of change_route: `done` gets `response` once the change is made, or else the error.
+  template <class Done, class Response>
+  void propose(const Edit& edit, Done done, Response response)
+    requires std::is_class_v<Response>
+  {
+    propose(edit, [done, response](const Result<Confirmations>& made) {
+      done(made ? Result<Response>(response) : fail(made.error()));
+    });
+  }
   [[nodiscard]] Result<void> check_coordinators() const {
     const ClusterViewPtr view = peers_.members();
     for (const std::string& id : leadership_.other_coordinators())

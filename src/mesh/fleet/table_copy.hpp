@@ -1,4 +1,5 @@
-// TableCopy: a replicated table with its Lineage. `Table` has the member `version` and the functions `serialise` and `parse`.
+// TableCopy: a replicated table with its Lineage. `Table` has the member `version`. It is a document (table_document.hpp), or has
+// the functions `serialise` and `parse`.
 // Copies can be merged if it also has `rows` (table_rows.hpp). For rules across entries it may have `reconcile`, which is called on
 // the result with each of the two copies. An edit names in its optional member `written` the entries that a user has set, so that they
 // count as changed even if their value is the same.
@@ -10,7 +11,7 @@
 #include <functional>
 #include <utility>
 
-#include "fleet/table_rows.hpp"
+#include "fleet/table_document.hpp"
 
 namespace p2p {
 
@@ -22,16 +23,25 @@ struct TableCopy {
   Lineage lineage{0};
 
   [[nodiscard]] static Result<TableCopy> parse(std::string_view text) {
-    Result<Table> parsed = Table::parse(text);
+    Result<Table> parsed = parse_table<Table>(text);
     if (!parsed) return fail(parsed.error());
     Result<Lineage> changes = lineage_of_table(text, parsed->version);
     if (!changes) return fail(changes.error());
     return TableCopy{*std::move(parsed), *std::move(changes)};
   }
-  [[nodiscard]] std::string text() const { return table_with_lineage(table.serialise(), lineage); }
-  [[nodiscard]] LineageEntries entries() const { return entries_of_table(table.serialise(), rows()); }
+  [[nodiscard]] std::string text() const { return table_with_lineage(serialise_table(table), lineage); }
+  [[nodiscard]] LineageEntries entries() const { return entries_of_table(serialise_table(table), rows()); }
   [[nodiscard]] bool includes(const TableCopy& other) const { return lineage.includes(other.lineage); }
 
+  /// After an edit: the rows that a user has set replace skipped ones, and no other row may take their names.
+  [[nodiscard]] Result<void> settle_skipped([[maybe_unused]] const TableCopy& before) {
+    if constexpr (requires { Table::document; }) {
+      if constexpr (requires { table.written; })
+        for (const std::string& name : table.written) remove_skipped(table, name);
+      return TableDocument::of<Table>().check_edit(&before.table, &table);
+    }
+    return {};
+  }
   /// Records the edit that has made this copy of `before`.
   void record(const Lineage::Change& change, const TableCopy& before) {
     LineageEntries old = before.entries();
@@ -50,7 +60,10 @@ struct TableCopy {
     const Table before = table;
     const LineageEntries own = entries(), others = other.entries();
     Lineage::Merged merged = lineage.merge(own, other.lineage, others, generation);
-    const Result<Table> whole = Table::parse(table_with_entries(before.serialise(), rows(), merged.entries));
+    Result<Table> whole =
+        parse_table<Table>(table_with_entries(serialise_table(before), rows(), merged.entries));
+    if constexpr (requires { table.unknown; })
+      if (whole) merge_unknown_members(whole->unknown, other.table.unknown);
     if (whole && fits({*whole, lineage}))
       table = *whole;
     else

@@ -227,6 +227,7 @@ class TableFile final : public TableStore {
     return [this, &edit, announced](Copy& next) -> Result<void> {
       const Copy before = next;
       if (auto edited = edit(next.table); !edited) return edited;
+      if (auto settled = next.settle_skipped(before); !settled) return settled;
       const std::uint64_t own = next.table.version;
       for (const std::uint64_t other : announced)
         if (other > next.table.version && other - own <= max_versions_ahead) next.table.version = other;

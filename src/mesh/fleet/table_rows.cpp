@@ -1,5 +1,6 @@
 #include "fleet/table_rows.hpp"
 
+#include "base/digest.hpp"
 #include "base/json.hpp"
 
 namespace p2p {
@@ -9,19 +10,38 @@ Value table_document(std::string_view text, std::size_t levels) {
   return json::parse(text, json::no_limits, levels).value_or(Value());
 }
 
+/// Empty without a function, and if the row is malformed.
+std::string text_of_row(TableRows::Text text, const Value& row) try {
+  return text == nullptr ? "" : text(row);
+} catch (const Error&) {
+  return "";
+}
+
+std::string digest_of_row(const Value& row) { return hex(as_text(sha256(json::dump(row)))).substr(0, 8); }
+
 }  // namespace
+
+std::string name_member(const Value& row) { return row["name"].as_string(); }
+
+std::string TableRows::name_of(const Value& row) const {
+  const std::string own = text_of_row(name, row);
+  return own.empty() ? "unnamed-" + digest_of_row(row) : own;
+}
 
 LineageEntries entries_of_table(std::string_view text, std::span<const TableRows> kinds) {
   const Value document = table_document(text, 2);
   LineageEntries entries;
   for (const TableRows& kind : kinds) {
     const auto add = [&](const std::string& name, const Value& row) {
-      entries[std::string(kind.noun) + ' ' + name] = {
-          row, kind.intent != nullptr ? kind.intent(row) : "",
-          kind.content != nullptr ? kind.content(row) : json::dump(row)};
+      std::string title = std::string(kind.noun) + ' ' + name;
+      // A later release may tell two rows apart by a member that this one does not know.
+      if (entries.contains(title)) title += ' ' + digest_of_row(row);
+      const std::string content = text_of_row(kind.content, row);
+      entries[title] = {row, text_of_row(kind.intent, row), content.empty() ? json::dump(row) : content};
     };
+    if (document[kind.member].is_null()) continue;
     if (kind.name != nullptr)
-      for (const Value& row : document[kind.member].as_array()) add(kind.name(row), row);
+      for (const Value& row : document[kind.member].as_array()) add(kind.name_of(row), row);
     else
       for (const auto& [name, row] : document[kind.member].as_object()) add(name, row);
   }

@@ -1,6 +1,6 @@
 // The entries in the JSON text of a replicated table, for its Lineage. A table declares them as
 //
-//   static std::vector<TableRows> rows() { return {{.member = "receivers", .noun = "receiver", .name = name_of_row}}; }
+//   static std::vector<TableRows> rows() { return {{.member = "receivers", .noun = "receiver", .name = &name_member}}; }
 //
 // The lineage is the table's member "lineage", which release 1.3.0 ignores, and drops when it writes the table.
 //
@@ -14,6 +14,7 @@
 namespace p2p {
 
 struct TableRows {
+  /// May throw Error for a malformed row.
   using Text = std::string (*)(const Value& row);
 
   std::string_view member;  ///< of the table: an array of rows, or an object of them by name
@@ -21,7 +22,13 @@ struct TableRows {
   Text name = nullptr;      ///< for an array
   /// As in LineageEntry. By default there is no intent, and every change counts.
   Text intent = nullptr, content = nullptr;
+
+  /// A row without a readable name is named after its content: "unnamed-1f0c9a2e".
+  [[nodiscard]] std::string name_of(const Value& row) const;
 };
+
+/// For TableRows::name: the row's member "name".
+[[nodiscard]] std::string name_member(const Value& row);
 
 // In all of these, `text` is a valid table.
 [[nodiscard]] LineageEntries entries_of_table(std::string_view text, std::span<const TableRows> kinds);
