@@ -7,6 +7,7 @@
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "fleet/table_rows.hpp"
+#include "model/documents/fields.hpp"
 
 namespace p2p {
 namespace {
@@ -17,15 +18,21 @@ std::string store_lineage_file(const std::string& name) { return "store-lineage/
 std::string store_key_noun(const std::string& name) { return "store " + name + " key"; }
 std::string store_hash(std::string_view text) { return hex(as_text(sha256(text))); }
 
-Value descent_of(const StoreCopy& copy) {
-  return {{"origin", copy.origin}, {"lineage", copy.lineage.text()}};
-}
+/// An entry of the lineage's file; with `text`, a message between coordinators. Each text gets a new one, so unknown
+/// members are ignored.
+struct StoreDescent {
+  std::string origin{}, lineage{}, text{};
+  static const DocumentType document;
+};
+constexpr std::array store_descent_fields{field<&StoreDescent::origin>("origin").required(),
+                                          field<&StoreDescent::lineage>("lineage").required(),
+                                          field<&StoreDescent::text>("text").not_stored()};
+constinit const DocumentType StoreDescent::document = document_type<StoreDescent>(store_descent_fields);
 
-bool take_descent(StoreCopy& copy, const Value& descent) {
-  if (!descent["origin"].is_string() || !descent["lineage"].is_string()) return false;
-  Result<Lineage> lineage = Lineage::parse(descent["lineage"].as_string());
+bool take_descent(StoreCopy& copy, const StoreDescent& descent) {
+  Result<Lineage> lineage = Lineage::parse(descent.lineage);
   if (!lineage) return false;
-  copy.origin = descent["origin"].as_string();
+  copy.origin = descent.origin;
   copy.lineage = *std::move(lineage);
   return true;
 }
@@ -54,12 +61,11 @@ void StoreCopy::mark_as_restored() {
   if (origin == hash && !lineage.is_recorded()) origin.insert(0, restored_origin);
 }
 
-Value StoreCopy::message() const { return descent_of(*this).set("text", text); }
+Value StoreCopy::message() const { return to_response(StoreDescent{origin, lineage.text(), text}); }
 
 Result<StoreCopy> StoreCopy::read_message(const Value& message) {
-  if (const Value& content = message["text"];
-      content.is_string() && content.as_string().size() <= max_store_bytes)
-    if (StoreCopy copy(content.as_string()); copy.keys && take_descent(copy, message)) return copy;
+  if (const auto sent = from_response<StoreDescent>(message); sent && sent->text.size() <= max_store_bytes)
+    if (StoreCopy copy(sent->text); copy.keys && take_descent(copy, *sent)) return copy;
   return fail(Errc::invalid_request, "store: the other coordinator's copy is malformed");
 }
 
@@ -113,7 +119,8 @@ StoreCopy read_store_copy(const StateDir& state, const std::string& name) {
   const Result<Secret> text = state.read(store_file(name));
   const bool is_usable = text && !text->reveal().empty() && text->reveal().size() <= max_store_bytes;
   StoreCopy copy(is_usable ? text->reveal() : truncated_store);
-  take_descent(copy, saved_descent(state, name, copy.hash));
+  if (const auto saved = from_response<StoreDescent>(saved_descent(state, name, copy.hash)))
+    take_descent(copy, *saved);
   return copy;
 }
 
@@ -124,7 +131,7 @@ Result<void> write_store_copy(const StateDir& state, const std::string& name, co
       const std::string hash = store_hash(old->reveal());
       descents.set(hash, saved_descent(state, name, hash));
     }
-    descents.set(copy.hash, descent_of(copy));
+    descents.set(copy.hash, to_stored(StoreDescent{copy.origin, copy.lineage.text()}));
     if (auto written = state.write(store_lineage_file(name), json::dump(descents)); !written) return written;
   } else {
     std::error_code ignored;  // it describes no other text

@@ -7,9 +7,33 @@
 
 #include "base/json.hpp"
 #include "base/utf8.hpp"
+#include "model/documents/fields.hpp"
 #include "model/method_path.hpp"
+#include "service_store/store_responses.hpp"
 
 namespace p2p {
+
+struct StoredEntry {
+  std::string version{};
+  Value value{};  ///< the service's own JSON
+};
+
+template <>
+struct MemberCodec<StoredEntry> {
+  static constexpr const char* schema = R"({"type": "array"})";
+  static Result<StoredEntry> read(const Value& pair) {
+    if (!pair.is_array() || pair.size() != 2 || !pair[0].is_string() || pair[0].as_string().empty())
+      return fail(Errc::parse_error, "expected a version and a value");
+    return StoredEntry{pair[0].as_string(), pair[1]};
+  }
+  static Value write(const StoredEntry& entry) {
+    Array pair(2);
+    pair[0] = entry.version;
+    pair[1] = entry.value;
+    return pair;
+  }
+};
+
 namespace {
 
 using StoreVerb = StoreRequest::Verb;
@@ -19,45 +43,40 @@ constexpr std::size_t max_store_key = 256, max_store_version = 64;
 constexpr json::Limits stored_value_limits{.depth = 32, .values = 90'000};
 constexpr json::Limits store_limits{.values = max_store_bytes};
 
-bool is_store_key(const Value& key, std::size_t least) {
-  if (!key.is_string()) return false;
-  const std::string& text = key.as_string();
-  const auto is_c1 = [](unsigned char first, unsigned char second) { return first == 0xc2 && second < 0xa0; };
-  return text.size() >= least && text.size() <= max_store_key && is_utf8(text) &&
-         std::ranges::none_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; }) &&
-         std::ranges::adjacent_find(text, is_c1) == text.end();
-}
+struct StoreContent {
+  int format = 1;
+  /// Not a RowMap: a service would take a skipped entry for absent, and overwrite it.
+  std::map<std::string, StoredEntry> entries{};
+  UnknownMembers unknown{};
+  static const DocumentType document;
+};
+constexpr std::array store_content_fields{field<&StoreContent::format>("format").required().range(1, 1),
+                                          field<&StoreContent::entries>("entries").required()};
+constinit const DocumentType StoreContent::document = document_type<StoreContent>(store_content_fields);
 
 class StoreEntries {
  public:
   static std::optional<StoreEntries> parse(std::string_view text) {
     const Result<Value> document = json::parse(text, store_limits, 3);
-    if (!document || (*document)["format"] != Value(1) || !(*document)["entries"].is_object()) return {};
     StoreEntries all;
-    for (const auto& [key, entry] : (*document)["entries"].as_object()) {
-      if (!entry.is_array() || entry.size() != 2 || !entry[0].is_string() || entry[0] == Value("")) return {};
-      all.bytes_ += line_of(key, all.entries_[key] = {entry[0].as_string(), json::dump(entry[1])}).size();
-    }
+    if (!document || !decode_document(StoreContent::document, DocumentForm::stored, *document, &all.content_))
+      return {};
     return all;
   }
 
-  [[nodiscard]] std::size_t size() const { return entries_.size(); }
-  [[nodiscard]] std::string text() const {
-    std::string text(empty_store.substr(0, empty_store.size() - 2));
-    for (const auto& [key, entry] : entries_) text += line_of(key, entry);
-    if (!entries_.empty()) text.pop_back();
-    return text + "}}";
-  }
+  [[nodiscard]] std::size_t size() const { return content_.entries.size(); }
+  [[nodiscard]] std::string text() const { return json::dump(to_stored(content_)); }
 
   Result<Value> apply(const StoreRequest& request, std::size_t other_bytes) {
-    if (request.verb == StoreVerb::keys || request.verb == StoreVerb::list) return rows(request);
+    if (request.verb == StoreVerb::keys) return keys(request.key);
+    if (request.verb == StoreVerb::list) return rows(request);
     if (request.key.empty())
       return request.is_write() ? Value(std::exchange(*this, {}).size()) : rows(request);
-    const auto found = entries_.find(request.key);
-    const bool exists = found != entries_.end();
+    const auto found = content_.entries.find(request.key);
+    const bool exists = found != content_.entries.end();
     const std::string version = exists ? found->second.version : "";
     if (request.verb == StoreVerb::get)
-      return Value{{"value", exists ? value_of(found->second) : Value()}, {"version", version}};
+      return Value{{"value", exists ? found->second.value : Value()}, {"version", version}};
     if (!exists && (request.verb == StoreVerb::show || request.verb == StoreVerb::erase))
       return fail(Errc::not_found, fmt::format("the store of {} has no key {}", request.store, request.key));
     if (request.verb == StoreVerb::show) return rows(request);
@@ -66,29 +85,27 @@ class StoreEntries {
                                               !exists                    ? "does not exist"
                                               : request.version->empty() ? "exists already"
                                                                          : "has changed"));
-    const std::size_t rest = bytes_ - (exists ? line_of(request.key, found->second).size() : 0);
+    if (bytes_ == 0) bytes_ = text().size() - (size() == 0 ? 1 : 0);
+    const std::size_t rest = bytes_ - (exists ? bytes_of(request.key, found->second) : 0);
     if (request.verb == StoreVerb::put) return put(request, rest, other_bytes);
-    entries_.erase(request.key);
+    content_.entries.erase(request.key);
     bytes_ = rest;
     return request.verb == StoreVerb::erase ? Value(1) : Value();
   }
 
  private:
-  struct Entry {
-    std::string version, value;
-  };
-
-  static std::string line_of(const std::string& key, const Entry& entry) {
-    return fmt::format("{}:[{},{}],", json::dump(key), json::dump(entry.version), entry.value);
+  static std::size_t bytes_of(const std::string& key, const StoredEntry& entry) {
+    return json::dump(key).size() + json::dump(entry.version).size() + json::dump(entry.value).size() +
+           std::string_view(":[,],").size();
   }
-  static Value value_of(const Entry& entry) {
-    Result<Value> value = json::parse(entry.value, json::no_limits, json::no_levels);
-    return value ? *std::move(value) : Value::from_json(entry.value);
+  static Value value_of(const std::string& text) {
+    Result<Value> value = json::parse(text, json::no_limits, json::no_levels);
+    return value ? *std::move(value) : Value::from_json(text);
   }
 
   Result<Value> put(const StoreRequest& request, std::size_t rest, std::size_t other_bytes) {
-    Entry entry{request.new_version, request.value};
-    const std::size_t bytes = rest + line_of(request.key, entry).size();
+    StoredEntry entry{request.new_version, value_of(request.value)};
+    const std::size_t bytes = rest + bytes_of(request.key, entry);
     if (bytes > max_store_bytes)
       return fail(
           Errc::invalid_params,
@@ -99,31 +116,44 @@ class StoreEntries {
       return fail(Errc::invalid_params,
                   "the stores of all services would exceed their limit of 16 MiB; find unused ones with "
                   "`p2p_admin store ls`");
-    entries_[request.key] = std::move(entry);
+    content_.entries[request.key] = std::move(entry);
     bytes_ = bytes;
     return request.new_version;
   }
 
-  [[nodiscard]] Value rows(const StoreRequest& request) const {
+  [[nodiscard]] Value keys(const std::string& prefix) const {
     Array all;
-    for (auto at = entries_.lower_bound(request.key);
-         at != entries_.end() && at->first.starts_with(request.key); ++at) {
-      const auto& [key, entry] = *at;
-      all.push_back(request.verb == StoreVerb::keys
-                        ? Value(key)
-                        : Value{{"key", key}, {"version", entry.version}, {"bytes", entry.value.size()}});
-      if (request.verb != StoreVerb::show) continue;
-      all.back().set("value", value_of(entry));
-      if (!request.key.empty()) break;
-    }
+    for (auto at = content_.entries.lower_bound(prefix);
+         at != content_.entries.end() && at->first.starts_with(prefix); ++at)
+      all.emplace_back(at->first);
     return all;
   }
 
-  std::map<std::string, Entry> entries_;
-  std::size_t bytes_ = empty_store.size() - 1;  // the last entry has no comma
+  [[nodiscard]] Value rows(const StoreRequest& request) const {
+    StoreKeyList list{request.store};
+    for (const auto& [key, entry] : content_.entries) {
+      if (!key.starts_with(request.key)) continue;
+      list.entries.push_back({key, entry.version, json::dump(entry.value).size()});
+      if (request.verb != StoreVerb::show) continue;
+      list.entries.back().value.emplace(entry.value);
+      if (!request.key.empty()) break;
+    }
+    return to_response(list);
+  }
+
+  StoreContent content_;
+  /// Of the text, from the first write on. One less without entries, because the last entry has no comma.
+  std::size_t bytes_ = 0;
 };
 
 }  // namespace
+
+bool is_store_key(std::string_view text) {
+  const auto is_c1 = [](unsigned char first, unsigned char second) { return first == 0xc2 && second < 0xa0; };
+  return !text.empty() && text.size() <= max_store_key && is_utf8(text) &&
+         std::ranges::none_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; }) &&
+         std::ranges::adjacent_find(text, is_c1) == text.end();
+}
 
 Result<StoreRequest> StoreRequest::read(std::string_view method, const Value& params) {
   const auto* const known = std::ranges::find(methods, method);
@@ -141,7 +171,7 @@ Result<StoreRequest> StoreRequest::read(std::string_view method, const Value& pa
         (given != "value" || request.verb != Verb::put))
       return invalid("unknown parameter " + given.substr(0, 64));
   const Value key = is_listing && params[name].is_null() ? Value("") : params[name];
-  if (!is_store_key(key, is_listing ? 0 : 1))
+  if (!key.is_string() || !(key.as_string().empty() ? is_listing : is_store_key(key.as_string())))
     return invalid(name + " must be a string of 1 to 256 bytes without control characters");
   request.key = key.as_string();
   if (const Value& expected = params["version"]; !expected.is_null()) {

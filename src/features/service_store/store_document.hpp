@@ -20,8 +20,11 @@ inline constexpr std::size_t max_store_bytes = std::size_t{256} << 10,
                              max_bytes_of_stores = std::size_t{16} << 20;
 inline constexpr std::string_view empty_store = R"({"format":1,"entries":{}})";
 
+[[nodiscard]] bool is_store_key(std::string_view text);
+
 struct StoreRequest {
-  /// The last three are for administrators; without a key, `show` and `erase` concern all entries.
+  /// The last three are for administrators; without a key, `show` and `erase` concern all entries. `list` and `show`
+  /// give a StoreKeyList, and `erase` the number of keys.
   enum class Verb { get, put, remove, keys, list, show, erase };
   /// The methods of `_node`, in the order of Verb.
   static constexpr std::string_view methods[] = {"store_get", "store_put", "store_delete", "store_keys"};

@@ -94,8 +94,24 @@ TEST(StoreDocument, the_limits_are_exact_and_a_full_store_can_shrink) {
   EXPECT_TRUE(applied(full, put_of("a", 5), max_bytes_of_stores).text);
 }
 
+TEST(StoreDocument, unknown_members_are_kept_and_count_against_the_limit) {
+  const std::string later = R"({"format":1,"ttl":{"a":5},"entries":{}})";
+  const std::string written = applied(later, put_of("a", 0)).text.value();
+  EXPECT_EQ(written, R"({"format":1,"ttl":{"a":5},"entries":{"a":["v",""]}})");
+  EXPECT_TRUE(applied(later, put_of("a", max_store_bytes - written.size())).text);
+  EXPECT_FALSE(applied(later, put_of("a", max_store_bytes - written.size() + 1)).text);
+}
+
+TEST(StoreDocument, a_stored_null_is_shown_but_a_list_of_keys_has_no_values) {
+  const std::string text = R"({"format":1,"entries":{"a":["v",null]}})";
+  EXPECT_EQ(applied(text, {.verb = Verb::show, .store = "s"}).results[0].value().to_json(),
+            R"({"service":"s","entries":[{"key":"a","version":"v","bytes":4,"value":null}]})");
+  EXPECT_EQ(applied(text, {.verb = Verb::list}).results[0].value()["entries"][0].find("value"), nullptr);
+}
+
 TEST(StoreDocument, a_damaged_store_refuses_all_but_emptying) {
   for (const char* text : {"", "{}", "null", R"({"format":1,"entries":{)", R"({"format":2,"entries":{}})",
+                           R"({"format":1,"min_level":999,"entries":{}})",
                            R"({"format":1,"entries":{"a":1}})", R"({"format":1,"entries":{"a":["",1]}})"}) {
     EXPECT_FALSE(applied(text, {.key = "a"}).results[0]) << text;
     EXPECT_FALSE(applied(text, put_of("a", 1)).text) << text;

@@ -1,6 +1,7 @@
 // The routes of /stores, for administrators. The audit log gets keys, but no values.
 #include "model/method_path.hpp"
-#include "service_layer/audit_start.hpp"
+#include "service_layer/change_route.hpp"
+#include "service_store/store_responses.hpp"
 #include "service_store/store_writer.hpp"
 
 namespace p2p {
@@ -12,28 +13,49 @@ void list_stores(StoreWriter& writer, ApiContext& api, const Request& request, H
   if (parse_query(api, request, exchange)) writer.list(responder(api, request, exchange));
 }
 
+Result<void> check_store_and_key(const Request& request, const Query& query) {
+  if (!is_service_name(request.path_params[0]))
+    return fail(Errc::invalid_params, "store: not a valid name of a service");
+  if (query.has("key") && !is_store_key(query.get("key")))
+    return fail(Errc::invalid_params, "key: expected 1 to 256 bytes without control characters");
+  return {};
+}
+
+std::string audited_store_key(const Request& request, const Query& query) {
+  const std::string store(request.path_params[0]);
+  return query.has("key") ? store + ' ' + std::string(query.get("key")) : store;
+}
+
 template <StoreRequest::Verb verb>
 void ask_store(StoreWriter& writer, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
+  if (auto valid = check_store_and_key(request, *query); !valid)
+    return respond_error(api, request, exchange, valid.error());
   const bool is_listing = verb == StoreRequest::Verb::list;
   const StoreRequest asked{.verb = verb,
                            .store = std::string(request.path_params[0]),
                            .key = std::string(query->get(is_listing ? "prefix" : "key"))};
-  if (!is_service_name(asked.store))
-    return respond_error(api, request, exchange,
-                         Error(Errc::invalid_params, "store: not a valid name of a service"));
-  if (query->has("key") && !StoreRequest::read("store_get", Value{{"key", asked.key}}))
-    return respond_error(
-        api, request, exchange,
-        Error(Errc::invalid_params, "key: expected 1 to 256 bytes without control characters"));
-  const char* const action = asked.is_write() ? "store.remove" : "store.read";
-  const std::string object = asked.key.empty() ? asked.store : asked.store + ' ' + asked.key;
-  if (asked.is_write() && !is_start_recorded(api, request, exchange, action, object)) return;
-  writer.submit(asked, [&api, asked, event = make_audit_event(request, action, object),
-                        respond = responder(api, request, exchange)](Result<Value> result) mutable {
-    if (result) result = Value{{"service", asked.store}, {asked.is_write() ? "removed" : "entries", *result}};
-    is_listing ? respond(result) : api.node.audit().record_outcome(event, std::move(result), respond);
+  if (is_listing) return writer.submit(asked, responder(api, request, exchange));
+  writer.submit(asked,
+                [&api, event = make_audit_event(request, "store.read", audited_store_key(request, *query)),
+                 respond = responder(api, request, exchange)](Result<Value> result) {
+                  api.node.audit().record_outcome(event, std::move(result), respond);
+                });
+}
+
+Result<void> prepare_store_removal(NoBody&, ChangeCall& call) {
+  call.event.object = audited_store_key(call.request, call.query);
+  return check_store_and_key(call.request, call.query);
+}
+
+void remove_store_keys(StoreWriter& writer, const RouteChange<NoBody, StoreRemoval>& change) {
+  const StoreRequest asked{.verb = StoreRequest::Verb::erase,
+                           .store = change.name(),
+                           .key = std::string(change.call().query.get("key"))};
+  writer.submit(asked, [change](const Result<Value>& count) {
+    if (!count) return change.done(fail(count.error()));
+    change.done(StoreRemoval{change.name(), count->as_int()});
   });
 }
 
@@ -44,21 +66,21 @@ std::vector<Route> store_routes(StoreWriter& writer) {
   // clang-format off
   return {
       {.verb = "GET", .pattern = "/stores", .handler = bound(&list_stores, writer), .policy = manage_stores, .needs_writer = true,
-       .doc = {.id = "listStores", .tag = "Administration", .summary = "List the stores of services", .response = "Stores"}},
+       .doc = {.id = "listStores", .tag = "Administration", .summary = "List the stores of services", .response_type = &StoreList::document}},
       {.verb = "GET", .pattern = "/stores/{store_name}", .handler = bound(&ask_store<list>, writer), .policy = manage_stores,
        .query = {"prefix"}, .needs_writer = true,
        .doc = {.id = "listStoreKeys", .tag = "Administration", .summary = "List the keys of a service's store",
-               .parameters = {{"prefix", "store_prefix"}}, .response = "StoreEntries", .errors = {Errc::invalid_params, Errc::not_found}}},
+               .parameters = {{"prefix", "store_prefix"}}, .response_type = &StoreKeyList::document, .errors = {Errc::invalid_params, Errc::not_found}}},
       {.verb = "GET", .pattern = "/stores/{store_name}/values", .handler = bound(&ask_store<show>, writer), .policy = manage_stores,
        .query = {"key"}, .needs_writer = true,
        .doc = {.id = "getStoreValues", .tag = "Administration", .summary = "Read a key of a service's store, or all keys",
-               .parameters = {{"key", "store_key"}}, .response = "StoreEntries",
+               .parameters = {{"key", "store_key"}}, .response_type = &StoreKeyList::document,
                .errors = {Errc::invalid_params, Errc::not_found, Errc::audit_unavailable}}},
-      {.verb = "DELETE", .pattern = "/stores/{store_name}", .handler = bound(&ask_store<erase>, writer), .policy = manage_stores,
-       .query = {"key"}, .needs_writer = true,
-       .doc = {.id = "removeStoreKeys", .tag = "Administration", .summary = "Remove a key of a service's store, or all keys",
-               .parameters = {{"key", "store_key"}}, .response = "StoreRemoval",
-               .errors = {Errc::invalid_params, Errc::not_found, Errc::audit_unavailable}}},
+      change_route<NoBody, StoreRemoval>(
+          {.verb = "DELETE", .pattern = "/stores/{store_name}", .policy = manage_stores, .query = {"key"}, .needs_writer = true,
+           .doc = {.id = "removeStoreKeys", .tag = "Administration", .summary = "Remove a key of a service's store, or all keys",
+                   .parameters = {{"key", "store_key"}}, .errors = {Errc::invalid_params, Errc::not_found}}},
+          "store.remove", std::bind_front(&remove_store_keys, std::ref(writer)), &prepare_store_removal),
   };
   // clang-format on
 }

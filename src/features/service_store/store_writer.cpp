@@ -5,6 +5,7 @@
 #include "base/pool_job.hpp"
 #include "feature/placements.hpp"
 #include "framework/service_registry.hpp"
+#include "service_store/store_responses.hpp"
 
 namespace p2p {
 namespace {
@@ -15,14 +16,10 @@ constexpr const char* slow_store = "the writer's disk or etcd does not respond i
 
 Result<Value> store_rows(const Result<StoreFiles::Copies>& copies) {
   if (!copies) return fail(copies.error());
-  Array rows;
+  StoreList list;
   for (const auto& [name, copy] : *copies)
-    if (copy.keys != 0U)
-      rows.push_back(Value{{"service", name},
-                           {"keys", copy.keys ? Value(*copy.keys) : Value()},
-                           {"bytes", copy.text.size()},
-                           {"status", copy.keys ? "ok" : "damaged"}});
-  return Value{{"stores", std::move(rows)}};
+    if (copy.keys != 0U) list.stores.push_back({name, copy.keys, copy.text.size()});
+  return to_response(list);
 }
 
 bool is_known_service(NodeContext& node, const std::string& folder) {
@@ -184,7 +181,7 @@ void StoreWriter::end_round(StoreRound round, const Result<void>& committed) {
     if (!ended[i].done) continue;  // see `tick`
     if (const StoreRequest& asked = ended[i].request;
         committed && asked.node.empty() && asked.key.empty() && round.results[i] &&
-        *round.results[i] == Value::array() && !is_known_service(node_, asked.store))
+        *round.results[i] == to_response(StoreKeyList{asked.store}) && !is_known_service(node_, asked.store))
       round.results[i] = fail(Errc::not_found, "there is no store named " + asked.store,
                               Value{{"hint", "list the stores with: p2p_admin store ls"}});
     const bool has_written = ended[i].request.is_write() && (round.results.empty() || round.results[i]);

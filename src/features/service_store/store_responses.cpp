@@ -1,0 +1,32 @@
+#include "service_store/store_responses.hpp"
+
+#include "model/documents/fields.hpp"
+
+namespace p2p {
+
+constexpr std::array store_summary_fields{
+    field<&StoreSummary::service>("service"), field<&StoreSummary::keys>("keys"),
+    field<&StoreSummary::bytes>("bytes"), computed<&StoreSummary::status>("status").one_of("ok|damaged")};
+constinit const DocumentType StoreSummary::document = document_type<StoreSummary>(store_summary_fields);
+
+constexpr std::array store_list_fields{field<&StoreList::stores>("stores")};
+constinit const DocumentType StoreList::document =
+    document_type<StoreList>(store_list_fields, {.response_name = "Stores"});
+
+constexpr std::array store_key_fields{
+    field<&StoreKeyRow::key>("key"), field<&StoreKeyRow::version>("version"),
+    field<&StoreKeyRow::bytes>("bytes"),
+    field<&StoreKeyRow::value>("value", "Any JSON; not in lists of keys").omit_empty()};
+constinit const DocumentType StoreKeyRow::document = document_type<StoreKeyRow>(store_key_fields);
+
+constexpr std::array store_key_list_fields{field<&StoreKeyList::service>("service"),
+                                           field<&StoreKeyList::entries>("entries")};
+constinit const DocumentType StoreKeyList::document =
+    document_type<StoreKeyList>(store_key_list_fields, {.response_name = "StoreEntries"});
+
+constexpr std::array store_removal_fields{field<&StoreRemoval::service>("service"),
+                                          field<&StoreRemoval::removed>("removed", "How many keys")};
+constinit const DocumentType StoreRemoval::document =
+    document_type<StoreRemoval>(store_removal_fields, {.response_name = "StoreRemoval"});
+
+}  // namespace p2p
