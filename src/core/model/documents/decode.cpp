@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <p2p/detail/nearest.hpp>
 
 #include "base/calendar_time.hpp"
 #include "base/units.hpp"
@@ -135,9 +136,14 @@ class DocumentDecoder {
         type.unknown(object).push_back({position, key, value});
       } else if (!rules_.ignores_unknown) {
         const std::string names = known.empty() ? "no members" : fmt::to_string(fmt::join(known, ", "));
-        return fail(Error(rules_.unknown_member,
-                          fmt::format(fmt::runtime(rules_.unknown_text), member.text(), names),
-                          {{"reason", "unknown_member"}, {"member", member.text()}}));
+        Error error(rules_.unknown_member,
+                    fmt::format(fmt::runtime(rules_.unknown_text), member.text(), names),
+                    {{"reason", "unknown_member"}, {"member", member.text()}});
+        if (rules_.hints_at_members) {
+          const std::string close = nearest(key, known);
+          error.with("hint", close.empty() ? "expected " + names : "did you mean " + close + "?");
+        }
+        return fail(std::move(error));
       } else if (ignored_ != nullptr) {
         ignored_->push_back(member.text());
       }

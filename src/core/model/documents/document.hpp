@@ -73,10 +73,12 @@ struct RequestRules {
   const char* unknown_text = "unknown member {0}; expected {1}";
   bool ignores_unknown = false;
   bool null_is_absent = false;
+  bool hints_at_members = false;  ///< the detail `hint` names the nearest known member, or else all
 };
 
 struct DocumentInfo {
-  /// The names of its schemas in OpenAPI. Without a name, the schema is written wherever it is used.
+  /// The names of its schemas in OpenAPI. Without a name, the schema is written wherever it is used. With equal names, one
+  /// schema describes both forms, and the members that only responses have are `readOnly`.
   const char* response_name = "";
   const char* request_name = "";
   const char* description = "";

@@ -152,6 +152,25 @@ TEST(Document, stored_rows_are_written_back_byte_for_byte) {
   EXPECT_GT(skipped, 50U);
 }
 
+TEST(Document, one_schema_can_describe_requests_and_responses) {
+  DocumentType shared = SampleRow::document;
+  shared.request_name = shared.response_name;
+  Value named;
+  (void)document_schema(shared, DocumentForm::response, named);
+  EXPECT_EQ(named["Row"]["required"], Value::array({"name"}));
+  EXPECT_EQ(named["Row"]["properties"]["letters"]["readOnly"], Value(true));
+  EXPECT_EQ(named["Row"]["properties"]["password"]["writeOnly"], Value(true));
+  EXPECT_EQ(named["Row"].find("additionalProperties"), nullptr);
+}
+
+TEST(Document, a_refusal_can_hint_at_the_nearest_member) {
+  DocumentType hinting = SampleRow::document;
+  hinting.rules.hints_at_members = true;
+  SampleRow row;
+  EXPECT_EQ(decode_document(hinting, DocumentForm::request, {{"pasword", ""}}, &row).error().detail()["hint"],
+            Value("did you mean password?"));
+}
+
 TEST(Document, the_schemas_follow_from_the_same_table) {
   Value named;
   EXPECT_EQ(

@@ -20,14 +20,18 @@ Value schema_or_null(Value schema) {
 
 class SchemaWriter {
  public:
-  SchemaWriter(DocumentForm form, Value& named) : form_(form), named_(named) {}
+  /// `is_shared`: the schema of a request also describes responses.
+  SchemaWriter(DocumentForm form, Value& named, bool is_shared = false)
+      : form_(form), named_(named), is_shared_(is_shared) {}
 
   Value of_document(const DocumentType& type) {
     const std::string_view name = is_request() ? type.request_name : type.response_name;
     if (name.empty()) return of_object(type);
     if (named_.find(name) == nullptr) {
       named_.set(name, {});  // a document may contain itself
-      named_.set(name, of_object(type));
+      const bool is_shared = std::string_view(type.request_name) == type.response_name;
+      named_.set(name,
+                 SchemaWriter(is_shared ? DocumentForm::request : form_, named_, is_shared).of_object(type));
     }
     return given_schema(name);
   }
@@ -43,13 +47,16 @@ class SchemaWriter {
     if (!required.empty()) schema.set("required", std::move(required));
     schema.set("properties", std::move(properties));
     // A later release may add members to a response.
-    if (is_request() && !type.rules.ignores_unknown) schema.set("additionalProperties", false);
+    if (is_request() && !is_shared_ && !type.rules.ignores_unknown) schema.set("additionalProperties", false);
     return schema;
   }
 
   void add_fields(const DocumentType& type, Value& properties, Array& required) {
     for (const DocumentField& field : fields_of(type)) {
-      if (!field.is_in(form_)) continue;
+      if (!field.is_in(form_)) {
+        if (is_shared_) add_read_only(field, properties);
+        continue;
+      }
       const bool is_always_written = !field.omits_empty && field.is_written == nullptr;
       if (field.is_embedded()) {
         Array not_required;
@@ -58,6 +65,16 @@ class SchemaWriter {
       }
       properties.set(field.name, of_field(field));
       if (is_request() ? field.is_required_in(form_) : is_always_written) required.emplace_back(field.name);
+    }
+  }
+
+  void add_read_only(const DocumentField& field, Value& properties) {
+    if (!field.is_in(DocumentForm::response)) return;
+    if (field.is_embedded()) {
+      for (const DocumentField& inner : fields_of(*field.type->document)) add_read_only(inner, properties);
+    } else if (properties.find(field.name) == nullptr) {
+      properties.set(field.name,
+                     SchemaWriter(DocumentForm::response, named_).of_field(field).set("readOnly", true));
     }
   }
 
@@ -119,6 +136,7 @@ class SchemaWriter {
 
   const DocumentForm form_;
   Value& named_;
+  const bool is_shared_;
 };
 
 }  // namespace
