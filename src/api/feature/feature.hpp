@@ -1,10 +1,13 @@
 // Feature: a part of the node with a folder of its own, such as jobs or deployments. It has one entry point,
 //
-//   Result<std::unique_ptr<Feature>> install_jobs(NodeContext& node);
+//   Installed install_history(NodeContext& node);
 //
 // which creates its objects and registers its routes (`node.add_routes`) and its handlers for other nodes
 // (`node.peers.handle`). Gossip and the event loop do not run yet. The node then calls the functions below; a feature
 // overrides those that it needs.
+//
+// A feature that needs others takes a context of its own, which adds their interfaces (provided.hpp). One that implements
+// an interface returns `Providing`. src/floorplan.json lists both.
 //
 // Threads:  the main loop.
 // Lifetime: features are destroyed after the services and the HTTP API, and must not use the context then.
@@ -31,34 +34,19 @@ namespace p2p {
 class BaseService;
 class ChannelHost;
 class HealthChecker;
-class JobSubmitter;
 class LiveConfig;
-class NodeMethods;
-class Placements;
 class ServiceActions;
 class ServiceRegistry;
 class ServicesFolder;
-struct RuleMachine;
 
-struct ResolvedVar {
-  std::string name, value;
-  bool is_secret = false;
-};
-
-/// Work that has failed, for the receivers of notifications.
-struct FailedWork {
-  std::string id;    ///< the same id is announced once, also if another coordinator repeats it
-  std::string text;  ///< one line for people, without output or secrets
-  Value details{};   ///< an object for programs
-};
-
-/// What the node gives its features.
+/// What the node gives every feature.
 struct NodeContext {
   Executor& loop;
   const Clock& clock;
   Random& random;
   Log& log;
   const Config& config;  ///< the current one; some settings change while the node runs
+  LiveConfig& live_config;
   const NodeFacts& facts;
   const StateDir& state;
   const std::string home;  ///< this node's folder in the state directory
@@ -75,43 +63,7 @@ struct NodeContext {
   ApiSettings& api;             ///< may be changed only during the installation
   const bool& is_stopping;
   std::function<Endpoint()> advertised;  ///< where other nodes reach this one
-  std::function<void(bool)> set_drained;
   std::function<const FollowedStreams&()> streams;
-
-  // Both include the inventory, which the feature `access` keeps; it sets them.
-  std::function<void(std::string id, std::move_only_function<void(Result<void>)> done)> forget_machine{};
-  /// A machine that has joined, but is not listed because it has not come online.
-  std::function<std::optional<ClusterMember>(const std::string& id)> unlisted_machine{};
-  /// The ids of the hubs.
-  std::function<std::vector<std::string>()> hubs{};
-  /// InventorySync::refresh; null in local mode.
-  std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
-  /// Why this machine needs a reboot, checked at the time of the call; empty if it needs none.
-  std::function<std::string()> reboot_reason{};
-  /// Why the machine may run an outdated kernel even so; usually empty.
-  std::function<std::string()> kernel_warning{};
-  /// Collects and reports this machine's facts. `done` always runs, in bounded time.
-  std::function<void(Job done)> refresh_facts{};
-  /// Starts jobs (job_spec.hpp). It is set for the features that are installed after `jobs`.
-  JobSubmitter* jobs = nullptr;
-  LiveConfig* live_config = nullptr;
-  /// What the services of this node can call as `_node`.
-  NodeMethods* node_methods = nullptr;
-  /// Set by `deploy`.
-  Placements* placements = nullptr;
-
-  // The feature `vars` sets these.
-  /// The value for a job on this machine. Errors name the variable. A worker has no values.
-  std::function<Result<ResolvedVar>(const std::string& machine, const std::string& name)> resolve_var{};
-  /// The secrets that select a machine, with their selectors. Without an id: one that joins under a name of its choice.
-  std::function<std::vector<std::string>(const RuleMachine&)> secrets_of{};
-  /// How many of the variables that are set for a service have no value on a machine.
-  std::function<std::size_t(const std::string& machine, const std::string& service)> count_missing_vars{};
-  /// A coordinator has told this machine that it was removed from the cluster.
-  std::function<void()> on_removal = [] {};
-
-  /// Set by `notify`. It returns when the event is on disk, or when nobody wants it. After an error, call it again later.
-  std::function<Result<void>(const FailedWork&)> report_failure{};
 
   void add_routes(const std::vector<Route>& routes) const {
     api.routes.insert(api.routes.end(), routes.begin(), routes.end());
@@ -161,5 +113,12 @@ class Feature {
 }
 
 using Installed = Result<std::unique_ptr<Feature>>;
+
+/// An installed feature, and its part that other features may call.
+template <class Interface>
+struct Providing {
+  Interface& provided;
+  std::unique_ptr<Feature> feature;
+};
 
 }  // namespace p2p

@@ -122,9 +122,6 @@ class JobSubmitter {
   /// coordinators have a majority, also those that the others restart.
   [[nodiscard]] virtual std::vector<std::string> machines_in_maintenance() = 0;
 
-  /// Set by `notify`: the receivers that deliver through a runbook.
-  std::function<std::vector<std::string>(const std::string& runbook)> receivers_of{};
-
  protected:
   ~JobSubmitter() = default;
 };

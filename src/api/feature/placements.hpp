@@ -67,7 +67,9 @@ class Placements {
     std::string refusal{};  ///< why the drain was given up; the node accepts calls
     std::vector<std::string> warnings{};
   };
-  /// Drains this node as soon as none of its copies is needed. NodeContext::set_drained(false) cancels that.
+  /// Refuses or accepts calls at once.
+  virtual void set_drained(bool /*is_drained*/) {}
+  /// Drains this node as soon as none of its copies is needed. `set_drained(false)` cancels that.
   virtual void drain_after_moves(const DrainOptions& /*options*/) {}
   [[nodiscard]] virtual std::vector<Move> moves() const { return {}; }
   [[nodiscard]] virtual DrainStatus drain_status() const { return {}; }

@@ -74,17 +74,22 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
  public:
   using Proceed = std::move_only_function<void(const ServiceImpact&, NodeDone)>;
 
-  Assessment(const NodeContext& node, ImpactQuestion question, NodeDone done, Proceed proceed)
-      : node_(node), question_(std::move(question)), done_(std::move(done)), proceed_(std::move(proceed)) {}
+  Assessment(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
+             Proceed proceed)
+      : node_(node),
+        placements_(placements),
+        question_(std::move(question)),
+        done_(std::move(done)),
+        proceed_(std::move(proceed)) {}
 
   void begin() {
-    Availability placed = with_all_copies_ready(node_.placements->availability(began_));
+    Availability placed = with_all_copies_ready(placements_.availability(began_));
     if (!may_stop_copies(placed, question_.change)) {
       known_ = std::move(placed);
       return conclude();
     }
     if (is_hurried()) after(longest_urgent_survey, &Assessment::conclude_early);
-    node_.placements->survey([self = shared_from_this()](const Availability& now) { self->on_survey(now); });
+    placements_.survey([self = shared_from_this()](const Availability& now) { self->on_survey(now); });
   }
 
  private:
@@ -130,7 +135,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
 
   void claim() {
     if (!done_) return;
-    node_.placements->reserve(reservation(false), [self = shared_from_this()](const Clearances& all) {
+    placements_.reserve(reservation(false), [self = shared_from_this()](const Clearances& all) {
       self->clearance_ = std::ranges::max(std::views::values(all), {}, &Clearance::verdict);
       if (self->clearance_.verdict != Clearance::Verdict::pending) return self->conclude();
       self->after(claim_pause, &Assessment::claim);
@@ -140,14 +145,14 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   void repeat_claims() {
     if (changing_.expired()) return;
     if (const ReservationRequest request = reservation(true); !request.claims.empty())
-      node_.placements->reserve(request, [self = shared_from_this()](const Clearances&) {
+      placements_.reserve(request, [self = shared_from_this()](const Clearances&) {
         self->after(claim_pause, &Assessment::repeat_claims);
       });
   }
 
   void conclude_early() {
     if (is_surveyed_) return;
-    known_ = node_.placements->availability(began_);
+    known_ = placements_.availability(began_);
     conclude();
   }
 
@@ -179,6 +184,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   }
 
   const NodeContext& node_;
+  Placements& placements_;
   const ImpactQuestion question_;
   const Instant began_ = node_.clock.now();
   NodeDone done_;  // null once it is concluded
@@ -208,9 +214,10 @@ std::optional<ImpactOptions> ImpactOptions::read(ApiContext& api, const Request&
   return options;
 }
 
-void assess_impact(const NodeContext& node, ImpactQuestion question, NodeDone done,
+void assess_impact(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed) {
-  std::make_shared<Assessment>(node, std::move(question), std::move(done), std::move(proceed))->begin();
+  std::make_shared<Assessment>(node, placements, std::move(question), std::move(done), std::move(proceed))
+      ->begin();
 }
 
 }  // namespace p2p

@@ -1,6 +1,6 @@
 // ServiceImpact: what an administrator's change costs the deployed services, as its response reports it.
 //
-//   assess_impact(node, {.change = {.stopped = {id}}, .options = *options}, std::move(done),
+//   assess_impact(node, *node.placements, {.change = {.stopped = {id}}, .options = *options}, std::move(done),
 //                 [](const ServiceImpact&, NodeDone changed) { make_the_change(std::move(changed)); });
 //
 // Threads: the main loop.
@@ -10,6 +10,8 @@
 #include "fleet/availability.hpp"
 
 namespace p2p {
+
+class Placements;
 
 struct ImpactOptions {
   bool is_dry_run = false, keeps_available = false;
@@ -38,7 +40,7 @@ struct ImpactQuestion {
 /// Runs `proceed`, also for a dry run, and adds `service_losses`, `warnings` and `dry_run` to its result. With
 /// `keep_available`, a change that leaves no ready copy alone is a conflict instead. If the change stops no copy, no machine
 /// is asked, and `proceed` runs inside this call. Otherwise the writer reserves the copies until `proceed` has responded.
-void assess_impact(const NodeContext& node, ImpactQuestion question, NodeDone done,
+void assess_impact(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed);
 
 }  // namespace p2p

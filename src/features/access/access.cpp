@@ -166,6 +166,18 @@ std::optional<ClusterMember> AccessFeature::unlisted_machine(const std::string& 
   return member;
 }
 
+std::vector<std::string> AccessFeature::hub_ids() const {
+  std::vector<std::string> ids;
+  if (const AccessTablePtr current = table())
+    for (const AccessTable::Hub& hub : current->hubs()) ids.push_back(hub.node_id);
+  return ids;
+}
+
+void AccessFeature::refresh_labels(const std::function<void(bool is_current)>& done) {
+  if (!inventory_) return done(true);
+  inventory_->refresh(done);
+}
+
 /// Gossip refuses to forget a live member.
 void AccessFeature::forget_machine(std::string id, std::move_only_function<void(Result<void>)> done) {
   const ClusterViewPtr view = node_.peers.members();

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "access/access_context.hpp"
 #include "access/access_control.hpp"
 #include "access/ca_rotation.hpp"
 #include "access/certificate_files.hpp"
@@ -19,14 +20,14 @@
 #include "access/cluster_search.hpp"
 #include "access/coordinators.hpp"
 #include "access/peer_identity.hpp"
-#include "feature/feature.hpp"
+#include "feature/machine_inventory.hpp"
 #include "model/rights.hpp"
 #include "state/cluster_keys.hpp"
 #include "store/etcd_store.hpp"
 
 namespace p2p {
 
-class AccessFeature final : public Feature {
+class AccessFeature final : public Feature, public MachineInventory {
  public:
   /// What the node does with the results, on all of its loops.
   struct Hooks {
@@ -39,10 +40,10 @@ class AccessFeature final : public Feature {
     std::function<void(bool is_held)> hold_requests;   ///< as in AccessSync::Hooks
   };
 
-  [[nodiscard]] static Result<std::unique_ptr<AccessFeature>> install(NodeContext& node, Loop& loop,
+  [[nodiscard]] static Result<std::unique_ptr<AccessFeature>> install(AccessContext& node, Loop& loop,
                                                                       Authenticator& authenticator,
                                                                       bool is_networked, Hooks hooks);
-  AccessFeature(NodeContext& node, Loop& loop, Authenticator& authenticator, Hooks hooks)
+  AccessFeature(AccessContext& node, Loop& loop, Authenticator& authenticator, Hooks hooks)
       : node_(node), loop_(loop), authenticator_(authenticator), hooks_(std::move(hooks)) {}
 
   /// Applies the keys and the access table, once gossip and all loops have been created. On a coordinator it first waits
@@ -81,6 +82,11 @@ class AccessFeature final : public Feature {
   void begin_stop() override;
   void finish(Job done) override;
 
+  void forget_machine(std::string id, std::move_only_function<void(Result<void>)> done) override;
+  [[nodiscard]] std::optional<ClusterMember> unlisted_machine(const std::string& id) const override;
+  [[nodiscard]] std::vector<std::string> hub_ids() const override;
+  void refresh_labels(const std::function<void(bool is_current)>& done) override;
+
  private:
   [[nodiscard]] Result<void> open_network();
   [[nodiscard]] Result<void> open_inventory();
@@ -93,8 +99,6 @@ class AccessFeature final : public Feature {
   void add_routes();
   void find_addresses(AccessSync::Found found);
   void start_certificate_files();
-  void forget_machine(std::string id, std::move_only_function<void(Result<void>)> done);
-  [[nodiscard]] std::optional<ClusterMember> unlisted_machine(const std::string& id) const;
   [[nodiscard]] Enrolment* enrolment() { return enrolment_ ? &*enrolment_ : nullptr; }
 
   // access_sharing.cpp
@@ -107,7 +111,7 @@ class AccessFeature final : public Feature {
   [[nodiscard]] Result<void> adopt_signing_key(std::string_view seed);
   [[nodiscard]] EtcdStore* etcd() { return etcd_ ? &*etcd_ : nullptr; }
 
-  NodeContext& node_;
+  AccessContext& node_;
   Loop& loop_;
   Authenticator& authenticator_;
   const Hooks hooks_;
@@ -138,9 +142,9 @@ class AccessFeature final : public Feature {
 // The pointers are null in local mode, and `enrolment` also on a worker.
 [[nodiscard]] std::vector<Route> token_routes(AccessControl* access);
 [[nodiscard]] std::vector<Route> session_routes(AccessControl* access);
-[[nodiscard]] std::vector<Route> access_routes(const NodeContext& node, AccessControl* control);
-[[nodiscard]] std::vector<Route> removal_routes(const NodeContext& node, AccessControl* control);
-void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory);
+[[nodiscard]] std::vector<Route> access_routes(const AccessContext& node, AccessControl* control);
+[[nodiscard]] std::vector<Route> removal_routes(const AccessContext& node, AccessControl* control);
+void add_enrolment_routes(AccessContext& node, Enrolment* enrolment, InventorySync* inventory);
 /// The error of a request about users in local mode.
 [[nodiscard]] Error no_users();
 

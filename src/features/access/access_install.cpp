@@ -58,7 +58,7 @@ void keep_unless_given(SavedStart& start, const SavedStart& last, const Config& 
 
 }  // namespace
 
-Result<std::unique_ptr<AccessFeature>> AccessFeature::install(NodeContext& node, Loop& loop,
+Result<std::unique_ptr<AccessFeature>> AccessFeature::install(AccessContext& node, Loop& loop,
                                                               Authenticator& authenticator, bool is_networked,
                                                               Hooks hooks) {
   constexpr std::chrono::hours lifetime_on_the_network{1};
@@ -87,8 +87,6 @@ void AccessFeature::add_routes() {
       node_.peers.handle(route, [](const PeerCall&, NodeDone reply) { reply(fail(no_users())); });
   node_.api.identify_peer = std::bind_front(&PeerIdentity::identify, &identity());
   node_.api.authenticate_peer = std::bind_front(&PeerIdentity::authenticate, &identity());
-  node_.forget_machine = std::bind_front(&AccessFeature::forget_machine, this);
-  node_.unlisted_machine = std::bind_front(&AccessFeature::unlisted_machine, this);
 }
 
 Result<void> AccessFeature::open_network() {
@@ -166,7 +164,6 @@ std::vector<std::string> AccessFeature::coordinator_seeds() const {
 
 Result<void> AccessFeature::open_inventory() {
   const bool is_coordinator = node_.facts.role == "coordinator";
-  node_.refresh_labels = [this](const auto& done) { inventory_->refresh(done); };
   InventorySync& inventory = inventory_.emplace(InventorySync::Parts{
       .state = node_.state,
       .clock = node_.clock,
@@ -274,7 +271,7 @@ void AccessFeature::make_control() {
            (removed == nullptr || !removed->is_forgotten);
   };
   hooks.hold_requests = hooks_.hold_requests;
-  hooks.was_removed = [this] { node_.on_removal(); };
+  hooks.was_removed = [this] { node_.vars->erase_own(); };
   store_->writes().use(node_.loop);
   sync_.emplace(node_.peers, node_.leadership, node_.log, *store_, std::move(hooks));
   control_.emplace(AccessControl::Parts{

@@ -71,7 +71,7 @@ Result<Value> preview_user_removal(const AccessControl& access, const std::strin
   return with_confirmations({{"name", name}}, {});
 }
 
-void remove_user(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+void remove_user(const AccessContext& node, AccessControl* control, ApiContext& api, const Request& request,
                  HttpExchange& exchange) {
   const auto options = ImpactOptions::read(api, request, exchange);
   if (!options) return;
@@ -91,7 +91,8 @@ void remove_user(const NodeContext& node, AccessControl* control, ApiContext& ap
         });
   };
   const Start start = [&](AccessControl&, NodeDone done) {
-    assess_impact(node, {.change = {.revokes = revokes}, .options = *options}, std::move(done), remove);
+    assess_impact(node, *node.placements, {.change = {.revokes = revokes}, .options = *options},
+                  std::move(done), remove);
   };
   if (options->is_dry_run && control != nullptr) return start(*control, responder(api, request, exchange));
   run_recorded(control, api, request, exchange, "user.remove", name, start);
@@ -101,7 +102,7 @@ void revoke_tokens(AccessControl* control, ApiContext& api, const Request& reque
   change(control, api, request, exchange, "token.revoke", "subject", &AccessControl::revoke_tokens);
 }
 
-void remove_node(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+void remove_node(const AccessContext& node, AccessControl* control, ApiContext& api, const Request& request,
                  HttpExchange& exchange) {
   const auto options = ImpactOptions::read(api, request, exchange);
   if (!options) return;
@@ -110,7 +111,7 @@ void remove_node(const NodeContext& node, AccessControl* control, ApiContext& ap
     const HubLoss loss = HubLoss::of({id}, *access.table(), *api.node.peers().machines());
     ImpactQuestion question{.change = {.stopped = {id}}, .options = *options, .is_urgent = true};
     question.change.stopped.insert(loss.stranded.begin(), loss.stranded.end());
-    assess_impact(node, std::move(question), std::move(done),
+    assess_impact(node, *node.placements, std::move(question), std::move(done),
                   [&access, id, loss](const ServiceImpact&, NodeDone changed) {
                     access.remove_node(id,
                                        [loss, changed = std::move(changed)](Result<Value> removed) mutable {
@@ -133,7 +134,7 @@ Error no_users() {
           Value{{"hint", "start the coordinator with --listen 0.0.0.0"}}};
 }
 
-std::vector<Route> access_routes(const NodeContext& node, AccessControl* control) {
+std::vector<Route> access_routes(const AccessContext& node, AccessControl* control) {
   // clang-format off
   return {
       {.verb = "POST", .pattern = "/auth/claim", .handler = bound(&claim, control),

@@ -62,7 +62,7 @@ void join(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExc
                 });
 }
 
-void renew(NodeContext& node, Enrolment& enrolment, const PeerCall& call, NodeDone reply) {
+void renew(AccessContext& node, Enrolment& enrolment, const PeerCall& call, NodeDone reply) {
   if (!node.audit.has_room()) return reply(fail(node.audit.cannot_record("nothing was changed")));
   AuditEvent event = call.event;
   event.action = "certificate.renew";
@@ -73,17 +73,17 @@ void renew(NodeContext& node, Enrolment& enrolment, const PeerCall& call, NodeDo
                   });
 }
 
-Value with_granted_secrets(const NodeContext& node, Value token) {
+Value with_granted_secrets(const AccessContext& node, Value token) {
   // A new coordinator gets all that this one has.
-  const std::vector<std::string> secrets = node.secrets_of(
+  const std::vector<std::string> secrets = node.vars->secrets_of(
       {token["coordinator"] == Value(true) ? node.facts.node_id : token["replace"].get<std::string>(),
        read_labels(token["labels"]).value_or(Labels())});
   if (!secrets.empty()) token.set("secrets_granted", Array(secrets.begin(), secrets.end()));
   return token;
 }
 
-void issue_join_token(const NodeContext& node, Enrolment* enrolment, ApiContext& api, const Request& request,
-                      HttpExchange& exchange) {
+void issue_join_token(const AccessContext& node, Enrolment* enrolment, ApiContext& api,
+                      const Request& request, HttpExchange& exchange) {
   run_enrolment(enrolment, api, request, exchange, "join_token.issue", {},
                 [&node](Enrolment& at, const Request& issuing, const Value& body, NodeDone done) {
                   const Result<Value> token = at.issue_join_token(body, *issuing.caller);
@@ -108,7 +108,7 @@ void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, 
 
 }  // namespace
 
-void add_enrolment_routes(NodeContext& node, Enrolment* enrolment, InventorySync* inventory) {
+void add_enrolment_routes(AccessContext& node, Enrolment* enrolment, InventorySync* inventory) {
   add_label_routes(node, inventory);
   node.peers.handle(CertificateRenewal::route, [&node, enrolment](const PeerCall& call, NodeDone reply) {
     if (enrolment == nullptr || !node.leadership.check_may_write())

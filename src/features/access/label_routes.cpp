@@ -69,7 +69,7 @@ Result<LabelChange> read_label_change(const Value& body) {
   return LabelChange{*std::move(nodes), *std::move(set), *std::move(remove)};
 }
 
-void notify_machine(NodeContext& node, const InventorySync& inventory, const std::string& id,
+void notify_machine(AccessContext& node, const InventorySync& inventory, const std::string& id,
                     Instant deadline, NodeDone done) {
   if (id == node.facts.node_id) return done(Value());
   const ClusterViewPtr members = node.peers.members();
@@ -95,7 +95,7 @@ void notify_machine(NodeContext& node, const InventorySync& inventory, const std
 
 /// `rows`: as from InventorySync::change_labels. Machines without a change are notified too, so that a repeated request
 /// says whether they have their labels by now.
-void confirm_labels(NodeContext& node, const InventorySync& inventory, Array rows, NodeDone done) {
+void confirm_labels(AccessContext& node, const InventorySync& inventory, Array rows, NodeDone done) {
   std::vector<std::string> ids;
   for (const Value& row : rows) ids.push_back(row["node_id"].as_string());
   const auto notify = [&node, &inventory, deadline = node.clock.now() + label_retry_time](
@@ -113,10 +113,11 @@ void confirm_labels(NodeContext& node, const InventorySync& inventory, Array row
           });
 }
 
-void add_secret_changes(const NodeContext& node, const ClusterView& earlier, Value& row) {
+void add_secret_changes(const AccessContext& node, const ClusterView& earlier, Value& row) {
   const std::string id = row["node_id"].as_string();
-  const std::vector<std::string> before = node.secrets_of(rule_machines(&earlier, {id}).front()),
-                                 after = node.secrets_of({id, read_labels(row["labels"]).value_or(Labels())});
+  const std::vector<std::string> before = node.vars->secrets_of(rule_machines(&earlier, {id}).front()),
+                                 after = node.vars->secrets_of(
+                                     {id, read_labels(row["labels"]).value_or(Labels())});
   Array granted, lost;
   std::ranges::set_difference(after, before, std::back_inserter(granted));
   std::ranges::set_difference(before, after, std::back_inserter(lost));
@@ -124,7 +125,7 @@ void add_secret_changes(const NodeContext& node, const ClusterView& earlier, Val
   if (!lost.empty()) row.set("secrets_to_replace", std::move(lost));
 }
 
-void apply_labels(NodeContext& node, InventorySync& inventory, const LabelChange& change, bool is_dry_run,
+void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change, bool is_dry_run,
                   NodeDone done) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   const ClusterViewPtr earlier = node.peers.machines();
@@ -136,7 +137,7 @@ void apply_labels(NodeContext& node, InventorySync& inventory, const LabelChange
   done(Value{{"nodes", *std::move(rows)}});
 }
 
-void assess_labels(NodeContext& node, InventorySync& inventory, const LabelChange& change,
+void assess_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
                    const ImpactOptions& options, NodeDone done) {
   const Result<Array> rows = inventory.change_labels(change, /*is_dry_run=*/true);
   if (!rows) return done(fail(rows.error()));
@@ -146,13 +147,13 @@ void assess_labels(NodeContext& node, InventorySync& inventory, const LabelChang
   for (const Value& row : *rows)
     if (const ClusterMember* const machine = machines->find(row["node_id"].as_string()))
       question.change.relabelled[machine->id] = node.view.row_of(*machine).set("labels", row["labels"]);
-  assess_impact(node, std::move(question), std::move(done),
+  assess_impact(node, *node.placements, std::move(question), std::move(done),
                 [&node, &inventory, change, options](const ServiceImpact&, NodeDone changed) {
                   apply_labels(node, inventory, change, options.is_dry_run, std::move(changed));
                 });
 }
 
-void change_labels(NodeContext& node, InventorySync* inventory, ApiContext& api, const Request& request,
+void change_labels(AccessContext& node, InventorySync* inventory, ApiContext& api, const Request& request,
                    HttpExchange& exchange) {
   if (inventory == nullptr) return respond_error(api, request, exchange, no_labels());
   if (auto allowed = node.leadership.check_may_write(); !allowed)
@@ -178,7 +179,7 @@ void change_labels(NodeContext& node, InventorySync* inventory, ApiContext& api,
 
 }  // namespace
 
-void add_label_routes(NodeContext& node, InventorySync* inventory) {
+void add_label_routes(AccessContext& node, InventorySync* inventory) {
   node.peers.handle(label_notice, [inventory](const PeerCall& call, NodeDone reply) {
     const Result<void> taken =
         inventory == nullptr ? fail(no_labels()) : inventory->take_own_labels(call.body);

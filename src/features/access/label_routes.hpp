@@ -3,12 +3,12 @@
 // Threads: the main loop.
 #pragma once
 
+#include "access/access_context.hpp"
 #include "access/inventory_sync.hpp"
-#include "feature/feature.hpp"
 
 namespace p2p {
 
 /// `inventory` is null in local mode.
-void add_label_routes(NodeContext& node, InventorySync* inventory);
+void add_label_routes(AccessContext& node, InventorySync* inventory);
 
 }  // namespace p2p

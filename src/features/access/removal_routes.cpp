@@ -24,7 +24,7 @@ std::string leaving_records_text(const std::string& id, bool has_copy) {
                : "");
 }
 
-void plan_removal(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+void plan_removal(const AccessContext& node, AccessControl* control, ApiContext& api, const Request& request,
                   HttpExchange& exchange) {
   const auto options = ImpactOptions::read(api, request, exchange);
   if (!options) return;
@@ -58,13 +58,13 @@ void plan_removal(const NodeContext& node, AccessControl* control, ApiContext& a
                                                                          table->coordinators().size() > 1)}});
   }
   plan.set("records", std::move(records));
-  assess_impact(node, std::move(question), responder(api, request, exchange),
+  assess_impact(node, *node.placements, std::move(question), responder(api, request, exchange),
                 [plan = std::move(plan)](const ServiceImpact&, NodeDone done) { done(plan); });
 }
 
 }  // namespace
 
-std::vector<Route> removal_routes(const NodeContext& node, AccessControl* control) {
+std::vector<Route> removal_routes(const AccessContext& node, AccessControl* control) {
   // clang-format off
   return {
       {.verb = "POST", .pattern = "/admin/removal-plan", .handler = std::bind_front(&plan_removal, std::cref(node), control),

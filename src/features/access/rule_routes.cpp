@@ -73,7 +73,7 @@ Result<void> set_expiry(Rule& rule, const Value& ttl, WallTime now) {
   return stored ? Result<void>() : fail(stored.error());
 }
 
-Value with_new_rule_warnings(const NodeContext& node, Value row) {
+Value with_new_rule_warnings(const AccessContext& node, Value row) {
   const Result<WantedAction> act = WantedAction::parse(row["action"].as_string());
   if (act && act->action == Action::runbook && !node.jobs->check_runbook(act->object, false))
     row.set("warnings", Value(row["warnings"])
@@ -129,7 +129,7 @@ NodeDone recorded_rule_change(ApiContext& api, const Request& request, HttpExcha
   };
 }
 
-void add_rule(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+void add_rule(const AccessContext& node, AccessControl* control, ApiContext& api, const Request& request,
               HttpExchange& exchange) {
   const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
   if (control == nullptr) return refuse(no_users());
@@ -181,7 +181,7 @@ bool depends_on_rule(const AccessTablePtr& table, const std::string& id, const S
   return user != nullptr && std::ranges::count(used, id) > 0 && std::ranges::none_of(user->rules, remains);
 }
 
-void remove_rule(const NodeContext& node, AccessControl* control, ApiContext& api, const Request& request,
+void remove_rule(const AccessContext& node, AccessControl* control, ApiContext& api, const Request& request,
                  HttpExchange& exchange) {
   if (control == nullptr) return respond_error(api, request, exchange, no_users());
   const auto options = ImpactOptions::read(api, request, exchange);
@@ -191,11 +191,11 @@ void remove_rule(const NodeContext& node, AccessControl* control, ApiContext& ap
       .change = {.revokes = std::bind_front(&depends_on_rule, control->table(), id)}, .options = *options};
   if (options->is_dry_run)
     return assess_impact(
-        node, question, responder(api, request, exchange),
+        node, *node.placements, question, responder(api, request, exchange),
         [control, id](const ServiceImpact&, NodeDone done) { done(control->find_rule(id)); });
   if (!is_start_recorded(api, request, exchange, "rule.remove", id)) return;
   assess_impact(
-      node, question,
+      node, *node.placements, question,
       recorded_rule_change(api, request, exchange, make_audit_event(request, "rule.remove", id)),
       [control, id](const ServiceImpact&, NodeDone done) { control->remove_rule(id, std::move(done)); });
 }
@@ -304,7 +304,7 @@ constexpr std::string_view rule_change_schema = R"({"type": "object", "required"
 
 }  // namespace
 
-std::vector<Route> rule_routes(const NodeContext& node, AccessControl* control) {
+std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control) {
   constexpr RoutePolicy read_own{.min_role = Role::viewer, .scope = "read:cluster"};
   // clang-format off
   return {

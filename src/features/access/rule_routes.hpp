@@ -8,9 +8,9 @@
 namespace p2p {
 
 class AccessControl;
-struct NodeContext;
+struct AccessContext;
 
 /// `control` is null in local mode.
-[[nodiscard]] std::vector<Route> rule_routes(const NodeContext& node, AccessControl* control);
+[[nodiscard]] std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control);
 
 }  // namespace p2p

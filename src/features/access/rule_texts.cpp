@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "feature/feature.hpp"
+#include "access/access_context.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -91,14 +91,14 @@ Value RuleDescriber::row(const User& user, const Rule& rule, bool only_counts) {
   return described;
 }
 
-Array secrets_on(const NodeContext& node, const Rights::Nodes& ids) {
+Array secrets_on(const AccessContext& node, const Rights::Nodes& ids) {
   std::set<std::string> secrets;
   for (const RuleMachine& machine : rule_machines(node.peers.machines().get(), ids))
-    for (std::string& secret : node.secrets_of(machine)) secrets.insert(std::move(secret));
+    for (std::string& secret : node.vars->secrets_of(machine)) secrets.insert(std::move(secret));
   return Array(secrets.begin(), secrets.end());
 }
 
-Value with_secret_warning(const NodeContext& node, Value row) {
+Value with_secret_warning(const AccessContext& node, Value row) {
   const Rule rule = Rule::read(row).value_or(Rule());
   if (!rule.amounts_to_root() && rule.account.empty()) return row;
   const Value secrets = secrets_on(node, row["machines"].get<Rights::Nodes>());

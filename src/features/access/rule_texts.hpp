@@ -40,10 +40,10 @@ class RuleDescriber {
 [[nodiscard]] Value describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act,
                                       Role needed, const RuleMachine& machine);
 
-struct NodeContext;
+struct AccessContext;
 /// The secrets that any of these machines may receive, each as its name and selectors.
-[[nodiscard]] Array secrets_on(const NodeContext& node, const Rights::Nodes& ids);
+[[nodiscard]] Array secrets_on(const AccessContext& node, const Rights::Nodes& ids);
 /// Adds a warning to a row of `describe_rule` if the rule lets its user read secrets.
-[[nodiscard]] Value with_secret_warning(const NodeContext& node, Value row);
+[[nodiscard]] Value with_secret_warning(const AccessContext& node, Value row);
 
 }  // namespace p2p

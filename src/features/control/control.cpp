@@ -7,7 +7,7 @@
 namespace p2p {
 namespace {
 
-Value row_with_moves(const NodeContext& node) {
+Value row_with_moves(const ControlContext& node) {
   Value row = node.view.self(), copies = Value::array();
   for (const Placements::Move& move : node.placements->moves())
     copies.push_back(Value{{"service", move.service},
@@ -25,20 +25,22 @@ Value row_with_moves(const NodeContext& node) {
 
 class ControlFeature final : public Feature {
  public:
-  explicit ControlFeature(NodeContext& node)
-      : commands_(node.peers,
-                  {.row = [&node] { return row_with_moves(node); },
-                   .row_of = [&node](const ClusterMember& member) { return node.view.row_of(member); },
-                   .running = [&node] { return node.view.running_calls(); },
-                   .set_drained =
-                       [&node](bool is_so, OutagePolicy policy) {
-                         is_so ? node.placements->drain_after_moves({policy}) : node.set_drained(false);
-                       },
-                   .forget = node.forget_machine,
-                   .unlisted = node.unlisted_machine,
-                   .is_moving = [&node] { return node.placements->is_moving(); },
-                   .drain_status = [&node] { return node.placements->drain_status(); },
-                   .survey = [&node](auto done) { node.placements->survey(std::move(done)); }}),
+  explicit ControlFeature(ControlContext& node)
+      : commands_(
+            node.peers,
+            {.row = [&node] { return row_with_moves(node); },
+             .row_of = [&node](const ClusterMember& member) { return node.view.row_of(member); },
+             .running = [&node] { return node.view.running_calls(); },
+             .set_drained =
+                 [&node](bool is_so, OutagePolicy policy) {
+                   is_so ? node.placements->drain_after_moves({policy}) : node.placements->set_drained(false);
+                 },
+             .forget = [&node](std::string id,
+                               auto done) { node.inventory->forget_machine(std::move(id), std::move(done)); },
+             .unlisted = [&node](const std::string& id) { return node.inventory->unlisted_machine(id); },
+             .is_moving = [&node] { return node.placements->is_moving(); },
+             .drain_status = [&node] { return node.placements->drain_status(); },
+             .survey = [&node](auto done) { node.placements->survey(std::move(done)); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
         copies_(node),
         superseded_(node) {
@@ -68,6 +70,6 @@ class ControlFeature final : public Feature {
 
 }  // namespace
 
-Installed install_control(NodeContext& node) { return std::make_unique<ControlFeature>(node); }
+Installed install_control(ControlContext& node) { return std::make_unique<ControlFeature>(node); }
 
 }  // namespace p2p

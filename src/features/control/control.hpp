@@ -3,13 +3,13 @@
 // and reports the copies of each service with their metrics.
 #pragma once
 
+#include "control/control_context.hpp"
 #include "control/node_commands.hpp"
 #include "control/page_fetches.hpp"
-#include "feature/feature.hpp"
 
 namespace p2p {
 
-[[nodiscard]] Installed install_control(NodeContext& node);
+[[nodiscard]] Installed install_control(ControlContext& node);
 
 struct ServicePages {
   NodeContext& node;
@@ -18,7 +18,7 @@ struct ServicePages {
 };
 
 void add_node_command_routes(NodeContext& node, NodeCommands& commands);
-void add_service_command_routes(NodeContext& node);
+void add_service_command_routes(ControlContext& node);
 void add_copy_routes(NodeContext& node);
 void add_service_page_routes(ServicePages& pages);
 

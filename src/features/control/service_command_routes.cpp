@@ -22,7 +22,7 @@ constexpr std::array<std::string_view, 2> impact_parameters{"dry_run", "keep_ava
 std::string audit_action_of(ServiceAction action) { return "service." + std::string(action_name(action)); }
 
 /// Runs the command on this node and records it. `event.object` is the service; `done` gets its document.
-void run_here(NodeContext& node, ServiceAction action, const AuditEvent& event, NodeDone done) {
+void run_here(ControlContext& node, ServiceAction action, const AuditEvent& event, NodeDone done) {
   const auto run = [&](NodeDone ran) {
     auto describe = [&node, service = event.object, ran = std::move(ran)](Result<Value> result) mutable {
       node.loop.post([&node, service, ran = std::move(ran), result = std::move(result)]() mutable {
@@ -37,13 +37,13 @@ void run_here(NodeContext& node, ServiceAction action, const AuditEvent& event, 
   node.audit.run_recorded(event, run, std::move(done));
 }
 
-Result<void> check_may_command(const NodeContext& node, const std::vector<std::string>& ids) {
+Result<void> check_may_command(const ControlContext& node, const std::vector<std::string>& ids) {
   const auto is_other = [&](const std::string& id) { return id != node.facts.node_id; };
   return std::ranges::any_of(ids, is_other) ? node.leadership.check_may_order() : Result<void>();
 }
 
 /// Responds with a row for each node, like a broadcast.
-void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& event,
+void run_on_nodes(ControlContext& node, ServiceAction action, const AuditEvent& event,
                   std::vector<std::string> nodes, NodeDone respond) {
   if (auto allowed = check_may_command(node, nodes); !allowed) return respond(fail(allowed.error()));
   const Value order{
@@ -67,7 +67,7 @@ void run_on_nodes(NodeContext& node, ServiceAction action, const AuditEvent& eve
 
 using RunCommand = std::function<void(NodeDone)>;
 
-void disable_service(NodeContext& node, const AuditEvent& event, const std::vector<std::string>& ids,
+void disable_service(ControlContext& node, const AuditEvent& event, const std::vector<std::string>& ids,
                      const ImpactOptions& options, const RunCommand& run, const Responder& respond) {
   if (auto allowed = check_may_command(node, ids); !allowed && !options.is_dry_run)
     return respond(fail(allowed.error()));
@@ -80,14 +80,14 @@ void disable_service(NodeContext& node, const AuditEvent& event, const std::vect
       return respond(result);
     node.audit.record_outcome(event, std::move(result), respond);
   };
-  assess_impact(node, std::move(question), record_refusal,
+  assess_impact(node, *node.placements, std::move(question), record_refusal,
                 [options, run](const ServiceImpact&, NodeDone done) {
                   if (options.is_dry_run) return done(Value::object());
                   run(std::move(done));
                 });
 }
 
-std::vector<std::string> filtered_node_ids(const NodeContext& node, NodeFilter& filter) {
+std::vector<std::string> filtered_node_ids(const ControlContext& node, NodeFilter& filter) {
   filter.resolve(node.view);
   std::vector<std::string> ids;
   const Value rows = node.view.known_nodes();
@@ -97,7 +97,7 @@ std::vector<std::string> filtered_node_ids(const NodeContext& node, NodeFilter& 
 }
 
 template <ServiceAction Action>
-void run_command(NodeContext& node, ApiContext& api, const Request& request, HttpExchange& exchange) {
+void run_command(ControlContext& node, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   if (auto empty = check_no_body(request, api.settings.json); !empty)
@@ -118,7 +118,7 @@ void run_command(NodeContext& node, ApiContext& api, const Request& request, Htt
     disable_service(node, event, ids, *options, run, responder(api, request, exchange));
 }
 
-void run_for_peer(NodeContext& node, const PeerCall& call, NodeDone reply) {
+void run_for_peer(ControlContext& node, const PeerCall& call, NodeDone reply) {
   const Value& service = call.body["service"];
   const std::optional<ServiceAction> action = action_of(call.body["act"].get<std::string>());
   if (!action || !service.is_string())
@@ -133,7 +133,7 @@ void run_for_peer(NodeContext& node, const PeerCall& call, NodeDone reply) {
 
 }  // namespace
 
-void add_service_command_routes(NodeContext& node) {
+void add_service_command_routes(ControlContext& node) {
   node.peers.handle(command_route, std::bind_front(&run_for_peer, std::ref(node)));
   const std::vector<std::string_view> command_query{"node", "role", "tag", "service", "status"};
   std::vector<std::string_view> disable_query = command_query;

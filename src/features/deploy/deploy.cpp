@@ -120,7 +120,7 @@ PackageFetches::Network package_sources(NodeContext& node) {
 
 class DeployFeature final : public Feature {
  public:
-  DeployFeature(NodeContext& node, const PackageStore& store)
+  DeployFeature(DeployContext& node, const PackageStore& store, std::function<void(bool)> refuse_calls)
       : node_(node),
         versions_(node.loop, node.log, ServiceFolders(node.config.services_dir), store, package_sources(node),
                   version_hooks()),
@@ -133,11 +133,13 @@ class DeployFeature final : public Feature {
                  .reload = std::bind_front(&reload_deployed, std::ref(node)),
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
         copies_(node, store, versions_.fetches()),
-        deployments_(node, keeper_, copies_) {
+        deployments_(node, keeper_, copies_, std::move(refuse_calls)) {
     add_deployment_routes(node, deployments_);
     add_package_routes(node, packages_);
     versions_.start();
   }
+
+  [[nodiscard]] Placements& placements() { return deployments_; }
 
   void tick() override {
     if (node_.is_stopping) return;
@@ -173,10 +175,11 @@ class DeployFeature final : public Feature {
 
 }  // namespace
 
-Installed install_deploy(NodeContext& node) {
+Result<Providing<Placements>> install_deploy(DeployContext& node, std::function<void(bool)> refuse_calls) {
   const Result<std::filesystem::path> directory = node.state.directory("packages");
   if (!directory) return fail(directory.error());
-  return std::make_unique<DeployFeature>(node, PackageStore(*directory));
+  auto feature = std::make_unique<DeployFeature>(node, PackageStore(*directory), std::move(refuse_calls));
+  return Providing<Placements>{feature->placements(), std::move(feature)};
 }
 
 }  // namespace p2p

@@ -8,7 +8,9 @@
 
 namespace p2p {
 
-[[nodiscard]] Installed install_deploy(NodeContext& node);
+/// `refuse_calls` drains or resumes this node.
+[[nodiscard]] Result<Providing<Placements>> install_deploy(DeployContext& node,
+                                                           std::function<void(bool)> refuse_calls);
 
 inline constexpr PeerRoute piece_route{.verb = "GET",
                                        .pattern = "/peer/packages/{hash}/{offset}",

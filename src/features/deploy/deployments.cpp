@@ -60,7 +60,8 @@ std::string_view Deployments::folder_in(const ClusterMember& member) {
   return dot == tag.npos ? std::string_view() : tag.substr(dot + 1);
 }
 
-Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies& copies)
+Deployments::Deployments(DeployContext& node, ServiceKeeper& keeper, PackageCopies& copies,
+                         std::function<void(bool)> refuse_calls)
     : node_(node),
       keeper_(keeper),
       copies_(copies),
@@ -69,13 +70,12 @@ Deployments::Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies
              "the table of deployments is full; remove a deployment that you no longer need with p2p_admin "
              "deploy rm SERVICE"),
       table_(node.peers, node.leadership, node.log, deployments_spec, store_),
-      reports_(node.peers, node.leadership) {
+      reports_(node.peers, node.leadership),
+      refuse_calls_(std::move(refuse_calls)) {
   store_.writes().use(node.loop);
   table_.set_tag_suffix(folder_);
   table_.on_change([this](bool) { table_changed(); });
   share_table();
-  node.placements = this;
-  refuse_calls_ = std::exchange(node.set_drained, std::bind_front(&Deployments::set_drained, this));
 }
 
 void Deployments::share_table() {
@@ -325,9 +325,8 @@ void Deployments::advance_rollouts() {
   const DeploymentTable before = table_.snapshot();
   // Before the save, so that neither a crash nor a full disk hides it. `notify` retries its own write.
   for (const Deployment& deployment : changed)
-    if (node_.report_failure && !deployment.rollout.error.empty() &&
-        !before.find(deployment.service)->rollout.is_rolling_back)
-      (void)node_.report_failure(failed_rollout(deployment));
+    if (!deployment.rollout.error.empty() && !before.find(deployment.service)->rollout.is_rolling_back)
+      (void)node_.notifications->report(failed_rollout(deployment));
   const auto ends = std::make_shared<std::vector<AuditRecord>>();
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
     for (const Deployment& deployment : changed) {

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "deploy/copy_placer.hpp"
+#include "deploy/deploy_context.hpp"
 #include "deploy/deployment_plan.hpp"
 #include "deploy/drain.hpp"
 #include "deploy/fleet.hpp"
@@ -26,7 +27,6 @@
 #include "deploy/reservation_link.hpp"
 #include "deploy/rollout.hpp"
 #include "deploy/service_keeper.hpp"
-#include "feature/feature.hpp"
 #include "feature/placements.hpp"
 #include "fleet/replicated_table.hpp"
 #include "fleet/table_file.hpp"
@@ -37,7 +37,8 @@ class Deployments final : public Placements {
  public:
   using Done = NodeDone;
 
-  Deployments(NodeContext& node, ServiceKeeper& keeper, PackageCopies& copies);
+  Deployments(DeployContext& node, ServiceKeeper& keeper, PackageCopies& copies,
+              std::function<void(bool)> refuse_calls);
 
   /// Once a second.
   void tick();
@@ -75,6 +76,7 @@ class Deployments final : public Placements {
   void reserve(const ReservationRequest& request, std::function<void(const Clearances&)> done) override {
     link_.send(request, std::move(done));
   }
+  void set_drained(bool is_drained) override;
   void drain_after_moves(const DrainOptions& options) override;
   [[nodiscard]] DrainStatus drain_status() const override {
     return drain_ ? drain_->status() : DrainStatus();
@@ -138,14 +140,13 @@ class Deployments final : public Placements {
   void end_claim_round(std::size_t count);
   [[nodiscard]] Availability reported_copies(Instant fresh_from) const;
   Drain& begin_drain(const DrainOptions& options);
-  void set_drained(bool is_drained);
   void continue_drain();
   [[nodiscard]] DrainStage drain_stage() const;
 
   /// All machines with their last reports. `own` takes the place of this node's report about that service.
   [[nodiscard]] FleetNodes fleet(const ServiceReport* own = nullptr) const;
 
-  NodeContext& node_;
+  DeployContext& node_;
   ServiceKeeper& keeper_;
   PackageCopies& copies_;
   const std::string folder_;  // the same on all nodes with this services folder, and on no others

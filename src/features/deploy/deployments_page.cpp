@@ -72,7 +72,7 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
     for (const Deployment& deployment : table_.snapshot().deployments)
       node.copies += deployment.epochs.count(node.id);
     node.is_silent = reports_.is_silent(node.id);
-    node.count_missing_vars = std::bind_front(std::cref(node_.count_missing_vars), node.id);
+    node.count_missing_vars = std::bind_front(&Variables::count_missing, &*node_.vars, node.id);
     fleet.push_back(std::move(node));
   }
   std::ranges::sort(fleet, {}, &FleetNode::id);

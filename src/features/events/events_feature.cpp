@@ -9,8 +9,8 @@ namespace {
 
 class EventsFeature final : public Feature {
  public:
-  EventsFeature(NodeContext& node, std::function<void()>& on_change) : node_(node) {
-    node.node_methods->add("emit", std::bind_front(emit_event, std::ref(subscribers_), std::ref(calls_)));
+  EventsFeature(NodeContext& node, NodeMethods& methods, std::function<void()>& on_change) : node_(node) {
+    methods.add("emit", std::bind_front(emit_event, std::ref(subscribers_), std::ref(calls_)));
     on_change = [this] { feed_soon(); };
   }
 
@@ -81,8 +81,8 @@ class EventsFeature final : public Feature {
 
 }  // namespace
 
-Installed install_events(NodeContext& node, std::function<void()>& on_change) {
-  return std::make_unique<EventsFeature>(node, on_change);
+Installed install_events(NodeContext& node, NodeMethods& methods, std::function<void()>& on_change) {
+  return std::make_unique<EventsFeature>(node, methods, on_change);
 }
 
 }  // namespace p2p

@@ -93,18 +93,25 @@ Facts::Facts(NodeContext& node)
   });
   node.peers.handle(refresh_route,
                     [this](const PeerCall&, NodeDone reply) { refresh_own(std::move(reply)); });
-  node.reboot_reason = [] { return reboot_reason("/"); };
-  node.kernel_warning = [] { return kernel_warning("/"); };
-  node.refresh_facts = [this](Job done) {
-    const auto once = [waiting = std::make_shared<Job>(std::move(done))] {
-      if (*waiting) std::exchange(*waiting, nullptr)();
-    };
-    const auto timer = node_.loop.post_at(node_.clock.now() + refresh_route.timeout, once);
-    refresh_own([this, once, timer](const Result<Value>&) {
-      node_.loop.cancel(timer);
-      once();
-    });
+}
+
+std::string Facts::reboot_reason() const { return p2p::reboot_reason("/"); }
+
+std::string Facts::kernel_warning() const { return p2p::kernel_warning("/"); }
+
+void Facts::refresh_facts(Job done) {
+  const auto once = [waiting = std::make_shared<Job>(std::move(done))] {
+    if (*waiting) std::exchange(*waiting, nullptr)();
   };
+  const auto timer = node_.loop.post_at(node_.clock.now() + refresh_route.timeout, once);
+  refresh_own([this, once, timer](const Result<Value>&) {
+    node_.loop.cancel(timer);
+    once();
+  });
+}
+
+void Facts::match_facts(const std::vector<std::string>& conditions, NodeDone done) {
+  ask(Value{{"kind", "match"}, {"where", Array(conditions.begin(), conditions.end())}}, std::move(done));
 }
 
 /// A package manager's changes are collected as soon as it has paused for one tick.

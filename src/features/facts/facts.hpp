@@ -13,11 +13,12 @@
 #include "facts/fact_query.hpp"
 #include "facts/fact_reporter.hpp"
 #include "facts/fact_store.hpp"
+#include "feature/fact_source.hpp"
 #include "feature/feature.hpp"
 
 namespace p2p {
 
-class Facts final : public Feature {
+class Facts final : public Feature, public FactSource {
  public:
   explicit Facts(NodeContext& node);
 
@@ -32,6 +33,11 @@ class Facts final : public Feature {
   [[nodiscard]] std::vector<FeatureProblem> problems() const override;
   void begin_stop() override { collection_.stop(); }
   void finish(Job done) override { save(std::move(done)); }
+
+  [[nodiscard]] std::string reboot_reason() const override;
+  [[nodiscard]] std::string kernel_warning() const override;
+  void refresh_facts(Job done) override;
+  void match_facts(const std::vector<std::string>& conditions, NodeDone done) override;
 
  private:
   void collect_when_due(Instant now);

@@ -4,14 +4,11 @@
 
 namespace p2p {
 
-Installed install_facts(NodeContext& node) {
+Providing<FactSource> install_facts(NodeContext& node) {
   auto facts = std::make_unique<Facts>(node);
   node.add_routes(fact_routes(*facts));
-  node.api.match_facts = [&facts = *facts](const std::vector<std::string>& conditions, NodeDone done) {
-    facts.ask(Value{{"kind", "match"}, {"where", Array(conditions.begin(), conditions.end())}},
-              std::move(done));
-  };
-  return facts;
+  FactSource& provided = *facts;
+  return {provided, std::move(facts)};
 }
 
 }  // namespace p2p

@@ -110,7 +110,7 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
 void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& options, NodeDone done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
-  assess_impact(node_,
+  assess_impact(node_, *node_.placements,
                 {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}}, .options = options},
                 std::move(done), std::bind_front(&Hubs::remove_now, this, id, is_forced));
 }

@@ -23,7 +23,7 @@ Value tunnel_row(const UplinkStatus& uplink) {
 
 }  // namespace
 
-Installed install_hubs(NodeContext& node, HubParts parts) {
+Installed install_hubs(HubsContext& node, HubParts parts) {
   auto hubs = std::make_unique<Hubs>(node, std::move(parts));
   add_hub_routes(node, *hubs);
   return hubs;
@@ -37,7 +37,7 @@ void Hubs::follow_table() {
   const std::shared_ptr<const TunnelStatus> status = parts_.tunnels->status();
   if (dials_out && std::ranges::none_of(status->uplinks, &UplinkStatus::is_up))
     for (const UplinkStatus& uplink : status->uplinks)  // a hub with an older table may be wrong
-      if (std::cmp_greater_equal(uplink.removed_in, table->version)) node_.on_removal();
+      if (std::cmp_greater_equal(uplink.removed_in, table->version)) node_.vars->erase_own();
   const auto [server, client] = parts_.tls();
   std::vector<HubTarget> targets = hub_targets(
       *table, *node_.peers.members(), dials_out ? node_.config.dial_out.hubs : std::vector<std::string>());

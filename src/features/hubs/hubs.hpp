@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "feature/service_impact.hpp"
+#include "hubs/hubs_context.hpp"
 #include "hubs/hubs_feature.hpp"
 
 namespace p2p {
@@ -24,7 +25,7 @@ class Hubs final : public Feature {
   /// How long `add` waits for this node's own tunnel to a new hub.
   static constexpr std::chrono::seconds connect_time{6};
 
-  Hubs(NodeContext& node, HubParts parts) : node_(node), parts_(std::move(parts)) {}
+  Hubs(HubsContext& node, HubParts parts) : node_(node), parts_(std::move(parts)) {}
 
   /// GET /cluster/hubs.
   [[nodiscard]] Value list() const;
@@ -57,7 +58,7 @@ class Hubs final : public Feature {
   void wait_for_tunnel(const AdditionPtr& addition);
   void undo(const AdditionPtr& addition, const Error& cause);
 
-  NodeContext& node_;
+  HubsContext& node_;
   const HubParts parts_;
   // What the tunnels were told last.
   AccessTablePtr table_;
@@ -65,6 +66,6 @@ class Hubs final : public Feature {
   std::vector<HubTarget> targets_;
 };
 
-void add_hub_routes(NodeContext& node, Hubs& hubs);
+void add_hub_routes(HubsContext& node, Hubs& hubs);
 
 }  // namespace p2p

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "auth/access_table.hpp"
-#include "feature/feature.hpp"
+#include "hubs/hubs_context.hpp"
 #include "tunnel/tunnels.hpp"
 
 namespace p2p {
@@ -21,6 +21,6 @@ struct HubParts {
   std::function<void(const std::function<Result<void>(AccessTable&)>& edit, NodeDone done)> change_table;
 };
 
-[[nodiscard]] Installed install_hubs(NodeContext& node, HubParts parts);
+[[nodiscard]] Installed install_hubs(HubsContext& node, HubParts parts);
 
 }  // namespace p2p

@@ -103,7 +103,7 @@ struct JobRecord {
   std::uint64_t attempt = 0;         ///< orders the retries of a job
   bool is_restored = false;          ///< from a backup, which lacks the retries that followed it
   std::string successor;             ///< a later attempt that another coordinator has taken over
-  bool owes_report = true;           ///< NodeContext::report_failure has yet to learn of a failure
+  bool owes_report = true;           ///< the NotificationSink has yet to learn of a failure
   std::uint64_t reported_count = 0;  ///< `unsuccessful_count` at the last report
 
   [[nodiscard]] Value to_value(bool with_nodes) const;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "feature/feature.hpp"
+#include "feature/notification_sink.hpp"
 #include "jobs/job.hpp"
 
 namespace p2p {

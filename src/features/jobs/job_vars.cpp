@@ -3,6 +3,7 @@
 #include <system/command_environment.hpp>
 
 #include "feature/feature.hpp"
+#include "feature/variables.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {

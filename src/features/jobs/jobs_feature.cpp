@@ -18,7 +18,7 @@ void record_job_start(NodeAudit& audit, const AuditEvent& event, JobIntake::Reco
       event, [refusal, done = std::move(done)](bool written) { done(written ? Result<void>() : refusal()); });
 }
 
-void resolve_job_where(const NodeContext& node, const Caller& by, Value select, NodeDone done) {
+void resolve_job_where(const JobsContext& node, const Caller& by, Value select, NodeDone done) {
   resolve_selection(node.api, node.view, by, std::move(select),
                     [done = std::move(done)](const Result<ResolvedSelection>& resolved) mutable {
                       if (!resolved) return done(fail(resolved.error()));
@@ -30,7 +30,7 @@ void resolve_job_where(const NodeContext& node, const Caller& by, Value select, 
 
 class JobsFeature final : public Feature, public JobSubmitter {
  public:
-  explicit JobsFeature(NodeContext& node)
+  explicit JobsFeature(JobsContext& node)
       : detached_(node, [this] { return jobs_.running_commands(); }),
         jobs_({node.loop, node.peers, node.state, node.log, node.random,
                [&node] { return node.view.known_nodes(); },
@@ -39,22 +39,22 @@ class JobsFeature final : public Feature, public JobSubmitter {
                [&node](const JobRecord& job, const std::string& from) {
                  node.audit.record_own("job.takeover", job.id + " from " + from);
                },
-               [&node] { return node.hubs(); }, std::bind_front(&JobsFeature::retry, this), node.resolve_var,
-               [&node](const JobRecord& job) {
-                 return node.report_failure ? node.report_failure(failure_of(job)) : Result<void>();
+               [&node] { return node.inventory->hub_ids(); }, std::bind_front(&JobsFeature::retry, this),
+               [&node](const std::string& machine, const std::string& name) {
+                 return node.vars->resolve(machine, name);
                },
+               [&node](const JobRecord& job) { return node.notifications->report(failure_of(job)); },
                [&node] { return node.peers.machines(); },
                [&node]() -> Placements& { return *node.placements; }},
               node.facts.node_id, node.home + "/jobs"),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),
                  std::bind_front(&resolve_job_where, std::cref(node)),
-                 [&node](const auto& done) { node.refresh_labels ? node.refresh_labels(done) : done(true); },
+                 [&node](const auto& done) { node.inventory->refresh_labels(done); },
                  std::bind_front(&RestartChecks::forecast, &detached_.checks()),
                  std::bind_front(&Runbooks::expand, &runbooks_),
                  [&node](const auto& done) { node.placements->survey(done); }}),
-        runbooks_(node, jobs_) {
-    node.jobs = this;
+        runbooks_(node, jobs_, *this) {
     node.add_routes(job_routes(jobs_, intake_));
     node.add_routes(runbook_routes(runbooks_));
     node.channels.add({.name = "input",
@@ -127,7 +127,11 @@ class JobsFeature final : public Feature, public JobSubmitter {
 
 }  // namespace
 
-Installed install_jobs(NodeContext& node) { return std::make_unique<JobsFeature>(node); }
+Providing<JobSubmitter> install_jobs(JobsContext& node) {
+  auto feature = std::make_unique<JobsFeature>(node);
+  JobSubmitter& provided = *feature;
+  return {provided, std::move(feature)};
+}
 
 AuditRecord job_end_record(const JobRecord& job) {
   const Value document = job.to_value(false);

@@ -2,12 +2,12 @@
 // on disk, and drives the commands through the methods of the service `system` on the selected nodes.
 #pragma once
 
-#include "feature/feature.hpp"
 #include "jobs/job_intake.hpp"
+#include "jobs/jobs_context.hpp"
 
 namespace p2p {
 
-[[nodiscard]] Installed install_jobs(NodeContext& node);
+[[nodiscard]] Providing<JobSubmitter> install_jobs(JobsContext& node);
 
 [[nodiscard]] std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake);
 /// The audit record job.end, which says how the command ended; the record of its start cannot.

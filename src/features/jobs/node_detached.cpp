@@ -25,7 +25,7 @@ system_service::DetachedOrder patch_command(const system_service::DetachedOrder&
 
 }  // namespace
 
-NodeDetached::NodeDetached(NodeContext& node, std::function<std::vector<std::string>()> jobs_in_node)
+NodeDetached::NodeDetached(JobsContext& node, std::function<std::vector<std::string>()> jobs_in_node)
     : node_(node),
       reboot_file_(node.home + "/reboot.json"),
       tasks_(node.loop, node.channels, node.state, node.home + "/commands"),
@@ -45,14 +45,14 @@ Reboot::Machine NodeDetached::machine() {
   const std::string boot_id = read_text("/proc/sys/kernel/random/boot_id");
   return {.boot_id = boot_id.substr(0, boot_id.find('\n')),
           .has_systemd = ::access("/run/systemd/system/", F_OK) == 0,  // see sd_booted(3)
-          .reboot_reason = [this] { return node_.reboot_reason(); },
+          .reboot_reason = [this] { return node_.fact_source->reboot_reason(); },
           .is_drained =
               [this] {
                 return node_.view.health()["state"] == Value("draining") || node_.placements->is_moving();
               },
           .set_drained =
               [this](bool is_drained) {
-                if (!node_.is_stopping) node_.set_drained(is_drained);
+                if (!node_.is_stopping) node_.placements->set_drained(is_drained);
               },
           .running_calls = [this] { return node_.view.running_calls(); },
           .run =
@@ -78,7 +78,7 @@ Reboot::Machine NodeDetached::machine() {
           .read_patch = std::bind_front(&NodeDetached::read_patch, this),
           .stop_patch =
               [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); },
-          .kernel_warning = [this] { return node_.kernel_warning(); },
+          .kernel_warning = [this] { return node_.fact_source->kernel_warning(); },
           .drain_after_moves = [this](const auto& options) { node_.placements->drain_after_moves(options); },
           .moves = [this] { return node_.placements->moves(); },
           .drain_status = [this] { return node_.placements->drain_status(); }};
@@ -91,7 +91,7 @@ void NodeDetached::read_patch(const std::string& job, std::uint64_t after, Reply
               [this, done = std::move(done)](const Result<Value>& item) {
                 if (node_.is_stopping) return;  // its next start continues
                 if (!item || (*item)["ended"].is_null()) return done(item);
-                node_.refresh_facts([alive = std::weak_ptr(alive_), done, item] {
+                node_.fact_source->refresh_facts([alive = std::weak_ptr(alive_), done, item] {
                   if (!alive.expired()) done(item);
                 });
               });

@@ -8,9 +8,9 @@
 
 #include <system/detached_commands.hpp>
 
-#include "feature/feature.hpp"
 #include "jobs/command_owners.hpp"
 #include "jobs/command_tasks.hpp"
+#include "jobs/jobs_context.hpp"
 #include "jobs/reboot.hpp"
 #include "jobs/restart_checks.hpp"
 
@@ -19,7 +19,7 @@ namespace p2p {
 class NodeDetached final : public system_service::DetachedCommands {
  public:
   /// `jobs_in_node`: those whose commands end with this node.
-  NodeDetached(NodeContext& node, std::function<std::vector<std::string>()> jobs_in_node);
+  NodeDetached(JobsContext& node, std::function<std::vector<std::string>()> jobs_in_node);
 
   [[nodiscard]] RestartChecks& checks() { return checks_; }
 
@@ -44,7 +44,7 @@ class NodeDetached final : public system_service::DetachedCommands {
   void read_patch(const std::string& job, std::uint64_t after, Reply done);
   void answer_readers();
 
-  NodeContext& node_;
+  JobsContext& node_;
   const std::string reboot_file_;
   CommandTasks tasks_;
   CommandOwners owners_{node_, tasks_};

@@ -61,7 +61,7 @@ class NodeSettings final : public Feature {
   void resume() {
     saved_ = store_->load().value_or(ManagedSettings());
     if (!saved_.restored.empty()) node_.log.warn("Config", "{}", saved_.restored);
-    if (!store_->is_read_at_start && !saved_.values.empty()) node_.live_config->reload();
+    if (!store_->is_read_at_start && !saved_.values.empty()) node_.live_config.reload();
     if (!saved_.is_on_trial()) return;
     reply_ = [this](const Result<Value>& end) {
       if (end) return;
@@ -200,11 +200,11 @@ class NodeSettings final : public Feature {
   }
   /// The check waits for the reload.
   void apply(const ManagedSettings& fallback, const Step& then) {
-    node_.live_config->reload();
-    node_.live_config->check([this, fallback, then](const std::string& mistake) {
+    node_.live_config.reload();
+    node_.live_config.check([this, fallback, then](const std::string& mistake) {
       if (mistake.empty()) return then();
       save(fallback, [this, mistake] {
-        node_.live_config->reload();
+        node_.live_config.reload();
         settle(fail(Errc::unavailable, "the change was dropped, and the reload failed: " + mistake));
       });
     });

@@ -38,7 +38,7 @@ std::vector<std::string> forecast_warnings(const std::vector<FanOutRow>& rows) {
 
 }  // namespace
 
-RestartChecks::RestartChecks(NodeContext& node, CommandTasks& tasks, RunningJobs running_jobs)
+RestartChecks::RestartChecks(JobsContext& node, CommandTasks& tasks, RunningJobs running_jobs)
     : node_(node), tasks_(tasks), running_jobs_(std::move(running_jobs)) {
   node.peers.handle(restart_forecast_route, [this](const PeerCall& call, NodeDone reply) {
     forecast_own(call.body, std::move(reply));
@@ -65,13 +65,13 @@ void RestartChecks::check(bool is_reboot, RestartOptions options, std::function<
     found.add_lines(text_in(ended["output"]));
     done(found.verdict(options));
   };
-  node_.live_config->check([this, alive = std::weak_ptr(alive_), order, judge](const std::string& mistake) {
+  node_.live_config.check([this, alive = std::weak_ptr(alive_), order, judge](const std::string& mistake) {
     if (!alive.expired()) tasks_.run(order, std::bind_front(judge, mistake));
   });
 }
 
 void RestartChecks::forecast_own(const Value& question, NodeDone done) {
-  const bool is_needed = question["if_needed"] != Value(true) || !node_.reboot_reason().empty();
+  const bool is_needed = question["if_needed"] != Value(true) || !node_.fact_source->reboot_reason().empty();
   check(question["reboot"] == Value(true), RestartOptions::of(question),
         [this, is_needed, packages = question["rollback"],
          reply = std::make_shared<NodeDone>(std::move(done))](const RestartVerdict& verdict) {

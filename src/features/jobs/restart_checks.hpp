@@ -3,9 +3,9 @@
 // Threads: the main loop. Lifetime: the constructor's arguments outlive it; no callback runs after its destruction.
 #pragma once
 
-#include "feature/feature.hpp"
 #include "jobs/command_tasks.hpp"
 #include "jobs/job.hpp"
+#include "jobs/jobs_context.hpp"
 #include "jobs/restart_findings.hpp"
 
 namespace p2p {
@@ -16,7 +16,7 @@ class RestartChecks {
   using RunningJobs = std::function<std::vector<std::string>(bool is_reboot)>;
   using Warnings = std::function<void(std::vector<std::string>)>;
 
-  RestartChecks(NodeContext& node, CommandTasks& tasks, RunningJobs running_jobs);
+  RestartChecks(JobsContext& node, CommandTasks& tasks, RunningJobs running_jobs);
 
   void check(bool is_reboot, RestartOptions options, std::function<void(RestartVerdict)> done);
   /// What the machines of a planned job would do.
@@ -27,7 +27,7 @@ class RestartChecks {
   /// Adds to `response` what this machine says about undoing the upgrade to `packages`.
   void preview_rollback(const Value& packages, Value response, NodeDone done);
 
-  NodeContext& node_;
+  JobsContext& node_;
   CommandTasks& tasks_;
   const RunningJobs running_jobs_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

@@ -33,7 +33,7 @@ Value stored_record(const ControlStore& store, const std::string& id) {
 
 SharedJobs::SharedJobs(Peers& peers, const Leadership& leadership, Hooks hooks)
     : peers_(peers), leadership_(leadership), store_(leadership.store()), hooks_(std::move(hooks)) {
-  store_.give_up_records = std::bind_front(&SharedJobs::withdraw_all, this);
+  store_.record_owners.emplace_back(std::bind_front(&SharedJobs::withdraw_all, this));
 }
 
 bool SharedJobs::has(std::string_view id) const {

@@ -50,7 +50,7 @@ Result<LeaseMessage> LeaseMessage::read(const Value& body) {
       {static_cast<LeaseRequest::Kind>(action - lease_actions.begin()), tenure, body["term"].as_string()}};
 }
 
-LeaseServer::LeaseServer(NodeContext& node) : node_(node) {
+LeaseServer::LeaseServer(LeasesContext& node) : node_(node) {
   handle_relayed(node.peers, node.leadership, relayed_leases_route,
                  std::bind_front(&LeaseServer::decide, this));
   node.peers.handle(lease_batch_route, [this](const PeerCall& call, NodeDone reply) {

@@ -3,8 +3,8 @@
 // Threads: the main loop.
 #pragma once
 
-#include "feature/feature.hpp"
 #include "leases/lease.hpp"
+#include "leases/leases_context.hpp"
 
 namespace p2p {
 
@@ -30,7 +30,7 @@ struct LeaseMessage {
 
 class LeaseServer {
  public:
-  explicit LeaseServer(NodeContext& node);
+  explicit LeaseServer(LeasesContext& node);
   /// Answers a batch of the node `from`; with an empty object unless this node is the writer. `reply` may run inside this call.
   void decide(const std::string& from, const Value& body, NodeDone reply);
   /// Begins a new table if this node has become the writer.
@@ -41,7 +41,7 @@ class LeaseServer {
   [[nodiscard]] Value decide_one(LeaseTable& table, const std::string& from,
                                  const LeaseMessage& message) const;
 
-  NodeContext& node_;
+  LeasesContext& node_;
   std::string store_term_;
   std::optional<LeaseTable> table_;
 };

@@ -20,7 +20,7 @@ constexpr const char* placed_elsewhere = "it is exclusive, and its copy is not p
 
 class LeasesFeature final : public Feature {
  public:
-  explicit LeasesFeature(NodeContext& node) : node_(node), server_(node), link_(node, server_) {
+  explicit LeasesFeature(LeasesContext& node) : node_(node), server_(node), link_(node, server_) {
     node.services_folder.ask_lease = std::bind_front(&LeasesFeature::ask, this);
   }
 
@@ -169,7 +169,7 @@ class LeasesFeature final : public Feature {
     if (finished_ && std::ranges::all_of(leases_, is_idle)) std::exchange(finished_, {})();
   }
 
-  NodeContext& node_;
+  LeasesContext& node_;
   LeaseServer server_;
   LeaseLink link_;
   std::map<std::string, OwnPtr> leases_;
@@ -178,6 +178,6 @@ class LeasesFeature final : public Feature {
 
 }  // namespace
 
-Installed install_leases(NodeContext& node) { return std::make_unique<LeasesFeature>(node); }
+Installed install_leases(LeasesContext& node) { return std::make_unique<LeasesFeature>(node); }
 
 }  // namespace p2p

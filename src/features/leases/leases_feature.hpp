@@ -2,10 +2,10 @@
 // lease from the writer. Install it after `deploy`.
 #pragma once
 
-#include "feature/feature.hpp"
+#include "leases/leases_context.hpp"
 
 namespace p2p {
 
-[[nodiscard]] Installed install_leases(NodeContext& node);
+[[nodiscard]] Installed install_leases(LeasesContext& node);
 
 }  // namespace p2p

@@ -23,7 +23,7 @@ constexpr std::chrono::minutes longest_own_restart{10};
 
 }  // namespace
 
-LedgerSharing::LedgerSharing(NodeContext& node, NotifyLedger& ledger) : node_(node), ledger_(ledger) {
+LedgerSharing::LedgerSharing(NotifyContext& node, NotifyLedger& ledger) : node_(node), ledger_(ledger) {
   node.peers.handle(ledger_route, [this](const PeerCall& call, NodeDone reply) { reply(receive(call)); });
 }
 

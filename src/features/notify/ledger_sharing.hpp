@@ -5,14 +5,14 @@
 #pragma once
 
 #include "base/write_queue.hpp"
-#include "feature/feature.hpp"
+#include "notify/notify_context.hpp"
 #include "notify/notify_ledger.hpp"
 
 namespace p2p {
 
 class LedgerSharing {
  public:
-  LedgerSharing(NodeContext& node, NotifyLedger& ledger);
+  LedgerSharing(NotifyContext& node, NotifyLedger& ledger);
 
   void tick();
   /// Saves and sends what has changed. `done` runs when the other coordinators have responded, and the write has ended or
@@ -41,7 +41,7 @@ class LedgerSharing {
   void push(const std::string& id, NodeDone done);
   [[nodiscard]] Result<Value> receive(const PeerCall& call);
 
-  NodeContext& node_;
+  NotifyContext& node_;
   NotifyLedger& ledger_;
   std::map<std::string, Partner> partners_;
   Result<void> saved_;

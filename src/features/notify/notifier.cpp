@@ -27,20 +27,24 @@ constexpr Backoff<std::chrono::seconds> delivery_retries{2s, 5min};
 
 }  // namespace
 
-Installed install_notify(NodeContext& node, Loop& loop) { return std::make_unique<Notifier>(node, loop); }
+Providing<NotificationSink> install_notify(NotifyContext& node, Loop& loop) {
+  auto notifier = std::make_unique<Notifier>(node, loop);
+  NotificationSink& provided = *notifier;
+  return {provided, std::move(notifier)};
+}
 
-Notifier::Notifier(NodeContext& node, Loop& loop)
+Notifier::Notifier(NotifyContext& node, Loop& loop)
     : node_(node),
       loop_(loop),
       table_(node.peers, node.leadership, node.log, node.state, notify_table_spec, "notify") {
-  node.report_failure = std::bind_front(&Notifier::report, this);
-  node.jobs->receivers_of = [this](const std::string& runbook) {
-    std::vector<std::string> names;
-    for (const auto& [name, to] : table_.snapshot().receivers)
-      if (to.runbook == runbook) names.push_back(name);
-    return names;
-  };
   node.add_routes(routes());
+}
+
+std::vector<std::string> Notifier::receivers_of(const std::string& runbook) const {
+  std::vector<std::string> names;
+  for (const auto& [name, to] : table_.snapshot().receivers)
+    if (to.runbook == runbook) names.push_back(name);
+  return names;
 }
 
 void Notifier::tick() {
@@ -138,7 +142,8 @@ ProblemSurvey Notifier::survey(Value document) {
   const auto is_away = std::bind_front(&ProblemSurvey::is_away, &found);
   for (const std::string& id : found.absent) {
     if (!view->find(id)->dials_out()) continue;
-    const std::vector<std::string> hubs = last_hubs_.contains(id) ? last_hubs_[id] : node_.hubs();
+    const std::vector<std::string> hubs =
+        last_hubs_.contains(id) ? last_hubs_[id] : node_.inventory->hub_ids();
     if (!hubs.empty() && std::ranges::all_of(hubs, is_away)) found.quiet.insert(id);
   }
   return found;

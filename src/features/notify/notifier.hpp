@@ -4,21 +4,26 @@
 // Threads: the main loop.
 #pragma once
 
+#include "feature/notification_sink.hpp"
 #include "fleet/coordinator_table.hpp"
 #include "notify/ledger_sharing.hpp"
+#include "notify/notify_context.hpp"
 #include "notify/notify_table.hpp"
 #include "notify/problem_watch.hpp"
 #include "notify/webhook.hpp"
 
 namespace p2p {
 
-class Notifier final : public Feature {
+class Notifier final : public Feature, public NotificationSink {
  public:
-  Notifier(NodeContext& node, Loop& loop);
+  Notifier(NotifyContext& node, Loop& loop);
 
   void tick() override;
   void finish(Job done) override { is_used() ? sharing_.flush(std::move(done)) : done(); }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override;
+
+  [[nodiscard]] Result<void> report(const FailedWork& work) override;
+  [[nodiscard]] std::vector<std::string> receivers_of(const std::string& runbook) const override;
 
  private:
   /// It starts afresh when the receiver is changed.
@@ -31,7 +36,6 @@ class Notifier final : public Feature {
   };
 
   [[nodiscard]] bool is_used() const { return !table_.snapshot().receivers.empty() || sharing_.is_changed(); }
-  [[nodiscard]] Result<void> report(const FailedWork& work);
   [[nodiscard]] std::set<std::string> muted_by(const std::vector<NotifyMute>& mutes) const;
   void look_for_problems();
   [[nodiscard]] ProblemSurvey survey(Value document);
@@ -59,7 +63,7 @@ class Notifier final : public Feature {
   void propose(const std::function<Result<Value>(NotifyTable&)>& edit, const Responder& done,
                bool is_urgent = true);
 
-  NodeContext& node_;
+  NotifyContext& node_;
   Loop& loop_;
   CoordinatorTable<NotifyTable> table_;
   mutable NotifyLedger ledger_{node_.clock};

@@ -10,12 +10,12 @@ namespace {
 
 class ServiceStoreFeature final : public Feature {
  public:
-  explicit ServiceStoreFeature(NodeContext& node)
+  ServiceStoreFeature(ServiceStoreContext& node, NodeMethods& methods)
       : node_(node), files_(node), writer_(node, files_), link_(node, writer_) {
     node.add_routes(store_routes(writer_));
     for (const std::string_view method : StoreRequest::methods)
-      node.node_methods->add(std::string(method), std::bind_front(&ServiceStoreFeature::serve, this, method));
-    node.node_methods->add("epoch", [this](const NodeMethods::Call& call, NodeMethods::Reply reply) {
+      methods.add(std::string(method), std::bind_front(&ServiceStoreFeature::serve, this, method));
+    methods.add("epoch", [this](const NodeMethods::Call& call, NodeMethods::Reply reply) {
       const Result<StoreRequest> own = from_service(call.service, {});
       reply(own ? Result<Value>(own->epoch) : fail(own.error()));
     });
@@ -64,7 +64,7 @@ class ServiceStoreFeature final : public Feature {
     link_.submit({*std::move(request), std::move(done), node_.clock.now() + limit});
   }
 
-  NodeContext& node_;
+  ServiceStoreContext& node_;
   StoreFiles files_;
   StoreWriter writer_;
   StoreLink link_;
@@ -73,8 +73,8 @@ class ServiceStoreFeature final : public Feature {
 
 }  // namespace
 
-Installed install_service_store(NodeContext& node) {
-  auto feature = std::make_unique<ServiceStoreFeature>(node);
+Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods) {
+  auto feature = std::make_unique<ServiceStoreFeature>(node, methods);
   if (auto loaded = feature->load(); !loaded) return fail(loaded.error());
   return feature;
 }

@@ -1,11 +1,13 @@
 // The feature `service_store`: a small store with compare-and-set for each service (docs/reference/store.md).
 #pragma once
 
-#include "feature/feature.hpp"
+#include "service_store/service_store_context.hpp"
 
 namespace p2p {
 
+class NodeMethods;
+
 /// After `jobs` and `deploy`.
-[[nodiscard]] Installed install_service_store(NodeContext& node);
+[[nodiscard]] Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods);
 
 }  // namespace p2p

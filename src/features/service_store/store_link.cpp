@@ -42,7 +42,7 @@ Result<Value> read_store_result(const Value& row, bool is_write) {
 
 }  // namespace
 
-StoreLink::StoreLink(NodeContext& node, StoreWriter& writer) : node_(node), writer_(writer) {
+StoreLink::StoreLink(ServiceStoreContext& node, StoreWriter& writer) : node_(node), writer_(writer) {
   node.peers.handle(store_ticket_route, std::bind_front(&StoreLink::serve_ticket, this));
   node.peers.handle(store_batch_route, [this](const PeerCall& call, NodeDone reply) {
     serve(call.from.subject, call.body, std::move(reply));

@@ -12,6 +12,7 @@
 
 #include <set>
 
+#include "service_store/service_store_context.hpp"
 #include "service_store/store_writer.hpp"
 
 namespace p2p {
@@ -21,7 +22,7 @@ class StoreLink {
   /// Longer than an election.
   static constexpr std::chrono::seconds time_to_find_writer{8}, time_until_cut_off{10};
 
-  StoreLink(NodeContext& node, StoreWriter& writer);
+  StoreLink(ServiceStoreContext& node, StoreWriter& writer);
 
   void submit(QueuedStoreRequest request);
   void tick();
@@ -47,7 +48,7 @@ class StoreLink {
   void serve(const std::string& from, const Value& body, NodeDone reply);
   void run_batch(const std::string& from, const Value& messages, NodeDone reply);
 
-  NodeContext& node_;
+  ServiceStoreContext& node_;
   StoreWriter& writer_;
   StoreQueue queue_;
   Error last_error_ = store_not_reached("the writer does not respond");

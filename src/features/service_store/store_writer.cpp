@@ -22,7 +22,7 @@ Result<Value> store_rows(const Result<StoreFiles::Copies>& copies) {
   return to_response(list);
 }
 
-bool is_known_service(NodeContext& node, const std::string& folder) {
+bool is_known_service(ServiceStoreContext& node, const std::string& folder) {
   const auto holds = [&](const ClusterMember& each) {
     return node.placements->epoch(folder, each.id).has_value();
   };
@@ -32,12 +32,8 @@ bool is_known_service(NodeContext& node, const std::string& folder) {
 
 }  // namespace
 
-StoreWriter::StoreWriter(NodeContext& node, StoreFiles& files) : node_(node), files_(files) {
-  auto& give_up = node.leadership.store().give_up_records;
-  give_up = [this, of_others = give_up](const std::string& leaving) {
-    const Result<void> possible = of_others(leaving);
-    return possible ? leave_etcd() : possible;
-  };
+StoreWriter::StoreWriter(ServiceStoreContext& node, StoreFiles& files) : node_(node), files_(files) {
+  node.leadership.store().record_owners.emplace_back([this](const std::string&) { return leave_etcd(); });
 }
 
 /// The files are about to become the stores. Clients of all releases repeat the removal after `jobs_moving`.

@@ -5,6 +5,7 @@
 // Threads: the main loop.
 #pragma once
 
+#include "service_store/service_store_context.hpp"
 #include "service_store/store_files.hpp"
 #include "service_store/store_queue.hpp"
 
@@ -15,7 +16,7 @@ class StoreWriter {
   /// How long a request may wait for its round, and how long a round may take.
   static constexpr std::chrono::seconds time_in_queue{3}, time_for_round{5};
 
-  StoreWriter(NodeContext& node, StoreFiles& files);
+  StoreWriter(ServiceStoreContext& node, StoreFiles& files);
 
   /// `done` runs once, in bounded time, and possibly inside this call.
   void submit(StoreRequest request, NodeDone done, Instant deadline = Instant::max());
@@ -39,7 +40,7 @@ class StoreWriter {
     return !round_.empty() && node_.clock.now() > begun_at_ + time_for_round;
   }
 
-  NodeContext& node_;
+  ServiceStoreContext& node_;
   StoreFiles& files_;
   StoreQueue queue_;
   StoreBatch round_;

@@ -17,13 +17,10 @@ constexpr TableSpec var_table_spec{
 
 }  // namespace
 
-ClusterVars::ClusterVars(NodeContext& node, MachineVars& own)
+ClusterVars::ClusterVars(VarsContext& node, MachineVars& own)
     : node_(node),
       own_(own),
       table_(node.peers, node.leadership, node.log, node.state, var_table_spec, "vars") {
-  node.resolve_var = std::bind_front(&ClusterVars::resolve, this);
-  node.secrets_of = std::bind_front(&ClusterVars::secrets_of, this);
-  node.count_missing_vars = std::bind_front(&ClusterVars::count_missing, this);
   node.peers.handle(own_vars_route, [this](const PeerCall& call, NodeDone reply) {
     // In local mode no certificate proves a node's name, and every node reads the file.
     reply(node_.leadership.is_networked() ? serve(call.from.subject, call.body)

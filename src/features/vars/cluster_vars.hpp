@@ -6,16 +6,18 @@
 
 #include <set>
 
+#include "feature/variables.hpp"
 #include "fleet/coordinator_table.hpp"
 #include "vars/machine_vars.hpp"
 #include "vars/var_request.hpp"
+#include "vars/vars_context.hpp"
 
 namespace p2p {
 
-class ClusterVars {
+class ClusterVars final : public Variables {
  public:
   /// Does not use `own` before the first tick.
-  ClusterVars(NodeContext& node, MachineVars& own);
+  ClusterVars(VarsContext& node, MachineVars& own);
 
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
@@ -28,13 +30,16 @@ class ClusterVars {
   void show(const std::string& id, NodeDone done);
   void cancel(const std::string& id, const std::string& user, NodeDone done);
 
+  [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name) override;
+  [[nodiscard]] std::size_t count_missing(const std::string& machine,
+                                          const std::string& service) const override;
+  [[nodiscard]] std::vector<std::string> secrets_of(const RuleMachine& machine) const override;
+  void erase_own() override { own_.erase(); }
+
  private:
   using Reported = std::move_only_function<void(VarReports)>;
 
   [[nodiscard]] std::vector<RuleMachine> machines() const;
-  [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name);
-  [[nodiscard]] std::size_t count_missing(const std::string& machine, const std::string& service) const;
-  [[nodiscard]] std::vector<std::string> secrets_of(const RuleMachine& machine) const;
   void note_lost(const std::string& machine, const Value& stamps);
   [[nodiscard]] bool is_lost(const std::string& name, const std::string& machine,
                              const VarEntries& own) const;
@@ -46,7 +51,7 @@ class ClusterVars {
   [[nodiscard]] VarProgress progress_of(const VarReports& reports, const std::string& id) const;
   void record_end(const VarChange& change) const;
 
-  NodeContext& node_;
+  VarsContext& node_;
   MachineVars& own_;
   CoordinatorTable<VarTable> table_;
   VarRollout rollout_;

@@ -69,8 +69,8 @@ void ClusterVars::advance(const VarReports& reports) {
                              node_.clock.now()))
     return rollout_.seeks_readers() && !sought_readers ? drive() : void();
   // Before the save, so that neither a crash nor a full disk hides it. `notify` retries its own write.
-  if (const std::string why = failure_in_step(change, is_trying); !why.empty() && node_.report_failure)
-    (void)node_.report_failure(
+  if (const std::string why = failure_in_step(change, is_trying); !why.empty())
+    (void)node_.notifications->report(
         {fmt::format("var:{}:{}", change.id, change.entries.front().stamp),
          fmt::format("the change of {} by {} {}", change.title(), change.by, first_line(why)),
          {{"kind", "variable"}, {"change_id", change.id}, {"by", change.by}}});

@@ -24,13 +24,14 @@ MachineVars::MachineVars(NodeContext& node, Serve serve)
   load();
   node.peers.handle(var_report_route,
                     [this](const PeerCall& call, NodeDone reply) { report(call.body, std::move(reply)); });
-  node.on_removal = [this] {
-    settled_.clear();
-    newer_.clear();
-    situation_.clear();
-    save();
-    services_.use({}, 0);
-  };
+}
+
+void MachineVars::erase() {
+  settled_.clear();
+  newer_.clear();
+  situation_.clear();
+  save();
+  services_.use({}, 0);
 }
 
 void MachineVars::load() try {

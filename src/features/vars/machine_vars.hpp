@@ -27,6 +27,8 @@ class MachineVars {
 
   /// Call it once a second.
   void tick();
+  /// Deletes all values, on disk and for the services.
+  void erase();
   /// A VarReport. With the `version` of a table it first fetches that, and checks the services.
   void report(const Value& request, NodeDone done);
   [[nodiscard]] std::vector<FeatureProblem> problems() const;

@@ -7,10 +7,12 @@ namespace {
 
 class VarsFeature final : public Feature {
  public:
-  explicit VarsFeature(NodeContext& node)
+  explicit VarsFeature(VarsContext& node)
       : node_(node), own_(node, std::bind_front(&ClusterVars::serve, &cluster_)), cluster_(node, own_) {
     node.add_routes(var_routes(cluster_));
   }
+
+  [[nodiscard]] Variables& variables() { return cluster_; }
 
   void tick() override {
     if (node_.is_stopping) return;
@@ -24,13 +26,16 @@ class VarsFeature final : public Feature {
   }
 
  private:
-  NodeContext& node_;
+  VarsContext& node_;
   MachineVars own_;
   ClusterVars cluster_;
 };
 
 }  // namespace
 
-Installed install_vars(NodeContext& node) { return std::make_unique<VarsFeature>(node); }
+Providing<Variables> install_vars(VarsContext& node) {
+  auto feature = std::make_unique<VarsFeature>(node);
+  return {feature->variables(), std::move(feature)};
+}
 
 }  // namespace p2p

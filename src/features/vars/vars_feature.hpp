@@ -1,10 +1,11 @@
 // The feature `vars`: variables and secrets for services and jobs (docs/guide/variables.md).
 #pragma once
 
-#include "feature/feature.hpp"
+#include "feature/variables.hpp"
+#include "vars/vars_context.hpp"
 
 namespace p2p {
 
-[[nodiscard]] Installed install_vars(NodeContext& node);
+[[nodiscard]] Providing<Variables> install_vars(VarsContext& node);
 
 }  // namespace p2p

@@ -117,9 +117,13 @@ class ControlStore {
   /// Differs each time that this node becomes the writer; empty while it is not, or the store is not shared.
   [[nodiscard]] virtual std::string_view term() const { return {}; }
   /// Says why the records are still needed, which keeps the cluster from returning to two coordinators by removing `node`.
-  std::function<Result<void>(const std::string& node)> give_up_records = [](const std::string&) {
-    return Result<void>();
-  };
+  [[nodiscard]] Result<void> give_up_records(const std::string& node) const {
+    for (const auto& give_up : record_owners)
+      if (auto possible = give_up(node); !possible) return possible;
+    return {};
+  }
+  /// Each feature that keeps records here adds its part of `give_up_records`.
+  std::vector<std::function<Result<void>(const std::string& node)>> record_owners;
 
  protected:
   [[nodiscard]] const std::map<std::string, Document, std::less<>>& owners() const noexcept {

@@ -70,7 +70,7 @@ void add_release_doubts(const Runbook& runbook, const Value& rows, std::vector<s
 }
 
 /// `rows`: those of all machines.
-std::vector<std::string> runbook_doubts(const NodeContext& node, const Runbook& runbook, const Value& rows) {
+std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& runbook, const Value& rows) {
   std::vector<std::string> doubts;
   JobSpec spec = read_job_spec(runbook.job).value_or(JobSpec());
   const bool has_conditions =
@@ -90,7 +90,7 @@ std::vector<std::string> runbook_doubts(const NodeContext& node, const Runbook& 
   add_param_doubts(runbook, *command, doubts);
   for (const std::string& name : command->vars) {
     std::vector<std::string> lacking = machines;
-    std::erase_if(lacking, [&](const std::string& id) { return node.resolve_var(id, name).has_value(); });
+    std::erase_if(lacking, [&](const std::string& id) { return node.vars->resolve(id, name).has_value(); });
     if (!lacking.empty())
       doubts.push_back("the variable " + name + " has no value for " + names_text(lacking));
   }
@@ -115,10 +115,9 @@ Value Runbooks::review(const RunbookTable& next, const Value& outcome) const {
         differences.set(name, std::move(lines));
         if (old.schedule && !runbook.schedule) doubts.emplace_back("it loses its schedule");
       }
-      if (node_.jobs->receivers_of)
-        for (const std::string& receiver : node_.jobs->receivers_of(name))
-          if (!runbook.expand({.env = Value::object()}))
-            doubts.push_back("the receiver " + receiver + " uses it, and would get no messages");
+      for (const std::string& receiver : node_.notifications->receivers_of(name))
+        if (!runbook.expand({.env = Value::object()}))
+          doubts.push_back("the receiver " + receiver + " uses it, and would get no messages");
       for (const std::string& doubt : doubts)
         warnings.emplace_back(fmt::format("runbook {}: {}", name, doubt));
     }

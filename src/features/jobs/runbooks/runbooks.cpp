@@ -17,10 +17,10 @@ constexpr TableSpec runbook_table_spec{
 
 }  // namespace
 
-Runbooks::Runbooks(NodeContext& node, const Jobs& jobs)
+Runbooks::Runbooks(JobsContext& node, const Jobs& jobs, JobSubmitter& submitter)
     : node_(node),
       table_(node.peers, node.leadership, node.log, node.state, runbook_table_spec, "runbooks"),
-      scheduler_(node, jobs, std::bind_front(&Runbooks::schedules, this)) {}
+      scheduler_(node, jobs, submitter, std::bind_front(&Runbooks::schedules, this)) {}
 
 void Runbooks::tick() {
   if (node_.is_stopping) return;

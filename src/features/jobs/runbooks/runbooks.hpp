@@ -4,6 +4,7 @@
 // Lifetime: the constructor's arguments outlive it.
 #pragma once
 
+#include "jobs/jobs_context.hpp"
 #include "jobs/runbooks/runbook.hpp"
 #include "jobs/schedules/scheduler.hpp"
 
@@ -11,7 +12,7 @@ namespace p2p {
 
 class Runbooks {
  public:
-  Runbooks(NodeContext& node, const Jobs& jobs);
+  Runbooks(JobsContext& node, const Jobs& jobs, JobSubmitter& submitter);
 
   [[nodiscard]] Result<const RunbookTable*> table() { return table_.read(); }
   /// Valid until the table changes.
@@ -39,7 +40,7 @@ class Runbooks {
   [[nodiscard]] Array rule_warnings(const Value& outcome) const;
   void commit(const RunbookChange& change, const std::string& user, NodeDone done);
 
-  NodeContext& node_;
+  JobsContext& node_;
   CoordinatorTable<RunbookTable> table_;
   Scheduler scheduler_;
 };

@@ -45,9 +45,10 @@ Value describe_run(const ScheduleState& state, const ScheduledRun& run) {
 
 }  // namespace
 
-Scheduler::Scheduler(NodeContext& node, const Jobs& jobs, List list)
+Scheduler::Scheduler(JobsContext& node, const Jobs& jobs, JobSubmitter& submitter, List list)
     : node_(node),
       jobs_(jobs),
+      submitter_(submitter),
       list_(std::move(list)),
       table_(node.peers, node.leadership, node.log, node.state, schedule_table_spec, "schedules") {}
 
@@ -236,7 +237,7 @@ void Scheduler::start(const RunKey& key) {
     watch->second = {.seen = node_.clock.now(), .error = "the coordinator could not save its start in time"};
     return;
   }
-  node_.jobs->run_runbook(
+  submitter_.run_runbook(
       key.first, "schedule:" + key.first, {},
       [this, key, alive = std::weak_ptr(alive_)](const Result<Value>& job) {
         if (alive.expired()) return;
@@ -320,7 +321,7 @@ void Scheduler::report(const std::string& name, const ScheduleState& state, Sche
       fmt::format("schedule:{}:{}:{}", name, run.due, run.result),
       fmt::format("the run of {} due at {} {}: {}", name, text_in(details["due"]), what, run.reason),
       details};
-  run.is_reported = !node_.report_failure || node_.report_failure(work);
+  run.is_reported = node_.notifications->report(work).has_value();
   if (run.is_reported) node_.log.warn("Jobs", "{}", work.text);
 }
 

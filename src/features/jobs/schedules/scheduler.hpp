@@ -2,20 +2,21 @@
 //
 //   claim in schedules.json ─▶ other coordinators ─▶ run_runbook ─▶ the job's id ─▶ its result
 //
-// A due time that has no job, or whose job cannot be found, goes to NodeContext::report_failure, and is never repeated.
+// A due time that has no job, or whose job cannot be found, goes to the NotificationSink, and is never repeated.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it. After its destruction no callback runs.
 #pragma once
 
-#include "feature/feature.hpp"
 #include "fleet/coordinator_table.hpp"
+#include "jobs/jobs_context.hpp"
 #include "jobs/schedules/schedule_spec.hpp"
 #include "jobs/schedules/schedule_state.hpp"
 
 namespace p2p {
 
 class Jobs;
+class JobSubmitter;
 
 class Scheduler {
  public:
@@ -24,7 +25,7 @@ class Scheduler {
   /// By the runbook's name. While it fails, nothing is started or forgotten.
   using List = std::function<Result<Schedules>()>;
 
-  Scheduler(NodeContext& node, const Jobs& jobs, List list);
+  Scheduler(JobsContext& node, const Jobs& jobs, JobSubmitter& submitter, List list);
 
   /// Call it once a second.
   void tick();
@@ -64,8 +65,9 @@ class Scheduler {
   void ask_for_job(const RunKey& key, const std::string& job);
   void report(const std::string& name, const ScheduleState& state, ScheduledRun& run) const;
 
-  NodeContext& node_;
+  JobsContext& node_;
   const Jobs& jobs_;
+  JobSubmitter& submitter_;
   const List list_;
   CoordinatorTable<ScheduleTable> table_;
   std::string stalled_;  // why the last change was not saved

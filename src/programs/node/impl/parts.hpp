@@ -36,6 +36,7 @@
 #include "net/blocking_pool.hpp"
 #include "net/http_server.hpp"
 #include "net/loop.hpp"
+#include "node/impl/feature_wiring.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/node_cluster.hpp"
 #include "node/node_counters.hpp"
@@ -135,6 +136,7 @@ struct P2PAdminSystem::Parts {
   std::optional<ChannelHost> channels;
   ApiSettings api;
   std::optional<NodeContext> context;
+  std::optional<FeatureWiring> wiring;
   FeatureList features;             // used by the service `system`, so they outlive the services
   AccessFeature* access = nullptr;  // the first of them
   TlsServerPtr tls_server;          // null in local mode

@@ -30,7 +30,7 @@ extern const p2p::PluginEntry p2p_builtin_system;
 
 namespace p2p {
 
-/// Those after `access`, in the order in which they are called.
+/// Those after `access`. Their order is that of their ticks, routes and problems; no installation depends on it.
 Result<void> P2PAdminSystem::Parts::install_features() {
   // An archive may be unpacked by hand. The feature `jobs` removes this sign of it.
   if (leadership->signer().ca != nullptr && is_restored_folder(*state, context->home + "/jobs")) {
@@ -41,59 +41,60 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     if (auto raised = raise_generation(*state, clock.wall()); !raised)
       log.error("Cluster", "{}; copies of services keep the epochs of that backup", raised.error().message());
   }
-  const auto reachability = [this](NodeContext& given) {
+  const auto reachability = [this] {
     return install_reachability(
-        given, loop, *access,
+        *context, loop, *access,
         [this](const std::string& text) {
           log.warn("Cluster", "{}", text);
           if (print_on_terminal && !live.current().log_file.empty()) print_on_terminal("warning: " + text);
         },
         [this] { cluster->withdraw(); });
   };
-  const auto hubs = [this](NodeContext& given) {
-    return install_hubs(given,
+  const auto hubs = [this] {
+    return install_hubs(wiring->for_hubs,
                         {cluster->tunnels(), [this] { return access->table(); },
                          [this] { return std::pair(access->tls()->server(), access->tls()->client()); },
                          std::bind_front(&AccessFeature::change_table, access)});
   };
-  context->live_config = &live;
-  context->hubs = [this] {
-    std::vector<std::string> ids;
-    if (const AccessTablePtr table = access->table())
-      for (const auto& hub : table->hubs()) ids.push_back(hub.node_id);
-    return ids;
+  const auto retired = [this] { return access->retired_machines(); };
+  const auto refuse = [this](bool is_drained) { drain(is_drained); };
+  NodeMethods& node_methods = router->node_methods();
+  std::vector<Job> connections;
+  const auto provide = [&]<class T>(Provided<T>& interface,
+                                    std::type_identity_t<Result<Providing<T>>> made) -> Installed {
+    if (!made) return fail(std::move(made.error()));
+    connections.emplace_back([&interface, &provider = made->provided] { interface.connect(provider); });
+    return std::move(made->feature);
   };
-  const auto records = [this](NodeContext& given) {
-    return install_records(given, loop, [this] { return access->retired_machines(); });
-  };
-  const auto exec = [this](NodeContext& given) { return install_exec(given, loop); };
-  const auto notify = [this](NodeContext& given) { return install_notify(given, loop); };
-  const auto events = [this](NodeContext& given) { return install_events(given, node_events->on_change); };
-  const std::vector<std::function<Installed(NodeContext&)>> all{records,
-                                                                install_vars,
-                                                                install_jobs,
-                                                                install_gateway,
-                                                                install_files,
-                                                                install_shell,
-                                                                exec,
-                                                                install_control,
-                                                                install_deploy,
-                                                                install_leases,
-                                                                install_service_store,
-                                                                install_facts,
-                                                                install_history,
-                                                                reachability,
-                                                                hubs,
-                                                                events,
-                                                                notify,
-                                                                install_boot_warning,
-                                                                install_stall_report,
-                                                                install_problem_metrics};
+  const std::vector<std::function<Installed()>> all{
+      [&] { return install_records(*context, loop, retired); },
+      [&] { return provide(wiring->vars, install_vars(wiring->for_vars)); },
+      [&] { return provide(wiring->jobs, install_jobs(wiring->for_jobs)); },
+      [&] { return install_gateway(*context); },
+      [&] { return install_files(*context); },
+      [&] { return install_shell(*context); },
+      [&] { return install_exec(*context, loop); },
+      [&] { return install_control(wiring->for_control); },
+      [&] { return provide(wiring->placements, install_deploy(wiring->for_deploy, refuse)); },
+      [&] { return install_leases(wiring->for_leases); },
+      [&] { return install_service_store(wiring->for_service_store, node_methods); },
+      [&] { return provide(wiring->fact_source, install_facts(*context)); },
+      [&] { return install_history(*context); },
+      reachability,
+      hubs,
+      [&] { return install_events(*context, node_methods, node_events->on_change); },
+      [&] { return provide(wiring->notifications, install_notify(wiring->for_notify, loop)); },
+      [&] { return install_boot_warning(*context); },
+      [&] { return install_stall_report(*context); },
+      [&] { return install_problem_metrics(*context); }};
   for (const auto& install : all) {
-    Installed feature = install(*context);
+    Installed feature = install();
     if (!feature) return fail(std::move(feature.error()));
     features.push_back(*std::move(feature));
   }
+  wiring->inventory.connect(*access);
+  for (Job& connection : connections) connection();
+  api.match_facts = std::bind_front(&FactSource::match_facts, &*wiring->fact_source);
   return {};
 }
 
@@ -116,6 +117,7 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
       .random = random,
       .log = log,
       .config = config,
+      .live_config = live,
       .facts = facts,
       .state = *state,
       .home = node_folder(listen.port),
@@ -132,8 +134,8 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
       .api = api,
       .is_stopping = stopping,
       .advertised = [this, first = *first_address] { return cluster ? cluster->advertised() : first; },
-      .set_drained = [this](bool drained) { drain(drained); },
       .streams = [this]() -> const FollowedStreams& { return layer->streams(); }});
+  wiring.emplace(*context);
   return {};
 }
 
@@ -158,7 +160,8 @@ Result<void> P2PAdminSystem::Parts::install_access() {
     for (const auto& side : sides) side->hold_requests(is_held);
   };
   hooks.exit = [this](const std::string& why) { stop_as_removed_coordinator(why); };
-  auto installed = AccessFeature::install(*context, loop, *authenticator, is_networked, std::move(hooks));
+  auto installed =
+      AccessFeature::install(wiring->for_access, loop, *authenticator, is_networked, std::move(hooks));
   if (!installed) return fail(std::move(installed.error()));
   access = installed->get();
   features.push_back(*std::move(installed));

@@ -163,7 +163,6 @@ void P2PAdminSystem::Parts::make_links() {
                                    std::bind_front(&LoadBalancer::advise_mapping, &*load_balancer)},
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
-  context->node_methods = &router->node_methods();
   peer_usage.emplace(clock, [this](const std::string& of, std::function<void(const Result<Value>&)> done) {
     peers->call_as_node({of, "get_activity"},
                         [this, of, done = std::move(done)](const Result<Value>& load) mutable {

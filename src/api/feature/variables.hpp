@@ -1,0 +1,36 @@
+// Variables: the stored variables and secrets of the cluster.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace p2p {
+
+struct RuleMachine;
+
+struct ResolvedVar {
+  std::string name, value;
+  bool is_secret = false;
+};
+
+class Variables {
+ public:
+  /// The value for a job on this machine. Errors name the variable. A worker has no values.
+  [[nodiscard]] virtual Result<ResolvedVar> resolve(const std::string& machine, const std::string& name) = 0;
+  /// The secrets that select a machine, with their selectors. Without an id: one that joins under a name of its choice.
+  [[nodiscard]] virtual std::vector<std::string> secrets_of(const RuleMachine& machine) const = 0;
+  /// How many of the variables that are set for a service have no value on a machine.
+  [[nodiscard]] virtual std::size_t count_missing(const std::string& machine,
+                                                  const std::string& service) const = 0;
+  /// Deletes this machine's own values. Call it when the machine learns that it was removed from the cluster.
+  virtual void erase_own() = 0;
+
+ protected:
+  ~Variables() = default;
+};
+
+}  // namespace p2p

@@ -1,0 +1,19 @@
+// What the feature `access` needs from the node and from other features.
+#pragma once
+
+#include "feature/feature.hpp"
+#include "feature/provided.hpp"
+#include "feature/variables.hpp"
+
+namespace p2p {
+
+class JobSubmitter;
+class Placements;
+
+struct AccessContext : NodeContext {
+  const Provided<Variables>& vars;
+  const Provided<Placements>& placements;
+  const Provided<JobSubmitter>& jobs;
+};
+
+}  // namespace p2p

@@ -1,0 +1,16 @@
+// What the feature `deploy` needs from the node and from other features.
+#pragma once
+
+#include "feature/feature.hpp"
+#include "feature/notification_sink.hpp"
+#include "feature/provided.hpp"
+#include "feature/variables.hpp"
+
+namespace p2p {
+
+struct DeployContext : NodeContext {
+  const Provided<Variables>& vars;
+  const Provided<NotificationSink>& notifications;
+};
+
+}  // namespace p2p

@@ -1,0 +1,14 @@
+// What the feature `vars` needs from the node and from other features.
+#pragma once
+
+#include "feature/feature.hpp"
+#include "feature/notification_sink.hpp"
+#include "feature/provided.hpp"
+
+namespace p2p {
+
+struct VarsContext : NodeContext {
+  const Provided<NotificationSink>& notifications;
+};
+
+}  // namespace p2p

@@ -1,0 +1,40 @@
+// FeatureWiring: the interfaces between features, and the context of each feature that needs some of them.
+// Parts::install_features connects them to their providers.
+#pragma once
+
+#include "access/access_context.hpp"
+#include "control/control_context.hpp"
+#include "deploy/deploy_context.hpp"
+#include "hubs/hubs_context.hpp"
+#include "jobs/jobs_context.hpp"
+#include "leases/leases_context.hpp"
+#include "notify/notify_context.hpp"
+#include "service_store/service_store_context.hpp"
+#include "vars/vars_context.hpp"
+
+namespace p2p {
+
+struct FeatureWiring {
+  explicit FeatureWiring(const NodeContext& common) : node(common) {}
+
+  const NodeContext& node;
+
+  Provided<MachineInventory> inventory;
+  Provided<Variables> vars;
+  Provided<FactSource> fact_source;
+  Provided<Placements> placements;
+  Provided<JobSubmitter> jobs;
+  Provided<NotificationSink> notifications;
+
+  AccessContext for_access{node, vars, placements, jobs};
+  ControlContext for_control{node, inventory, placements};
+  DeployContext for_deploy{node, vars, notifications};
+  HubsContext for_hubs{node, vars, placements};
+  JobsContext for_jobs{node, inventory, vars, fact_source, placements, notifications};
+  LeasesContext for_leases{node, placements};
+  NotifyContext for_notify{node, inventory, placements, jobs};
+  ServiceStoreContext for_service_store{node, placements};
+  VarsContext for_vars{node, notifications};
+};
+
+}  // namespace p2p
