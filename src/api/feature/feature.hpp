@@ -24,6 +24,7 @@
 #include "feature/node_facts.hpp"
 #include "fleet/leadership.hpp"
 #include "fleet/peers.hpp"
+#include "model/problems/problem.hpp"
 #include "service_layer/api_context.hpp"
 #include "state/state_dir.hpp"
 #include "telemetry/metrics_text.hpp"
@@ -68,13 +69,6 @@ struct NodeContext {
   void add_routes(const std::vector<Route>& routes) const {
     api.routes.insert(api.routes.end(), routes.begin(), routes.end());
   }
-};
-
-/// Something that an administrator has to fix; a row of GET /cluster/problems.
-struct FeatureProblem {
-  std::string_view kind;
-  std::string reason;
-  bool is_warning = false;
 };
 
 class Feature {

@@ -243,13 +243,12 @@ void AccessFeature::add_metrics(MetricsText& text) const {
 std::vector<FeatureProblem> AccessFeature::problems() const {
   std::vector<FeatureProblem> all;
   if (!tls_) return all;
-  if (std::string problem = inventory_->problem(); !problem.empty())
-    all.push_back({"inventory", std::move(problem)});
-  for (std::string& problem : sync_->problems()) all.push_back({"access", std::move(problem)});
-  for (std::string& problem : rotation_->problems()) all.push_back({"access", std::move(problem)});
-  for (std::string& problem : coordinators_->problems()) all.push_back({"coordinators", std::move(problem)});
-  if (std::string warning = coordinators_->recovery_warning(); !warning.empty())
-    all.push_back({.kind = "recovery", .reason = std::move(warning), .is_warning = true});
+  append_problems(all, inventory_->problems());
+  append_problems(all, sync_->problems());
+  append_problems(all, rotation_->problems());
+  append_problems(all, coordinators_->problems());
+  if (const std::string warning = coordinators_->recovery_warning(); !warning.empty())
+    all.push_back(make_problem(ProblemCode::recovered_from_copy, {warning}));
   return all;
 }
 

@@ -210,14 +210,14 @@ TEST_F(AccessControlTest, a_removal_survives_a_restored_coordinator_that_has_rea
   ASSERT_EQ(node("web2").sync->table().accept(node("web1").store->document()), true);
   node("web2").start();
   EXPECT_FALSE(logs_in('e', "eve", "web2")) << "the worker keeps both tables, also over a restart";
-  EXPECT_TRUE(node("web2").sync->problems().at(0).contains("diverged"));
+  EXPECT_TRUE(node("web2").sync->problems().at(0).reason.contains("diverged"));
   cut_off_workers(false);
   settle();
   for (const char* name : {"web1", "web2", "web3"}) {
     EXPECT_FALSE(logs_in('e', "eve", name)) << name;
     EXPECT_NE(node(name).table()->find_user("c"), nullptr) << name;
   }
-  EXPECT_TRUE(node("web1").sync->problems().at(0).ends_with("the user eve stays removed"));
+  EXPECT_TRUE(node("web1").sync->problems().at(0).reason.ends_with("the user eve stays removed"));
   EXPECT_TRUE(node("web2").sync->problems().empty());
   EXPECT_FALSE(std::filesystem::exists(node("web2").state.path() / "access.other-1.json"));
 }

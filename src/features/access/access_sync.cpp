@@ -98,31 +98,32 @@ bool AccessSync::has_recent_merge() const {
   return merged_at_ && peers_.loop().clock().now() - *merged_at_ < merge_shown_for;
 }
 
-std::vector<std::string> AccessSync::problems() const {
-  std::vector<std::string> all;
+std::vector<FeatureProblem> AccessSync::problems() const {
+  std::vector<FeatureProblem> all;
   if (is_alone())
-    all.emplace_back(
-        "the access table is unchecked: "
-        "no other machine has responded since the coordinator started, so it has not compared its users and "
-        "revocations with theirs; if it was restored from a backup, access that was revoked after the backup "
-        "is accepted until another machine responds; if other machines should be running, check them and the "
-        "network");
+    all.push_back(make_problem(
+        ProblemCode::access_unchecked,
+        {"no other machine has responded since the coordinator started, so it has not compared its users and "
+         "revocations with theirs; if it was restored from a backup, access that was revoked after the "
+         "backup "
+         "is accepted until another machine responds; if other machines should be running, check them and "
+         "the "
+         "network"}));
   else if (!awaited_.empty())
-    all.push_back(
-        "the access table is unchecked: " + names_text({awaited_.begin(), awaited_.end()}, 5) +
-        " did not reconnect yet, and may know of revocations that a restore from a backup has lost");
+    all.push_back(make_problem(
+        ProblemCode::access_unchecked,
+        {names_text({awaited_.begin(), awaited_.end()}, 5) +
+         " did not reconnect yet, and may know of revocations that a restore from a backup has lost"}));
   if (store_.has_diverged())
-    all.push_back(
-        "the access tables have diverged between nodes, so access that any of them revokes is refused; " +
-        (merge_error_.empty() ? "the coordinator merges them automatically; if this persists, check that the "
+    all.push_back(make_problem(
+        ProblemCode::access_diverged,
+        {merge_error_.empty() ? "the coordinator merges them automatically; if this persists, check that the "
                                 "coordinator is running, and that its release is not older than this node's"
-                              : "they could not be merged: " + merge_error_));
-  if (has_recent_merge()) all.push_back(merge_report(merge_notes_));
+                              : "they could not be merged: " + merge_error_}));
+  if (has_recent_merge())
+    all.push_back(make_problem(ProblemCode::access_merged, {merge_report(merge_notes_)}));
   if (!store_.save_error().empty())
-    all.push_back(
-        "the access table (users and revocations) is enforced from memory only, so a restart would lose its "
-        "last changes: " +
-        std::string(store_.save_error()));
+    all.push_back(make_problem(ProblemCode::access_not_saved, {store_.save_error()}));
   return all;
 }
 

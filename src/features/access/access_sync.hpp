@@ -15,6 +15,7 @@
 
 #include "access/access_store.hpp"
 #include "fleet/replicated_table.hpp"
+#include "model/problems/problem.hpp"
 
 namespace p2p {
 
@@ -58,7 +59,7 @@ class AccessSync {
   /// Call it once a second.
   void tick();
   /// What an administrator should know, for `status`.
-  [[nodiscard]] std::vector<std::string> problems() const;
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
 
  private:
   void merge();

@@ -135,16 +135,11 @@ Result<Value> CaRotation::send_key(const PeerCall& call) const {
   return Value{{"key", parts_.tls.ca()->private_key().reveal()}};
 }
 
-std::vector<std::string> CaRotation::problems() const {
-  if (!problem_.empty()) return {problem_};
+std::vector<FeatureProblem> CaRotation::problems() const {
+  if (!problem_.empty()) return {make_problem(ProblemCode::ca_not_saved, {problem_})};
   if (!parts_.store.table()->authority.is_rotating() || !parts_.node.leadership.check_may_write()) return {};
-  if (parts_.tls.lacks_newest_key())
-    return {
-        "this coordinator lacks the key of the new CA; start the coordinator that has begun the rotation or, "
-        "if it is lost, begin again: p2p_admin keys rotate ca"};
-  return {
-      "the CA is being replaced, and the old one is still trusted; to finish: p2p_admin keys rotate ca "
-      "--finish"};
+  if (parts_.tls.lacks_newest_key()) return {make_problem(ProblemCode::ca_key_missing)};
+  return {make_problem(ProblemCode::ca_rotation_unfinished)};
 }
 
 // ---------------------------------------------------------------- beginning

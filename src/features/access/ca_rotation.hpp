@@ -15,6 +15,7 @@
 #include "access/access_control.hpp"
 #include "access/node_tls.hpp"
 #include "feature/feature.hpp"
+#include "model/problems/problem.hpp"
 
 namespace p2p {
 
@@ -40,7 +41,7 @@ class CaRotation {
   void tick();
   /// For `key_route`: the key of the new CA, for another coordinator.
   [[nodiscard]] Result<Value> send_key(const PeerCall& call) const;
-  [[nodiscard]] std::vector<std::string> problems() const;
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
 
   // On the writer.
 

@@ -17,6 +17,7 @@
 #include "access/node_tls.hpp"
 #include "access/recovery_notice.hpp"
 #include "feature/feature.hpp"
+#include "model/problems/problem.hpp"
 #include "store/etcd_store.hpp"
 
 namespace p2p {
@@ -73,7 +74,7 @@ class Coordinators {
 
   /// The response of GET /cluster/coordinators, as far as this node knows it.
   [[nodiscard]] Value report() const;
-  [[nodiscard]] std::vector<std::string> problems() const;
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
   void add_metrics(MetricsText& text) const;
 
  private:
@@ -95,7 +96,7 @@ class Coordinators {
   [[nodiscard]] std::vector<std::string> voters() const;
   [[nodiscard]] bool has_majority() const;
   [[nodiscard]] Value quorum() const;
-  [[nodiscard]] std::vector<std::string> problems_of_group() const;
+  [[nodiscard]] std::vector<FeatureProblem> problems_of_group() const;
 
   Parts parts_;
   RecoveryNotice recovery_{parts_.node.state};

@@ -153,62 +153,44 @@ Value Coordinators::report() const {
 }
 
 /// Each coordinator reports its own etcd, and the writer those that are missing.
-std::vector<std::string> Coordinators::problems_of_group() const {
-  std::vector<std::string> all, missing;
-  if (std::string own = parts_.etcd->problem(); !own.empty()) all.push_back(std::move(own));
+std::vector<FeatureProblem> Coordinators::problems_of_group() const {
+  std::vector<FeatureProblem> all;
+  std::vector<std::string> missing;
+  if (const std::string own = parts_.etcd->problem(); !own.empty())
+    all.push_back(make_problem(parts_.etcd->problem_code(), {own}));
   const std::vector<std::string> voting = voters();
   for (const std::string& id : parts_.node.leadership.coordinators())
     if (std::ranges::count(voting, id) == 0) missing.push_back(id);
   const Value state = quorum();
   if (parts_.etcd->is_down() && parts_.etcd->alarms().empty() &&
       (all.empty() || voting.size() < parts_.etcd->majority()))
-    all.push_back(
-        fmt::format("this node reaches no majority of the coordinators ({} of {} vote), so users, labels and "
-                    "deployments cannot be changed, machines cannot join, and "
-                    "certificates are not renewed; start the other coordinators or, if they are lost for "
-                    "good, run: p2p_admin coordinators recover",
-                    voting.size(), state["members"].as_int()));
+    all.push_back(make_problem(ProblemCode::no_majority,
+                               {std::to_string(voting.size()), std::to_string(state["members"].as_int())}));
   if (missing.empty() || !parts_.node.leadership.check_may_write()) return all;
   if (!is_shared())
-    all.push_back(
-        fmt::format("the coordinators wait for etcd on {}, and until then no other one takes over from this "
-                    "one by itself; check that they run and have etcd",
-                    fmt::join(missing, ", ")));
+    all.push_back(make_problem(ProblemCode::etcd_awaited, {fmt::to_string(fmt::join(missing, ", "))}));
   else
-    all.push_back(fmt::format(
-        "only {} of {} coordinators vote, so {} may fail; {} {}, or use: p2p_admin coordinators rm "
-        "NODE",
-        voting.size(), state["members"].as_int(),
-        state["may_fail"] == Value(0) ? "no further one" : "only one more",
-        std::ranges::all_of(missing, std::bind_front(&Coordinators::is_alive, this)) ? "fix the problems of"
-                                                                                     : "start",
-        fmt::join(missing, " and ")));
+    all.push_back(make_problem(
+        ProblemCode::votes_missing,
+        {std::to_string(voting.size()), std::to_string(state["members"].as_int()),
+         state["may_fail"] == Value(0) ? "no further one" : "only one more",
+         std::ranges::all_of(missing, std::bind_front(&Coordinators::is_alive, this)) ? "fix the problems of"
+                                                                                      : "start",
+         fmt::to_string(fmt::join(missing, " and "))}));
   return all;
 }
 
 /// Only coordinators report them: when none runs, `status` says so anyway.
-std::vector<std::string> Coordinators::problems() const {
+std::vector<FeatureProblem> Coordinators::problems() const {
   const std::vector<AccessTable::Coordinator> others = partners();
   if (!others.empty() && parts_.store.table()->uses_etcd() && parts_.node.leadership.check_may_order())
     return problems_of_group();
   const AccessTable::Coordinator* const other = others.empty() ? nullptr : &others.front();
   const Leadership& leadership = parts_.node.leadership;
   if (other == nullptr || (is_alive(other->node_id) && leadership.check_may_order())) return {};
-  if (leadership.check_may_write())
-    return {fmt::format(
-        "the standby coordinator {0} is off or unreachable, so no node could take over from this one; "
-        "start it again, or remove it: p2p_admin coordinators rm {0}",
-        other->node_id)};
-  if (leadership.is_standby())
-    return {fmt::format(
-        "the writer {} is off or unreachable, so users, labels and deployments cannot be changed, machines "
-        "cannot join, and certificates are not renewed; start it again or, if it is lost for good, run: "
-        "p2p_admin coordinators recover",
-        other->node_id)};
-  return {fmt::format(
-      "this node is no longer a coordinator of the cluster; it exits when {} has saved its changes to "
-      "users and revocations",
-      other->node_id)};
+  if (leadership.check_may_write()) return {make_problem(ProblemCode::standby_missing, {other->node_id})};
+  if (leadership.is_standby()) return {make_problem(ProblemCode::writer_missing, {other->node_id})};
+  return {make_problem(ProblemCode::coordinator_removed, {other->node_id})};
 }
 
 void Coordinators::add_metrics(MetricsText& text) const {

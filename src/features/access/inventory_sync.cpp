@@ -332,7 +332,7 @@ void InventorySync::note_failure(const Error& error) {
   is_unsaved_ = true;
   if (is_store_error(error)) return;  // the next writer makes the same observations
   if (std::exchange(save_error_, error.message()).empty())
-    parts_.log.error("Inventory", "{}; retrying every second", problem());
+    parts_.log.error("Inventory", "{}; retrying every second", problems().front().reason);
 }
 
 Result<void> InventorySync::commit(Inventory changed) {
@@ -348,11 +348,10 @@ void InventorySync::changed() {
   view_ = nullptr;
 }
 
-std::string InventorySync::problem() const {
-  if (!save_error_.empty()) return "the inventory cannot be saved: " + save_error_;
+std::vector<FeatureProblem> InventorySync::problems() const {
+  if (!save_error_.empty()) return {make_problem(ProblemCode::inventory_not_saved, {save_error_})};
   if (!parts_.is_coordinator || !inventory_.is_full()) return {};
-  return "the inventory is full, so new machines are not recorded; remove those that no longer exist: "
-         "p2p_admin forget NODE";
+  return {make_problem(ProblemCode::inventory_full)};
 }
 
 ClusterViewPtr InventorySync::view() const {

@@ -27,6 +27,7 @@
 #include "fleet/control_store.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_signer.hpp"
+#include "model/problems/problem.hpp"
 #include "state/journal.hpp"
 #include "state/state_dir.hpp"
 
@@ -99,14 +100,14 @@ class InventorySync {
   }
   /// Another coordinator follows the writer as a worker does, until it becomes the writer.
   void set_coordinator(bool is_writer) noexcept { parts_.is_coordinator = is_writer; }
-  /// Writes the file; a failure becomes the `problem`, and `tick` tries again.
+  /// Writes the file; a failure becomes one of the `problems`, and `tick` tries again.
   void save();
 
   [[nodiscard]] const Inventory& inventory() const noexcept { return inventory_; }
   /// Inventory::complete for the current members. The pointer changes only when the content does.
   [[nodiscard]] ClusterViewPtr view() const;
-  /// What an administrator has to fix; empty: nothing.
-  [[nodiscard]] std::string problem() const;
+  /// What an administrator has to fix.
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
 
   /// For the ControlStore. It does not change as long as only time passes.
   [[nodiscard]] std::string shared_document() const { return shared_text_of(inventory_); }

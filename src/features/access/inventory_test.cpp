@@ -321,12 +321,12 @@ TEST_F(InventoryTest, a_file_that_cannot_be_written_is_a_problem_until_it_can) {
   {
     const test_state::Blocked full(folder / "state/hub.json");
     set("db", MemberStatus::dead);
-    EXPECT_TRUE(hub->problem().starts_with("the inventory cannot be saved")) << hub->problem();
+    EXPECT_TRUE(hub->problems().at(0).id.is(ProblemCode::inventory_not_saved));
     EXPECT_FALSE(hub->drop("db", Machine::State::forgotten));
     EXPECT_EQ(missing(*hub), NameSet{"db"});
   }
   pass(1s);
-  EXPECT_EQ(hub->problem(), "");
+  EXPECT_TRUE(hub->problems().empty());
   start_hub();
   EXPECT_EQ(missing(*hub), NameSet{"db"});
 }

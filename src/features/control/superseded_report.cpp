@@ -26,7 +26,8 @@ void SupersededReport::tick() {
 std::vector<FeatureProblem> SupersededReport::problems() const {
   std::vector<FeatureProblem> all;
   all.reserve(texts_.size());
-  for (const auto& [file, text] : texts_) all.push_back({"superseded", text});
+  for (const auto& [file, text] : texts_)
+    all.push_back(make_problem(ProblemCode::changes_superseded, {text}));
   return all;
 }
 

@@ -83,30 +83,25 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
 std::vector<FeatureProblem> Deployments::problems() const {
   std::vector<FeatureProblem> all;
   for (const std::string& problem : {unstored_problem(), stalled_})
-    if (!problem.empty()) all.push_back({"folder", problem});
+    if (!problem.empty()) all.push_back(make_problem(ProblemCode::deployments_not_saved, {problem}));
   for (const Deployment& deployment : table_.snapshot().deployments) {
     const ServiceReport report = keeper_.report(deployment.service);
     if (report.readiness() == Readiness::lacks_store)
-      all.push_back({"store", fmt::format("{} on {}: {}", deployment.service, node_.facts.node_id,
-                                          report.unready_reason())});
+      all.push_back(make_problem(ProblemCode::store_unreachable,
+                                 {deployment.service, node_.facts.node_id, report.unready_reason()}));
     if (!report.edits.empty())
-      all.push_back(
-          {"folder",
-           fmt::format("{}: files differ from the deployed version: {}; deploy it again to restore them",
-                       deployment.service, report.edits)});
+      all.push_back(make_problem(ProblemCode::deployed_files_edited, {deployment.service, report.edits}));
   }
   if (table_.snapshot().last_epoch == 0 || !node_.leadership.is_leader())
     return all;  // only the leader has recent reports
   const FleetNodes nodes = fleet();
   for (const Deployment& deployment : table_.snapshot().deployments) {
     if (const std::string text = placer_.shortfall(deployment, nodes, node_.clock.now()); !text.empty())
-      all.push_back({"deployment", deployment.service + ": " + text});
+      all.push_back(make_problem(ProblemCode::copies_missing, {deployment.service, text}));
     if (deployment.copies && deployment.copies->credential &&
         std::ranges::none_of(nodes, [&](const FleetNode& node) { return may_place(deployment, node.id); }))
-      all.push_back(
-          {"deployment", fmt::format("service {}: no copy can be added or replaced, because the "
-                                     "rules with which {} deployed it no longer apply; deploy it again",
-                                     deployment.service, deployment.copies->credential->subject)});
+      all.push_back(make_problem(ProblemCode::placement_forbidden,
+                                 {deployment.service, deployment.copies->credential->subject}));
   }
   return all;
 }

@@ -14,23 +14,22 @@ std::vector<FeatureProblem> problems_in_facts(const MachineFacts& facts) {
   for (std::size_t i = 0; i < full.size(); ++i) {
     const std::string& mount = full[i].as_string();
     const Value percent = facts.value_of("disks." + mount + ".used_percent");
-    problems.push_back({"disk", "disk " + mount + " is " + json::dump(percent) + "% full"});
+    problems.push_back(make_problem(ProblemCode::disk_full, {mount, json::dump(percent)}));
   }
   for (std::size_t i = 0; i < std::min(failed.size(), max_named); ++i)
-    problems.push_back({"unit", "unit " + failed[i].as_string() + " has failed"});
+    problems.push_back(make_problem(ProblemCode::unit_failed, {failed[i].as_string()}));
   if (failed.size() > max_named)
-    problems.push_back({"unit", std::to_string(failed.size()) + " units have failed in total"});
+    problems.push_back(make_problem(ProblemCode::more_units_failed, {std::to_string(failed.size())}));
   const Value inodes = facts.value_of("disks.inodes_full"),
               packages = facts.value_of("unconfigured_packages");
   for (std::size_t i = 0; i < inodes.size(); ++i) {
     const std::string& mount = inodes[i].as_string();
     const Value percent = facts.value_of("disks." + mount + ".inodes_percent");
-    problems.push_back({"inodes", "disk " + mount + " has used " + json::dump(percent) + "% of its inodes"});
+    problems.push_back(make_problem(ProblemCode::inodes_full, {mount, json::dump(percent)}));
   }
   for (std::size_t i = 0; i < std::min(packages.size(), max_named); ++i)
-    problems.push_back(
-        {"package", "package " + packages[i].as_string() + " is not configured; see `dpkg --audit`"});
-  if (packages.size() > max_named) problems.push_back({"package", "further packages are not configured"});
+    problems.push_back(make_problem(ProblemCode::package_unconfigured, {packages[i].as_string()}));
+  if (packages.size() > max_named) problems.push_back(make_problem(ProblemCode::more_packages_unconfigured));
   return problems;
 }
 

@@ -156,7 +156,7 @@ void Facts::cluster_changed(const ClusterViewPtr& view, std::span<const std::str
 std::vector<FeatureProblem> Facts::problems() const {
   std::vector<FeatureProblem> all = problems_in_facts(collection_.facts());
   if (!store_.failure().empty())
-    all.push_back({"facts", "the facts of machines cannot be saved: " + store_.failure()});
+    all.push_back(make_problem(ProblemCode::facts_not_saved, {store_.failure()}));
   return all;
 }
 

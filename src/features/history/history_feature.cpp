@@ -32,7 +32,8 @@ class HistoryFeature final : public Feature {
   }
 
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
-    if (std::string problem = store_.problem(); !problem.empty()) return {{"history", std::move(problem)}};
+    if (const std::string problem = store_.problem(); !problem.empty())
+      return {make_problem(ProblemCode::history_not_saved, {problem})};
     return {};
   }
 

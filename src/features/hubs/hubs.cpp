@@ -98,12 +98,12 @@ std::vector<FeatureProblem> Hubs::problems() const {
   if (parts_.tunnels == nullptr) return all;
   const std::shared_ptr<const TunnelStatus> status = parts_.tunnels->status();
   if (status->own_hub && !status->own_hub->error.empty())
-    all.push_back({"hubs", "the hub does not listen: " + status->own_hub->error});
+    all.push_back(make_problem(ProblemCode::hub_not_listening, {status->own_hub->error}));
   const ClusterViewPtr view = node_.peers.members();
   for (const UplinkStatus& uplink : status->uplinks)
     if (const ClusterMember* const hub = view->find(uplink.hub);
         !uplink.error.empty() && hub != nullptr && hub->status == MemberStatus::alive)
-      all.push_back({"hubs", "no tunnel to the hub " + uplink.hub + ": " + uplink.error});
+      all.push_back(make_problem(ProblemCode::tunnel_down, {uplink.hub, uplink.error}));
   if (const AccessTablePtr table = parts_.table();
       node_.leadership.is_leader() && table->hub_list.serial != 0 && table->hubs().empty()) {
     std::vector<std::string> stranded;
@@ -111,9 +111,7 @@ std::vector<FeatureProblem> Hubs::problems() const {
     for (const ClusterMember& machine : machines->members())
       if (machine.dials_out() && !machine.is_dropped) stranded.push_back(machine.id);
     if (!stranded.empty())
-      all.push_back(
-          {"hubs", "the cluster has no hub left for " + machine_names_text(stranded) +
-                       "; add one at the earlier address: p2p_admin hub add NODE --address HOST:PORT"});
+      all.push_back(make_problem(ProblemCode::no_hub_left, {machine_names_text(stranded)}));
   }
   return all;
 }

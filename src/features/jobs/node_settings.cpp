@@ -50,7 +50,7 @@ class NodeSettings final : public Feature {
 
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     if (saved_.restored.empty()) return {};
-    return {{"config", saved_.restored + "; the next `config set` or `config unset` clears this"}};
+    return {make_problem(ProblemCode::config_restored, {saved_.restored})};
   }
 
  private:

@@ -240,14 +240,14 @@ NotifyOutbox::Backlog Notifier::backlog(const NotifyReceiver& to) const {
 std::vector<FeatureProblem> Notifier::problems() const {
   std::vector<FeatureProblem> all;
   if (!node_.leadership.is_networked() && !node_.leadership.is_leader()) return all;
-  if (std::string text = table_.problem(); !text.empty()) all.push_back({"notify", std::move(text)});
+  all = table_.problems("notify");
   if (!sharing_.saved())
-    all.push_back(
-        {"notify", "the queue of notifications is only in memory: " + sharing_.saved().error().message()});
+    all.push_back(make_problem(ProblemCode::notifications_not_saved, {sharing_.saved().error().message()}));
   for (const auto& [name, to] : table_.snapshot().receivers)
     if (const auto [waiting, dropped, error] = backlog(to); dropped > 0 || !error.empty())
-      all.push_back({"notify", fmt::format("receiver {}: {} ({} waiting, {} dropped)", name,
-                                           error.empty() ? "its queue was full" : error, waiting, dropped)});
+      all.push_back(
+          make_problem(ProblemCode::receiver_failing, {name, error.empty() ? "its queue was full" : error,
+                                                       std::to_string(waiting), std::to_string(dropped)}));
   return all;
 }
 

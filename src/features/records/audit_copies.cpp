@@ -168,8 +168,7 @@ std::vector<FeatureProblem> AuditCopies::problems() const {
   std::vector<FeatureProblem> all;
   for (const std::string& node : node_.leadership.other_coordinators())
     if (const auto copy = copies_.find(node); copy != copies_.end() && !copy->second.write_error.empty())
-      all.push_back({"coordinators", "the audit records of " + node +
-                                         " cannot be copied to this node: " + copy->second.write_error});
+      all.push_back(make_problem(ProblemCode::audit_not_copied, {node, copy->second.write_error}));
   return all;
 }
 

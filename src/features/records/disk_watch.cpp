@@ -66,25 +66,18 @@ void DiskWatch::add_problems(std::vector<FeatureProblem>& problems) const {
   if (!node_.audit.writable()) return;  // the node reports that itself
   const AuditSpace space = node_.audit.space();
   if (space == AuditSpace::full) {
-    problems.push_back(
-        {"space",
-         "the disk of the audit log is full: the log uses its reserve, and the calls of services "
-         "are only counted; free some space with `run` or `shell`"});
+    problems.push_back(make_problem(ProblemCode::audit_disk_full));
     return;
   }
   if (space == AuditSpace::low)
-    problems.push_back(
-        {.kind = "space",
-         .reason = std::string("the disk of the audit log is low on space: the calls of services are ") +
-                   (withholds_summaries(node_.audit) ? "only counted in memory, and refused for admin methods"
-                                                     : "recorded as a summary once a minute") +
-                   "; free some space",
-         .is_warning = true});
+    problems.push_back(make_problem(
+        ProblemCode::audit_disk_low,
+        {withholds_summaries(node_.audit) ? "only counted in memory, and refused for admin methods"
+                                          : "recorded as a summary once a minute"}));
   if (!fills_within_a_week()) return;
-  std::string reason =
-      "the audit log would fill the disk within a week, at the rate of the last hour; set audit.max_size";
-  if (!node_.config.audit_summaries) reason += ", or set audit.service_calls to summary";
-  problems.push_back({.kind = "space", .reason = std::move(reason), .is_warning = true});
+  problems.push_back(
+      make_problem(ProblemCode::audit_grows_fast,
+                   {node_.config.audit_summaries ? "" : ", or set audit.service_calls to summary"}));
 }
 
 }  // namespace p2p

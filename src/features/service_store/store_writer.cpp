@@ -199,15 +199,19 @@ void StoreWriter::tick() {
 
 std::vector<FeatureProblem> StoreWriter::problems() const {
   std::vector<FeatureProblem> all;
-  const auto add = [&all](const std::string& reason) {
-    if (!reason.empty()) all.push_back({"store", reason});
+  const auto add = [&all](ProblemCode code, const std::string& reason) {
+    if (!reason.empty()) all.push_back(make_problem(code, {reason}));
   };
-  add(files_.problem());
-  if (is_stalled()) add(store_not_reached(slow_store).message());
-  if (!files_.copies().empty()) add(earlier_coordinator());
-  for (const auto& [name, error] : local_errors_) add(error.message());
+  add(ProblemCode::store_failing, files_.problem());
+  if (is_stalled()) add(ProblemCode::store_failing, store_not_reached(slow_store).message());
+  if (!files_.copies().empty()) add(ProblemCode::store_needs_upgrade, earlier_coordinator());
+  for (const auto& [name, error] : local_errors_)
+    all.push_back(error.detail()["reason"] == Value("store_damaged")
+                      ? make_problem(ProblemCode::store_damaged, {name, error.message()})
+                      : make_problem(ProblemCode::store_failing, {error.message()}));
   for (const auto& [name, copy] : files_.copies())
-    if (!copy.keys) add(damaged_store(name).message());
+    if (!copy.keys)
+      all.push_back(make_problem(ProblemCode::store_damaged, {name, damaged_store(name).message()}));
   return all;
 }
 

@@ -34,18 +34,15 @@ void ClusterVars::tick() {
 }
 
 std::vector<FeatureProblem> ClusterVars::problems() const {
-  std::vector<FeatureProblem> all;
-  if (std::string text = stalled_.empty() ? table_.problem() : stalled_; !text.empty())
-    all.push_back({"variable", std::move(text)});
+  std::vector<FeatureProblem> all = table_.problems("variable");
+  if (!stalled_.empty()) all.push_back(make_problem(ProblemCode::variable_change_waiting, {stalled_}));
   if (!node_.leadership.is_networked() || !node_.leadership.is_leader()) return all;
   const ClusterViewPtr view = node_.peers.machines();
   for (const VarEntry& entry : table_.snapshot().entries)
     for (const std::string& id : entry.selection.nodes)
       if (entry.is_secret && id != "*" && !id.starts_with('!') &&
           (view->find(id) == nullptr || view->find(id)->is_dropped))
-        all.push_back({"variable", "a new machine named " + id +
-                                       " would receive a secret; remove it with `p2p_admin var rm " +
-                                       entry.key() + '`'});
+        all.push_back(make_problem(ProblemCode::secret_for_unknown_machine, {id, entry.key()}));
   return all;
 }
 

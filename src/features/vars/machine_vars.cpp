@@ -164,15 +164,12 @@ void MachineVars::judge(NodeDone done) {
 
 std::vector<FeatureProblem> MachineVars::problems() const {
   std::vector<FeatureProblem> all;
-  if (!save_error_.empty()) all.push_back({"variable", save_error_});
-  for (const std::string& key : newer_)
-    all.push_back({"variable", "the coordinator has lost a change of the variable " + key +
-                                   ", as after a restore; services keep the newer value, and jobs get none; "
-                                   "set or remove it again"});
+  if (!save_error_.empty()) all.push_back(make_problem(ProblemCode::variables_not_saved, {save_error_}));
+  for (const std::string& key : newer_) all.push_back(make_problem(ProblemCode::variable_change_lost, {key}));
   for (const VarReport::Use& use : services_.uses())
     if (use.version != 0 && !use.problem.empty())
-      all.push_back({"variable", fmt::format("service {} still uses version {} of {}: {}", use.service,
-                                             use.version, use.name, use.problem)});
+      all.push_back(make_problem(ProblemCode::variable_not_applied,
+                                 {use.service, std::to_string(use.version), use.name, use.problem}));
   return all;
 }
 

@@ -45,16 +45,22 @@ class CoordinatorTable {
     else if (*newer)
       damage_.clear();
     if (!damage_.empty() && file_.version() == 0) return fail(Errc::unavailable, damage_);
-    if (awaits_merge()) return fail(Errc::unavailable, problem());
+    if (awaits_merge()) return fail(Errc::unavailable, problems({}).front().reason);
     return &snapshot();
   }
-  /// For Feature::problems; empty: there is none.
-  [[nodiscard]] std::string problem() const {
+  /// For Feature::problems, including the rows that are skipped. `kind`: that of the feature's problems.
+  [[nodiscard]] std::vector<FeatureProblem> problems(std::string_view kind) const {
+    std::vector<FeatureProblem> all;
     if (awaits_merge())
-      return "this standby does not use its " + name_ +
-             " until the restored writer has merged them; see the writer's log";
-    const Result<void> kept = file_.version() == 0 ? Result<void>() : check_coordinators();
-    return kept ? damage_ : kept.error().message();
+      all.push_back(make_problem(kind, ProblemCode::table_awaits_merge, {name_}));
+    else if (const auto kept = file_.version() == 0 ? Result<void>() : check_coordinators(); !kept)
+      all.push_back(make_problem(kind, ProblemCode::table_needs_upgrade, {kept.error().message()}));
+    else if (!damage_.empty())
+      all.push_back(make_problem(kind, ProblemCode::table_damaged, {damage_}));
+    if constexpr (requires { Table::document; })
+      for (const SkippedEntry& entry : TableDocument::of<Table>().skipped(&snapshot()))
+        all.push_back(entry.problem(kind));
+    return all;
   }
 
   void tick() {

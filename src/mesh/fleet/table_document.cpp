@@ -27,9 +27,13 @@ std::ptrdiff_t count_rows_named(const Value& table, const TableRows& kind, const
 
 }  // namespace
 
-std::string SkippedEntry::text() const {
-  return fmt::format("{}: this release cannot read it ({}); upgrade this node, or set it again or remove it",
-                     title(), reason);
+std::string SkippedEntry::text() const { return problem({}).reason; }
+
+FeatureProblem SkippedEntry::problem(std::string_view kind) const {
+  FeatureProblem found = make_problem(kind, ProblemCode::row_skipped, {title(), reason});
+  if (noun == "runbook" || noun == "schedule") found.id.scope.runbook = name;
+  if (noun == "receiver") found.id.scope.receiver = name;
+  return found;
 }
 
 Result<void> TableDocument::parse(std::string_view text, const json::Limits& limits, void* table) const {

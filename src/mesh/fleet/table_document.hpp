@@ -22,6 +22,7 @@
 #include "base/json.hpp"
 #include "fleet/table_rows.hpp"
 #include "model/documents/document.hpp"
+#include "model/problems/problem.hpp"
 
 namespace p2p {
 
@@ -32,6 +33,7 @@ struct SkippedEntry {
   [[nodiscard]] std::string title() const { return noun + ' ' + name; }
   /// The text of its problem, and of the error for whoever wants to use it.
   [[nodiscard]] std::string text() const;
+  [[nodiscard]] FeatureProblem problem(std::string_view kind) const;
 };
 
 /// What the templates below have in common. Each `table` is an object of `type`.

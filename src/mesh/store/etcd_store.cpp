@@ -100,6 +100,7 @@ void EtcdStore::poll() {
     if (group_.id.empty()) return;
     Result<EtcdFolder> folder = EtcdFolder::open(parts_.state, group_.id);
     problem_ = folder ? "" : "etcd cannot start: " + folder.error().message();
+    problem_code_ = ProblemCode::etcd_failing;
     if (!folder) return poll_after(usual_poll_pause);
     member_ = std::make_shared<EtcdMember>(parts_.member, group_, *std::move(folder));
   }
@@ -119,6 +120,7 @@ void EtcdStore::form() {
     member_->hand_over(group_.members.front());
   } else if (auto activated = parts_.activate(); !activated) {
     problem_ = "the coordinators cannot begin to use etcd: " + activated.error().message();
+    problem_code_ = ProblemCode::etcd_failing;
   } else if (is_shared()) {
     has_majority_ = true;
     import_documents();
@@ -200,6 +202,7 @@ bool EtcdStore::apply_documents() {
   }
   if (!problem.empty() && problem != problem_) parts_.member.log.error("Store", "{}; retrying", problem);
   problem_ = std::move(problem);
+  problem_code_ = ProblemCode::change_not_applied;
   return problem_.empty();
 }
 
@@ -281,6 +284,13 @@ std::set<std::string, std::less<>> EtcdStore::alarms() const {
 std::string EtcdStore::version() const {
   return member_ == nullptr || member_->status().version.empty() ? etcd_version(program())
                                                                  : member_->status().version;
+}
+
+ProblemCode EtcdStore::problem_code() const {
+  if (alarms().contains(corruption_alarm) || alarms().contains(no_space_alarm))
+    return ProblemCode::etcd_failing;
+  if (!problem_.empty() || member_ == nullptr) return problem_code_;
+  return member_->problem().empty() ? ProblemCode::writer_rejected : ProblemCode::etcd_failing;
 }
 
 std::string EtcdStore::problem() const {

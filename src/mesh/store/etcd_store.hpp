@@ -16,6 +16,7 @@
 
 #include "base/random.hpp"
 #include "fleet/control_store.hpp"
+#include "model/problems/problem_code.hpp"
 #include "store/etcd_member.hpp"
 #include "store/store_mirror.hpp"
 
@@ -48,6 +49,7 @@ class EtcdStore final : public ControlStore {
   [[nodiscard]] std::vector<std::string> voters() const;
   /// Why the store does not work on this node; empty when nothing is known to be wrong.
   [[nodiscard]] std::string problem() const;
+  [[nodiscard]] ProblemCode problem_code() const;
   /// How many votes etcd needs for a change. A coordinator that is still joining does not count.
   [[nodiscard]] std::size_t majority() const;
   [[nodiscard]] std::set<std::string, std::less<>> alarms() const;
@@ -133,6 +135,7 @@ class EtcdStore final : public ControlStore {
   Instant writer_seen_at_{}, yield_at_{};
   std::uint64_t last_waiting_ = 0;
   std::string problem_;  // with the folder or a document
+  ProblemCode problem_code_ = ProblemCode::etcd_failing;
   Executor::TimerId timer_ = 0;
 };
 

@@ -32,6 +32,7 @@ void EtcdStore::read_page(Array operations, bool is_first, int attempt) {
                               Result<Array> next = mirror_.take_page(*response);
                               if (!next) {
                                 problem_ = next.error().message();
+                                problem_code_ = ProblemCode::etcd_failing;
                                 return end_reading(fail(next.error()));
                               }
                               next->empty() ? end_reading(Value())

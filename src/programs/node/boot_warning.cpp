@@ -40,9 +40,9 @@ class BootWarning final : public Feature {
         is_packaged_(read_text("/proc/self/cgroup").contains('/' + unit_ + ".service")) {}
 
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
-    std::string text = is_packaged_ ? boot_warning(unit_) : "";
+    const std::string text = is_packaged_ ? boot_warning(unit_) : "";
     if (text.empty()) return {};
-    return {{.kind = "boot", .reason = std::move(text), .is_warning = true}};
+    return {make_problem(ProblemCode::not_started_at_boot, {text})};
   }
 
  private:

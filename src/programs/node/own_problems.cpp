@@ -64,7 +64,7 @@ Value OwnProblems::document() const {
                                             "), so the node would fail to start if it were restarted"}});
   for (const FeatureProblem& problem : of_features) {
     Value& rows = problem.is_warning ? warnings : problems;
-    rows.push_back(Value{{"kind", problem.kind}, {"reason", problem.reason}});
+    rows.push_back(Value{{"kind", problem.id.kind}, {"reason", problem.reason}});
   }
   for (const std::string& problem : of_folder)
     problems.push_back(Value{{"kind", "folder"}, {"reason", problem}});

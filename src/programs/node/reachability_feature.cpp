@@ -47,7 +47,7 @@ class ReachabilityFeature final : public Feature {
 
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     if (!node_.peers.members()->is_withdrawn) return {};
-    return {{"network", problem_}};
+    return {make_problem(ProblemCode::node_unreachable, {problem_})};
   }
 
  private:

@@ -24,8 +24,7 @@ class StallReport final : public Feature {
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     const Result<void> responds = check_disk_responds();
     if (responds) return {};
-    return {{"stalled_disk",
-             responds.error().message() + "; changes and jobs wait or fail; check the kernel's log"}};
+    return {make_problem(ProblemCode::disk_stalled, {responds.error().message()})};
   }
 
   void add_metrics(MetricsText& text) const override {

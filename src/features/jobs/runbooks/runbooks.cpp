@@ -30,10 +30,7 @@ void Runbooks::tick() {
 
 std::vector<FeatureProblem> Runbooks::problems() const {
   std::vector<FeatureProblem> all = scheduler_.problems();
-  if (std::string text = table_.problem(); !text.empty()) all.push_back({"runbook", std::move(text)});
-  for (const auto& [name, runbook] : table_.snapshot().runbooks)
-    if (!runbook.unreadable.is_null())
-      all.push_back({"runbook", "runbook " + name + ": " + runbook.description});
+  append_problems(all, table_.problems("runbook"));
   return all;
 }
 

@@ -397,20 +397,17 @@ std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& s
 }
 
 std::vector<FeatureProblem> Scheduler::problems() const {
-  std::vector<FeatureProblem> all;
-  if (std::string text = stalled_.empty() ? table_.problem() : stalled_; !text.empty())
-    all.push_back({"schedule", std::move(text)});
+  std::vector<FeatureProblem> all = table_.problems("schedule");
+  if (!stalled_.empty()) all.push_back(make_problem(ProblemCode::schedules_not_saved, {stalled_}));
   for (const auto& [name, spec] : list_().value_or(Schedules()))
     if (const std::string text = problem_of(name, spec); !text.empty())
-      all.push_back({"schedule", fmt::format("the schedule of {}: {}", name, text)});
+      all.push_back(make_problem(ProblemCode::schedule_blocked, {name, text}));
   if (!node_.leadership.is_leader()) return all;
   for (const auto& [name, state] : table_.snapshot().schedules) {
     const auto last = std::ranges::find_if_not(state.runs, &ScheduledRun::is_open);
     if (last != state.runs.end() && !last->is_dismissed && last->result != "done" &&
         last->result != "cancelled")
-      all.push_back({"scheduled_run",
-                     fmt::format("the last run of {0}: {1}; `p2p_admin runbook resume {0}` dismisses this",
-                                 name, last->result)});
+      all.push_back(make_problem(ProblemCode::scheduled_run_failed, {name, last->result}));
   }
   return all;
 }

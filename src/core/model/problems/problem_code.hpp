@@ -1,0 +1,106 @@
+// The codes of the cluster's problems, in the order of their table in problem_table.cpp.
+#pragma once
+
+#include <cstdint>
+
+namespace p2p {
+
+enum class ProblemCode : std::uint8_t {
+  // Machines
+  node_missing,
+  node_silent,
+  node_degraded,
+  node_starting,
+  node_draining,
+  node_unreachable,
+  no_coordinator,
+  contact_lost,
+  releases_differ,
+  not_started_at_boot,
+  config_refused,
+  config_restored,
+  unit_failed,
+  more_units_failed,
+  package_unconfigured,
+  more_packages_unconfigured,
+  // Disks
+  disk_full,
+  inodes_full,
+  disk_stalled,
+  audit_unwritable,
+  audit_disk_full,
+  audit_disk_low,
+  audit_grows_fast,
+  facts_not_saved,
+  history_not_saved,
+  inventory_not_saved,
+  // Services
+  service_not_running,
+  service_waiting,
+  service_update_failed,
+  service_impaired,
+  service_unhealthy,
+  health_warning,
+  service_restarting,
+  timer_failing,
+  method_failing,
+  copy_avoided,
+  service_versions_differ,
+  services_folder_invalid,
+  // Deployments and stores
+  deployed_files_edited,
+  deployments_not_saved,
+  service_runs_nowhere,
+  placement_forbidden,
+  copies_missing,
+  store_damaged,
+  store_needs_upgrade,
+  store_unreachable,
+  store_failing,
+  // Variables
+  variable_change_waiting,
+  variables_not_saved,
+  variable_change_lost,
+  variable_not_applied,
+  secret_for_unknown_machine,
+  // Schedules and notifications
+  schedules_not_saved,
+  schedule_blocked,
+  scheduled_run_failed,
+  receiver_failing,
+  notifications_not_saved,
+  // Coordinators
+  no_majority,
+  votes_missing,
+  standby_missing,
+  writer_missing,
+  coordinator_removed,
+  etcd_awaited,
+  etcd_failing,
+  change_not_applied,
+  writer_rejected,
+  audit_not_copied,
+  recovered_from_copy,
+  changes_superseded,
+  // Access and hubs
+  access_unchecked,
+  access_diverged,
+  access_merged,
+  access_not_saved,
+  ca_not_saved,
+  ca_key_missing,
+  ca_rotation_unfinished,
+  inventory_full,
+  hub_not_listening,
+  tunnel_down,
+  no_hub_left,
+  // Any feature
+  table_damaged,
+  table_awaits_merge,
+  table_needs_upgrade,
+  row_skipped,
+  problems_unreadable,
+  unclassified,
+};
+
+}  // namespace p2p
