@@ -75,7 +75,7 @@ class DiskReserve(NetworkCase):
         self.hub, self.web = net["hub"], net["web"]
 
     def spares(self):
-        return len(list(self.hub.state.glob("nodes/*/jobs/.spare-*")))
+        return len(list(self.hub.state.glob("nodes/*/jobs/.spare-file-*")))
 
     def records(self, text):
         lines = [line for file in self.hub.state.glob("nodes/*/audit*.jsonl") for line in file.read_text().splitlines()]

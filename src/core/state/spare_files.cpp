@@ -7,7 +7,9 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/file_io.hpp"
@@ -89,12 +91,42 @@ bool create_spare(const fs::path& path, std::uint64_t bytes) {
   return file && allocate_blocks(file.get(), 0, bytes) && allocated_bytes(file.get()) >= bytes;
 }
 
+/// ext4 puts each name into the block of the folder that its hash selects, and needs a new block when that one is full. A
+/// folder never shrinks, so adding and removing names leaves room in all of its blocks.
+void widen_folder(const fs::path& folder, std::uint64_t spares) {
+  constexpr std::string_view padding_prefix = ".spare-name-that-makes-room-in-this-folder-for-a-full-disk-";
+  constexpr std::uint64_t bytes_per_name = 72, least_room = 4, wanted_room = 6, max_padding = 60'000;
+  struct statfs disk{};
+  if (::statfs(folder.c_str(), &disk) != 0 || disk.f_type != EXT4_SUPER_MAGIC) return;
+  std::vector<fs::path> padding;  // a crash may have left some
+  std::uint64_t names = spares;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    if (name.starts_with(padding_prefix))
+      padding.push_back(at->path());
+    else if (!name.starts_with(spare_prefix))
+      ++names;
+  }
+  const auto is_below = [&](std::uint64_t room) {
+    const auto facts = spare_at(folder);
+    return facts && facts->size < std::min(room * names, max_padding) * bytes_per_name;
+  };
+  for (bool grows = is_below(least_room); grows && is_below(wanted_room);) {
+    padding.push_back(folder / (std::string(padding_prefix) + std::to_string(padding.size())));
+    grows = (padding.size() == 1 ? ::mknod(padding[0].c_str(), S_IFREG | 0600, 0)
+                                 : ::link(padding[0].c_str(), padding.back().c_str())) == 0;
+  }
+  for (const fs::path& path : padding) (void)::unlink(path.c_str());
+}
+
 }  // namespace
 
 void SpareFiles::refill(std::uint64_t count, std::uint64_t bytes) const {
   const DiskSpace disk = DiskSpace::of(folder_);
   count = std::max(least_spares, count * std::min(disk.total, disk_for_all_spares) / disk_for_all_spares);
   bytes = disk.scaled(bytes, least_spare_bytes);
+  if (!disk.is_nearly_full()) widen_folder(folder_, count);
   for (std::uint64_t number = 0; number < count; ++number) {
     const fs::path path = folder_ / (std::string(spare_prefix) + std::to_string(number));
     if (const auto spare = spare_at(path); spare && spare->size == 0 && spare->room >= bytes) continue;
