@@ -119,6 +119,8 @@ void P2PAdminSystem::Parts::cluster_changed(const ClusterViewPtr& view,
 void P2PAdminSystem::Parts::make_links() {
   PeerLinks::Hooks hooks;
   hooks.connect = [this](const std::string& to, PeerLinks::Hooks::ConnectCallback done) {
+    // The load balancer sees a new node before gossip's notification arrives. A refusal here would open its breaker.
+    cluster->peer_client().cluster_changed(peers->machines());
     cluster->peer_client().connect(
         {.node = to, .purpose = "link", .target = "/peer", .upgrade = "p2p-rpc/1"},
         [this, done = std::move(done)](Result<PeerHttpClient::Connection> connection) mutable {
