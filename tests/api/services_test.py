@@ -143,6 +143,7 @@ class DropIn(Folder):
     def test_the_services_folder_and_the_registry_match(self):
         self.put("listed", small("x"))
         self.node.wait_call("listed/mark")
+        until(lambda: self.node.get("/local/services/listed").json["health"]["state"] == "healthy", self.node.log)
         listing = self.node.get("/local/services").json
         one = self.node.get("/local/services/listed").json
         self.assertEqual((one["name"], one["status"]), ("listed", "running"))
