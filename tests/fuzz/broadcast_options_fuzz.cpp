@@ -16,10 +16,10 @@ void must(bool holds) {
   if (!holds) std::abort();
 }
 
-const Value rows = *json::parse(R"([
+const NodeRows rows = read_node_rows(*json::parse(R"([
   {"node_id":"node-1","hostname":"ctl.example.com","self":true,"role":"coordinator","status":"alive","state":"ready","tags":{},"services":["system"]},
   {"node_id":"web-1","self":false,"role":"worker","status":"alive","state":"draining","tags":{"zone":"a"},"services":[]},
-  {"node_id":"web-2","self":false,"role":"worker","status":"left","state":"left","tags":{"x":"1"},"services":["shop"]}])");
+  {"node_id":"web-2","self":false,"role":"worker","status":"left","state":"left","tags":{"x":"1"},"services":["shop"]}])"));
 
 }  // namespace
 

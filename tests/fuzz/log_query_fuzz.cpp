@@ -71,7 +71,7 @@ void check_list(std::string_view text) {
   const auto query = Query::parse(text, list_parameters);
   if (!query) return refused(query.error());
   if (const auto filter = NodeFilter::read(*query, query->all("status")))
-    (void)filter->matches(Value{{"node_id", "web-1"}, {"role", "worker"}, {"tags", Value{{"zone", "a"}}}});
+    (void)filter->matches({.id = "web-1", .role = "worker", .tags = {{"zone", "a"}}});
   else
     refused(filter.error());
   const auto list = ListQuery::read(*query, shape);

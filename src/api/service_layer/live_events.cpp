@@ -18,10 +18,10 @@ std::string_view name_of(EventTopic topic) {
 }  // namespace
 
 bool LiveEvent::is_of(const NodeSelector& nodes) const {
-  return nodes.empty() || nodes.matches(json::parse(node).value_or(Value()));
+  return nodes.empty() || nodes.matches(readable_part<NodeRow>(json::parse(node).value_or(Value())));
 }
 
-void LiveEvents::publish(EventTopic topic, Value data, const Value& node, WallTime now) {
+void LiveEvents::publish(EventTopic topic, Value data, const NodeRow& node, WallTime now) {
   auto event = std::make_shared<LiveEvent>();
   event->sequence = ++newest_;
   event->topic = topic;

@@ -30,7 +30,7 @@ struct LiveEvent {
   std::uint64_t sequence = 0;
   EventTopic topic = EventTopic::nodes;
   WallTime time{};
-  /// What filters read of the node's row at the time of the event, as JSON: a tenth of the memory of the row.
+  /// What filters read of the node's row at the time of the event, as JSON: a fraction of the memory of a NodeRow.
   std::string node;
   std::string text;  ///< in the format of server-sent events
 
@@ -47,7 +47,7 @@ class LiveEvents {
       : epoch_(std::move(epoch)), capacity_(capacity) {}
 
   /// Adds a `timestamp` to `data` and stores the event. Calls the listener inside.
-  void publish(EventTopic topic, Value data, const Value& node, WallTime now);
+  void publish(EventTopic topic, Value data, const NodeRow& node, WallTime now);
 
   [[nodiscard]] std::uint64_t newest() const noexcept { return newest_; }
   /// The first stored event after number `sequence`; null when there is none.

@@ -14,6 +14,7 @@
 #include "bridge/catalogue_view.hpp"
 #include "bridge/placement.hpp"
 #include "model/call.hpp"
+#include "service_layer/node_detail.hpp"
 
 namespace p2p {
 
@@ -23,19 +24,12 @@ class NodeAudit;
 class Peers;
 struct ClusterMember;
 
-/// One line of GET /readyz.
-struct ReadyCheck {
-  std::string name;
-  bool ok = false;
-  std::string text;  ///< "2 loaded, 0 failed"
-};
-
 /// Prometheus text 0.0.4, or OpenMetrics 1.0.
 enum class MetricsFormat { prometheus, open_metrics };
 
 /// What a node has to do at the moment.
 struct NodeLoad {
-  Value node;     ///< its row of /cluster/nodes, perhaps without its load
+  NodeRow node;   ///< its row of /cluster/nodes, perhaps without its load
   Value figures;  ///< cpu_percent, memory_percent, calls_per_second, ...: those that are known
 };
 
@@ -44,15 +38,17 @@ class NodeView {
   /// The documents of the routes with these names. `health`: any thread.
   [[nodiscard]] virtual Value health() const = 0;
   [[nodiscard]] virtual Value cluster_status() const = 0;
-  [[nodiscard]] virtual Value cluster_nodes() const = 0;
+  [[nodiscard]] virtual NodeList cluster_nodes() const = 0;
   /// The rows of /cluster/nodes without load figures, which need requests to other nodes.
-  [[nodiscard]] virtual Value known_nodes() const = 0;
+  [[nodiscard]] virtual NodeRows known_nodes() const = 0;
   /// This node's row of /cluster/nodes.
-  [[nodiscard]] virtual Value self() const = 0;
+  [[nodiscard]] virtual NodeRow self() const = 0;
   /// That of any member.
-  [[nodiscard]] virtual Value row_of(const ClusterMember& member) const = 0;
-  /// One node with its services; null when it is unknown.
-  [[nodiscard]] virtual Value node_detail(std::string_view node_id) const = 0;
+  [[nodiscard]] virtual NodeRow row_of(const ClusterMember& member) const = 0;
+  /// One row of `cluster_nodes`, if the node is known.
+  [[nodiscard]] virtual std::optional<NodeRow> listed_node(std::string_view node_id) const = 0;
+  /// The same with its services.
+  [[nodiscard]] virtual std::optional<NodeDetail> node_detail(std::string_view node_id) const = 0;
   [[nodiscard]] virtual Value local_services() const = 0;
   [[nodiscard]] virtual Value local_service(std::string_view name) const = 0;
   /// A list of what is wrong in the services folder and belongs to no service.

@@ -11,6 +11,7 @@
 
 #include "bridge/call_router.hpp"
 #include "bridge/service_bridge.hpp"
+#include "model/node_row.hpp"
 #include "testing/fake_node.hpp"
 
 namespace p2p {
@@ -135,18 +136,17 @@ class FakePlacement final : public Placement {
 struct FakeCluster {
   FakeCluster() {
     offer();
-    rows = Value::array();
     for (const char* id : {"node-1", "web-1", "web-2"}) rows.push_back(row(id));
     node.runner.set_remote_router(&router);
   }
-  static Value row(const std::string& id, std::string_view status = "alive") {
-    return Value{{"node_id", id},
-                 {"self", id == "node-1"},
-                 {"role", "worker"},
-                 {"status", status},
-                 {"state", status},
-                 {"tags", Value{{"zone", "a"}}},
-                 {"services", Value::array({"shop"})}};
+  static NodeRow row(const std::string& id, const std::string& status = "alive") {
+    return {.id = id,
+            .role = "worker",
+            .status = status,
+            .state = status,
+            .tags = {{"zone", "a"}},
+            .services = {"shop"},
+            .is_self = id == "node-1"};
   }
   void offer(bool known = true) {
     auto document = std::make_shared<CatalogueDocument>();
@@ -179,7 +179,7 @@ struct FakeCluster {
   CallStatsTable away{1};
   TraceRing traces;
   CatalogueViewPtr catalogue;
-  Value rows;
+  NodeRows rows;
   decltype(CallRouter::Parts::make_broadcast) make_broadcast;
   CallRouter router{
       CallRouter::Parts{.home = node.executor,

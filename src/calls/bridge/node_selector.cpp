@@ -20,48 +20,43 @@ bool contains(const Words& words, std::string_view word) {
   return std::ranges::find(words, word) != std::ranges::end(words);
 }
 
-bool has_tag(const Value& tags, const std::string& wanted) {
+bool has_tag(const Labels& tags, const std::string& wanted) {
   const auto equals = wanted.find('=');
-  const Value* value = tags.find(std::string_view(wanted).substr(0, equals));
-  if (value == nullptr) return false;
-  return equals == wanted.npos ||
-         (value->is_string() && matches_glob(wanted.substr(equals + 1), value->as_string()));
+  const auto value = tags.find(std::string_view(wanted).substr(0, equals));
+  if (value == tags.end()) return false;
+  return equals == wanted.npos || matches_glob(wanted.substr(equals + 1), value->second);
 }
 
 /// `pairs`: the tags or the labels of a node.
-bool has_all(const Value& pairs, const std::vector<std::string>& terms) {
+bool has_all(const Labels& pairs, const std::vector<std::string>& terms) {
   return std::ranges::all_of(terms, [&](const std::string& term) {
     return term.starts_with('!') ? !has_tag(pairs, term.substr(1)) : has_tag(pairs, term);
   });
 }
 
-bool matches_any(const std::vector<std::string>& globs, const Value& value) {
-  return value.is_string() && std::ranges::any_of(globs, [&](const std::string& glob) {
-           return matches_glob(glob, value.as_string());
-         });
+bool matches_any(const std::vector<std::string>& globs, const std::string& value) {
+  return std::ranges::any_of(globs, [&](const std::string& glob) { return matches_glob(glob, value); });
 }
 
-bool matches_any_or_empty(const std::vector<std::string>& wanted, const Value& value) {
+bool matches_any_or_empty(const std::vector<std::string>& wanted, const std::string& value) {
   return wanted.empty() || matches_any(wanted, value);
 }
 
 /// Entries with `!` exclude nodes. If there are only such entries, all other nodes match.
-bool matches_id(const std::vector<std::string>& wanted, const Value& id) {
-  if (!id.is_string()) return false;
+bool matches_id(const std::vector<std::string>& wanted, const std::string& id) {
+  if (id.empty()) return false;
   bool matched = false, has_includes = false;
   for (const std::string& glob : wanted) {
     const bool excludes = glob.starts_with('!');
-    if (excludes && matches_glob(glob.substr(1), id.as_string())) return false;
+    if (excludes && matches_glob(glob.substr(1), id)) return false;
     has_includes = has_includes || !excludes;
-    matched = matched || (!excludes && matches_glob(glob, id.as_string()));
+    matched = matched || (!excludes && matches_glob(glob, id));
   }
   return matched || !has_includes;
 }
 
-bool announces(const Value& services, const std::vector<std::string>& wanted) {
-  return services.is_array() && std::ranges::any_of(services.as_array(), [&](const Value& name) {
-           return matches_any(wanted, name);
-         });
+bool announces(const std::vector<std::string>& services, const std::vector<std::string>& wanted) {
+  return std::ranges::any_of(services, [&](const std::string& name) { return matches_any(wanted, name); });
 }
 
 std::string_view without_exclusion_mark(std::string_view term) {
@@ -79,11 +74,8 @@ std::string first_label(const std::string& name) { return name.substr(0, name.fi
 /// Finds the nodes that a user means by a name or glob.
 class NodeNames {
  public:
-  explicit NodeNames(const Value& rows) {
-    for (const Value& row : rows.as_array()) {
-      const Value& host = row["hostname"];
-      nodes_.push_back({row["node_id"].as_string(), host.is_string() ? lower_case(host.as_string()) : ""});
-    }
+  explicit NodeNames(const NodeRows& rows) {
+    for (const NodeRow& row : rows) nodes_.push_back({row.id, lower_case(row.hostname.value_or(""))});
   }
 
   /// Ids or a glob that select these nodes; empty when there are none. The first rule that finds a node decides.
@@ -229,7 +221,7 @@ Result<void> NodeSelector::check() const {
   return check_no_ranges("tag", tags);
 }
 
-NodeSelector NodeSelector::resolved(const Value& rows) const {
+NodeSelector NodeSelector::resolved(const NodeRows& rows) const {
   NodeSelector plain = *this;
   if (nodes.empty()) return plain;
   plain.nodes.clear();
@@ -246,7 +238,7 @@ NodeSelector NodeSelector::resolved(const Value& rows) const {
   return plain;
 }
 
-std::vector<NodeSelector::Unmatched> NodeSelector::unmatched(const Value& rows) const {
+std::vector<NodeSelector::Unmatched> NodeSelector::unmatched(const NodeRows& rows) const {
   std::vector<Unmatched> found;
   const NodeNames known(rows);
   for (const std::string& term : nodes) {
@@ -258,31 +250,32 @@ std::vector<NodeSelector::Unmatched> NodeSelector::unmatched(const Value& rows) 
     else if (!members.empty())
       found.push_back({.term = term, .members = std::move(members)});
   }
-  const auto add_exclusions = [&](const auto& terms, std::string_view kind, const char* member) {
+  const auto add_exclusions = [&](const auto& terms, std::string_view kind, Labels NodeRow::* member) {
     for (const std::string& term : terms) {
-      const auto is_excluded = [&](const Value& row) { return has_tag(row[member], term.substr(1)); };
-      if (term.starts_with('!') && std::ranges::none_of(rows.as_array(), is_excluded))
+      const auto is_excluded = [&](const NodeRow& row) { return has_tag(row.*member, term.substr(1)); };
+      if (term.starts_with('!') && std::ranges::none_of(rows, is_excluded))
         found.push_back({.term = term, .kind = kind});
     }
   };
-  add_exclusions(labels, "label", "labels");
-  add_exclusions(tags, "tag", "tags");
+  add_exclusions(labels, "label", &NodeRow::labels);
+  add_exclusions(tags, "tag", &NodeRow::tags);
   return found;
 }
 
-bool NodeSelector::matches(const Value& node) const {
-  return matches_id(nodes, node["node_id"]) && (!among || among->contains(node["node_id"].as_string())) &&
-         matches_any_or_empty(roles, node["role"]) &&
-         (status.empty() || matches_any_or_empty(status, node["status"]) ||
-          matches_any_or_empty(status, node["state"])) &&
-         has_all(node["tags"], tags) && has_all(node["labels"], labels) &&
-         (services.empty() || announces(node["services"], services));
+bool NodeSelector::matches(const NodeRow& node) const {
+  return matches_id(nodes, node.id) && (!among || among->contains(node.id)) &&
+         matches_any_or_empty(roles, node.role) &&
+         (status.empty() || matches_any_or_empty(status, node.status) ||
+          matches_any_or_empty(status, node.state)) &&
+         has_all(node.tags, tags) && has_all(node.labels, labels) &&
+         (services.empty() || announces(node.services, services));
 }
 
-Value NodeSelector::selectable_part(const Value& node) {
+Value NodeSelector::selectable_part(const NodeRow& node) {
+  const Value whole = to_response(node);
   Value part = Value::object();
   for (const char* name : {"node_id", "role", "status", "state", "tags", "labels", "services"})
-    if (const Value* member = node.find(name)) part.set(name, *member);
+    part.set(name, whole[name]);
   return part;
 }
 

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "model/node_row.hpp"
 
 namespace p2p {
 
@@ -32,7 +33,7 @@ struct NodeSelector {
   [[nodiscard]] Result<void> check() const;
   /// This selector with only ids and globs in `nodes`. `rows`: those of /cluster/nodes. A name that no node has stands for
   /// the nodes with that host name, if there are any.
-  [[nodiscard]] NodeSelector resolved(const Value& rows) const;
+  [[nodiscard]] NodeSelector resolved(const NodeRows& rows) const;
 
   /// An entry of `nodes`, or the exclusion of a tag or a label, that has no effect, entirely or in part.
   struct Unmatched {
@@ -41,12 +42,11 @@ struct NodeSelector {
     std::vector<std::string>
         members{};  ///< the names of a range that match nothing; empty: nothing of the term matches
   };
-  [[nodiscard]] std::vector<Unmatched> unmatched(const Value& rows) const;
+  [[nodiscard]] std::vector<Unmatched> unmatched(const NodeRows& rows) const;
 
-  /// `node` is a row of /cluster/nodes.
-  [[nodiscard]] bool matches(const Value& node) const;
-  /// The members of such a row that `matches` reads.
-  [[nodiscard]] static Value selectable_part(const Value& node);
+  [[nodiscard]] bool matches(const NodeRow& node) const;
+  /// The members of a row that `matches` reads.
+  [[nodiscard]] static Value selectable_part(const NodeRow& node);
   [[nodiscard]] bool empty() const noexcept {
     return nodes.empty() && roles.empty() && tags.empty() && services.empty() && status.empty() &&
            labels.empty() && !among;

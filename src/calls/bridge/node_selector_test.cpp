@@ -5,12 +5,12 @@
 namespace p2p {
 namespace {
 
-const Value web{{"node_id", "web-1"},
-                {"role", "worker"},
-                {"status", "alive"},
-                {"state", "degraded"},
-                {"tags", Value{{"zone", "a"}, {"disk", "ssd"}}},
-                {"services", Value::array({"shop", "system"})}};
+const NodeRow web{.id = "web-1",
+                  .role = "worker",
+                  .status = "alive",
+                  .state = "degraded",
+                  .tags = {{"zone", "a"}, {"disk", "ssd"}},
+                  .services = {"shop", "system"}};
 
 TEST(NodeSelector, an_empty_selector_matches_every_node) {
   EXPECT_TRUE(NodeSelector{}.empty());
@@ -29,11 +29,12 @@ TEST(NodeSelector, one_id_pattern_must_match_and_no_exclusion) {
 }
 
 TEST(NodeSelector, a_tag_is_no_label) {
-  Value labelled = web;
-  labelled.set("labels", Value{{"env", "prod"}});
+  NodeRow labelled = web;
+  labelled.labels = {{"env", "prod"}};
   EXPECT_TRUE((NodeSelector{.labels = {"env", "env=p*", "!zone"}}.matches(labelled)));
   EXPECT_FALSE((NodeSelector{.labels = {"env=prod", "zone=a"}}.matches(labelled)));
-  EXPECT_FALSE(NodeSelector{.labels = {"!env=prod"}}.matches(NodeSelector::selectable_part(labelled)));
+  EXPECT_FALSE(NodeSelector{.labels = {"!env=prod"}}.matches(
+      readable_part<NodeRow>(NodeSelector::selectable_part(labelled))));
   EXPECT_FALSE(NodeSelector{.labels = {"env"}}.matches(web));
 }
 
@@ -92,19 +93,19 @@ TEST(NodeSelector, exact_ids_have_no_patterns_and_no_duplicates) {
   EXPECT_EQ(selector.exact_ids(), (std::vector<std::string>{"web-1", "db-1"}));
 }
 
-Value machine(const char* id, Value host) {
-  return Value{{"node_id", id}, {"hostname", std::move(host)}, {"tags", Value{{"zone", "a"}}}};
+NodeRow machine(const char* id, std::optional<std::string> host) {
+  return {.id = id, .hostname = std::move(host), .tags = {{"zone", "a"}}};
 }
 
-const Value machines = Value::array({machine("coordinator-8001", "Ctl.example.com"),
-                                     machine("web-1", "web-1"), machine("spare", "web-1"),
-                                     machine("web-2", nullptr), machine("web-10", "web-10.example.com")});
+const NodeRows machines{machine("coordinator-8001", "Ctl.example.com"), machine("web-1", "web-1"),
+                        machine("spare", "web-1"), machine("web-2", {}),
+                        machine("web-10", "web-10.example.com")};
 
 std::string selected_by(std::vector<std::string> nodes) {
   const NodeSelector selector = NodeSelector{.nodes = std::move(nodes)}.resolved(machines);
   std::string ids;
-  for (const Value& row : machines.as_array())
-    if (selector.matches(row)) ids += (ids.empty() ? "" : " ") + row["node_id"].as_string();
+  for (const NodeRow& row : machines)
+    if (selector.matches(row)) ids += (ids.empty() ? "" : " ") + row.id;
   return ids;
 }
 
@@ -127,8 +128,8 @@ TEST(NodeSelector, a_host_name_counts_only_when_no_node_has_that_name) {
 TEST(NodeSelector, a_resolved_range_covers_nodes_that_join_later_without_requiring_them) {
   const NodeSelector stored = NodeSelector{.nodes = {"web-[9-11]"}}.resolved(machines);
   EXPECT_EQ(stored.exact_ids(), std::vector<std::string>{"web-10"});
-  EXPECT_TRUE(stored.matches(machine("web-11", nullptr)));
-  EXPECT_FALSE(stored.matches(machine("web-12", nullptr)));
+  EXPECT_TRUE(stored.matches(machine("web-11", {})));
+  EXPECT_FALSE(stored.matches(machine("web-12", {})));
   EXPECT_EQ(stored.resolved(machines).nodes, stored.nodes);
 }
 

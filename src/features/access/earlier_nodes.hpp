@@ -23,7 +23,7 @@ namespace p2p {
   std::vector<std::string> names;
   for (const ClusterMember& member : view->members())
     if (member.is_node() && member.is_living() && (role.empty() || member.role() == role) &&
-        protocol_level_of(node.view.row_of(member)) < level)
+        node.view.row_of(member).level() < level)
       names.push_back(member.id);
   const std::size_t count = names.size();
   if (count > max_named) names.resize(max_named);

@@ -77,7 +77,7 @@ void notify_machine(AccessContext& node, const InventorySync& inventory, const s
   const Machine* const machine = inventory.inventory().find(id);
   if (member == nullptr || machine == nullptr || !member->is_living())
     return done(fail(Errc::node_unreachable, "the machine is off; it gets its labels when it returns"));
-  if (protocol_level_of(node.view.row_of(*member)) < label_level)
+  if (node.view.row_of(*member).level() < label_level)
     return done(fail(Errc::unavailable, "it runs an older release, and gets its labels when it is upgraded"));
   request_confirmation(
       node.peers, label_notice,
@@ -144,9 +144,12 @@ void assess_labels(AccessContext& node, InventorySync& inventory, const LabelCha
   // A label can carry rights and secrets.
   ImpactQuestion question{.options = options, .is_urgent = true};
   const ClusterViewPtr machines = node.peers.machines();
-  for (const Value& row : *rows)
-    if (const ClusterMember* const machine = machines->find(row["node_id"].as_string()))
-      question.change.relabelled[machine->id] = node.view.row_of(*machine).set("labels", row["labels"]);
+  for (const Value& row : *rows) {
+    const ClusterMember* const machine = machines->find(row["node_id"].as_string());
+    if (machine == nullptr) continue;
+    NodeRow& changed = question.change.relabelled[machine->id] = node.view.row_of(*machine);
+    changed.labels = readable_part<NodeRow>(row).labels;
+  }
   assess_impact(node, *node.placements, std::move(question), std::move(done),
                 [&node, &inventory, change, options](const ServiceImpact&, NodeDone changed) {
                   apply_labels(node, inventory, change, options.is_dry_run, std::move(changed));

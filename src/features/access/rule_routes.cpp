@@ -54,7 +54,7 @@ Result<Rule> read_new_rule(Value body) {
   const NodeSelector names{.nodes = written->nodes};
   if (auto valid = names.check(); !valid) return fail(Errc::invalid_params, valid.error().message());
   Array globs;
-  for (const std::string& glob : names.resolved(Value::array()).nodes)
+  for (const std::string& glob : names.resolved({}).nodes)
     globs.emplace_back(without_single_digit_classes(glob));
   Result<Rule> rule = Rule::read(body.set("nodes", Value(std::move(globs))));
   if (!rule) return rule;

@@ -7,20 +7,20 @@
 namespace p2p {
 namespace {
 
-Value row_with_moves(const ControlContext& node) {
-  Value row = node.view.self(), copies = Value::array();
+NodeDetail row_with_moves(const ControlContext& node) {
+  using enum LeavingCopy::State;
+  NodeDetail detail{.row = node.view.self()};
   for (const Placements::Move& move : node.placements->moves())
-    copies.push_back(Value{{"service", move.service},
-                           {"state", move.is_moving          ? "moving"
-                                     : move.obstacle.empty() ? "moved"
-                                                             : "stuck"},
-                           {"nodes", Array(move.nodes.begin(), move.nodes.end())},
-                           {"reason", move.obstacle}});
-  if (copies.size() > 0) row.set("copies", std::move(copies));
+    detail.copies.push_back({.service = move.service,
+                             .state = move.is_moving          ? moving
+                                      : move.obstacle.empty() ? moved
+                                                              : stuck,
+                             .nodes = {move.nodes.begin(), move.nodes.end()},
+                             .reason = move.obstacle});
   const Placements::DrainStatus status = node.placements->drain_status();
-  if (status.is_asking) row.set("waits_for", status.waits_for);
-  if (!status.warnings.empty()) row.set("warnings", Array(status.warnings.begin(), status.warnings.end()));
-  return row;
+  if (status.is_asking) detail.waits_for = status.waits_for;
+  detail.warnings = status.warnings;
+  return detail;
 }
 
 class ControlFeature final : public Feature {

@@ -87,8 +87,8 @@ class CopyReading : public std::enable_shared_from_this<CopyReading> {
     std::map<std::string, Value> reports = announced_by(id);
     const ClusterViewPtr machines = api_.node.peers().machines();
     if (const ClusterMember* member = machines->find(id)) {  // its tags outlive its catalogue
-      const Value node = api_.node.row_of(*member);
-      for (const Value& name : node["services"].as_array()) reports.try_emplace(name.as_string());
+      const NodeRow node = api_.node.row_of(*member);
+      for (const std::string& name : node.services) reports.try_emplace(name);
     }
     for (const auto& [name, report] : reports) add(id, name, Value{{"version", report["version"]}});
   }

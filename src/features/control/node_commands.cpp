@@ -89,7 +89,9 @@ void NodeCommands::drain_with_forecast(const ClusterMember& member, const NodeCo
       if (result && !warnings.empty()) result->set("warnings", Array(warnings.begin(), warnings.end()));
       done(std::move(result));
     };
-    if (request.is_dry_run) return respond(row.set("dry_run", true).set("service_losses", std::move(losses)));
+    if (request.is_dry_run)
+      return respond(to_response(
+          NodeDetail{.row = row, .service_losses = Value(std::move(losses)), .is_dry_run = true}));
     request.wait = std::max(std::chrono::floor<std::chrono::milliseconds>(until - loop_.clock().now()), {});
     forward(id, request, std::move(respond));
   });
@@ -141,9 +143,9 @@ Result<Value> NodeCommands::own_outcome() {
     asked_at_ = loop_.clock().now() - time_for_refusal;
     return refused_drain(peers_.self() + " was not drained: " + refusal);
   }
-  Value row = node_.row();
-  row.set("running_calls", node_.running());
-  return row;
+  NodeDetail detail = node_.row();
+  detail.running_calls = node_.running();
+  return to_response(detail);
 }
 
 void NodeCommands::forward(const std::string& id, const NodeCommandRequest& request, Done done) {
@@ -201,7 +203,7 @@ void NodeCommands::cluster_changed(const ClusterViewPtr& view) {
 void NodeCommands::forget(const ClusterMember& member, Done done) {
   node_.forget(member.id, [id = member.id, row = node_.row_of(member),
                            done = std::move(done)](const Result<void>& forgotten) mutable {
-    if (forgotten) return done(std::move(row.set("forgotten", true)));
+    if (forgotten) return done(to_response(NodeDetail{.row = row, .is_forgotten = true}));
     if (forgotten.error().code() != Errc::conflict) return done(fail(forgotten.error()));
     done(fail(Errc::conflict, id + " is still a member of the cluster",
               Value{{"hint",

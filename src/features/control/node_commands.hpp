@@ -27,6 +27,7 @@
 #include "base/result.hpp"
 #include "feature/placements.hpp"
 #include "fleet/peers.hpp"
+#include "service_layer/node_detail.hpp"
 
 namespace p2p {
 
@@ -50,8 +51,8 @@ class NodeCommands {
 
   /// This node, as far as the commands need it.
   struct Node {
-    std::function<Value()> row;                           ///< this node's row of /cluster/nodes
-    std::function<Value(const ClusterMember&)> row_of;    ///< the row of any member
+    std::function<NodeDetail()> row;                      ///< this node's row of /cluster/nodes
+    std::function<NodeRow(const ClusterMember&)> row_of;  ///< the row of any member
     std::function<std::uint64_t()> running;               ///< number of running calls
     std::function<void(bool, OutagePolicy)> set_drained;  ///< refuse new calls, or accept them again
     std::function<void(std::string, Forgotten)> forget;   ///< through gossip

@@ -25,8 +25,10 @@ class NodeCommandsTest : public testing::Test {
 
   NodeCommands::Node node() {
     NodeCommands::Node functions;
-    functions.row = [this] { return Value{{"node_id", "here"}, {"state", drained_ ? "draining" : "ready"}}; };
-    functions.row_of = [](const ClusterMember& member) { return Value{{"node_id", member.id}}; };
+    functions.row = [this] {
+      return NodeDetail{.row = {.id = "here", .state = drained_ ? "draining" : "ready"}};
+    };
+    functions.row_of = [](const ClusterMember& member) { return NodeRow{.id = member.id}; };
     functions.running = [this] { return running_; };
     functions.set_drained = [this](bool drained, OutagePolicy) { drained_ = drained; };
     functions.forget = [this](std::string id, NodeCommands::Forgotten done) {

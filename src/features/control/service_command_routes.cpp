@@ -90,9 +90,8 @@ void disable_service(ControlContext& node, const AuditEvent& event, const std::v
 std::vector<std::string> filtered_node_ids(const ControlContext& node, NodeFilter& filter) {
   filter.resolve(node.view);
   std::vector<std::string> ids;
-  const Value rows = node.view.known_nodes();
-  for (const Value& row : rows.as_array())
-    if (filter.matches(row)) ids.push_back(row["node_id"].as_string());
+  for (const NodeRow& row : node.view.known_nodes())
+    if (filter.matches(row)) ids.push_back(row.id);
   return ids;
 }
 

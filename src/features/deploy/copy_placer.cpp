@@ -28,7 +28,7 @@ bool CopyPlacer::is_isolated(const FleetNodes& fleet) const {
   for (const FleetNode& node : fleet) {
     if (node.id == self_) continue;
     if (node.responds()) return false;
-    if (!node.row_has("status", "left")) ++unreachable;
+    if (node.row.status != "left") ++unreachable;
   }
   return unreachable > 1;
 }
@@ -87,7 +87,7 @@ std::string CopyPlacer::shortfall(const Deployment& deployment, const FleetNodes
     const ServiceReport* const report = node.report(deployment.service);
     if (report == nullptr || !node.responds())
       causes.push_back("no response from " + node.id);
-    else if (node.row_has("state", "draining"))
+    else if (node.row.state == "draining")
       causes.push_back(node.id + " is drained");
     else if (const Readiness readiness = report->readiness(); readiness != Readiness::ready &&
                                                               readiness != Readiness::unhealthy &&

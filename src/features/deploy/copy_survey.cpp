@@ -8,7 +8,7 @@ namespace {
 /// Gossip tells it later than the node's report does, but earlier releases have no such report.
 bool refuses_calls(const FleetNode& node) {
   return node.drain == DrainStage::idle ||
-         (node.row_has("state", "draining") && (node.drain == DrainStage::leaving || !knows_copies(node)));
+         (node.row.state == "draining" && (node.drain == DrainStage::leaving || !knows_copies(node)));
 }
 
 KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instant fresh_from) {
@@ -25,8 +25,7 @@ KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instan
   if (report->readiness() != Readiness::ready)
     return {node.id, is_on_its_way(report->readiness()) ? starting : unready, report->unready_reason(),
             is_drained};
-  if (!is_drained && node.row_has("state", "draining"))
-    return {node.id, unheard, "its node is being resumed"};
+  if (!is_drained && node.row.state == "draining") return {node.id, unheard, "its node is being resumed"};
   return {node.id, ready, {}, is_drained, !report->stated_readiness};
 }
 
@@ -36,8 +35,9 @@ bool holds_copy(const Deployment& deployment, const FleetNode& node) {
   if (deployment.move_of(node.id) == CopyMove::stopping) return false;
   if (deployment.has_number() ? deployment.epochs.contains(node.id) : deployment.is_placed_on(node.row))
     return true;
-  return !deployment.is_exclusive() &&
-         std::ranges::any_of(node.neighbours, [&](const Value& row) { return deployment.is_placed_on(row); });
+  return !deployment.is_exclusive() && std::ranges::any_of(node.neighbours, [&](const NodeRow& row) {
+    return deployment.is_placed_on(row);
+  });
 }
 
 Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet, const MayPlace& may_place,

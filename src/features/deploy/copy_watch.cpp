@@ -24,7 +24,7 @@ void drop_holder(Deployment& deployment, const std::string& id, const FleetNode*
   Rollout& rollout = deployment.rollout;
   deployment.canaries.erase(id);
   if (known != nullptr)
-    for (const Value& row : known->neighbours) deployment.canaries.erase(row["node_id"].as_string());
+    for (const NodeRow& row : known->neighbours) deployment.canaries.erase(row.id);
   if (deployment.before) follow_in_before(*deployment.before, id, nullptr);
   const auto part = std::ranges::find(rollout.nodes, id, &RolloutNode::id);
   if (part == rollout.nodes.end() || part->outcome == RolloutNode::Outcome::failed) return;
@@ -83,7 +83,7 @@ CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& 
   // Gossip takes a while to notice a death, and a hub takes longer, so the time counts from the last report.
   held.heard_at = std::max(held.heard_at, node.heard_at);
   if (!node.responds()) {
-    if (held.readiness == Readiness::disabled && !node.row.is_null() && node.is_expected())
+    if (held.readiness == Readiness::disabled && !node.row.id.empty() && node.is_expected())
       return State::unready;
     held = {held.heard_at, now};
     if (now - held.heard_at >= copies.replace_after) return State::lost;

@@ -18,16 +18,16 @@ class KeptCopies : public testing::Test {
   KeptCopies() {
     for (const char* id : {"a", "b", "c", "d"})
       fleet_.push_back({.id = id,
-                        .row = Value{{"node_id", id},
-                                     {"status", "alive"},
-                                     {"labels", Value{{"env", "prod"}}},
-                                     {"metadata", Value{{"protocol_level", 10}}}}});
+                        .row = {.id = id,
+                                .status = "alive",
+                                .metadata = {.protocol_level = 10},
+                                .labels = {{"env", "prod"}}}});
   }
   FleetNode& node(char id) { return fleet_.at(static_cast<std::size_t>(id - 'a')); }
   Deployment& web() { return table_.deployments.at(0); }
   void power(char id, bool is_on) {
     node(id).is_off = !is_on;
-    node(id).row.set("status", is_on ? "alive" : "dead");
+    node(id).row.status = is_on ? "alive" : "dead";
   }
   void store(const Deployment& next) {
     table_.deployments = std::vector{next};
@@ -125,7 +125,7 @@ TEST_F(KeptCopies, a_node_that_only_gossips_loses_its_copy_and_gets_none) {
 }
 
 TEST_F(KeptCopies, scaling_keeps_the_selector) {
-  node('b').row.set("labels", Value::object());
+  node('b').row.labels = {};
   start(1);
   ASSERT_TRUE(deploy('1', {{"copies", 2}}));
   EXPECT_EQ(after(10), "1-1-");
@@ -151,7 +151,7 @@ TEST_F(KeptCopies, a_replacement_does_not_get_a_version_that_has_failed) {
 }
 
 TEST_F(KeptCopies, a_shortfall_is_shown_and_only_allowed_nodes_of_this_release_fill_it) {
-  node('b').row.set("metadata", Value{{"protocol_level", 8}});
+  node('b').row.metadata.protocol_level = 8;
   power('c', false);
   start(3);
   EXPECT_EQ(shortfall_of(web(), fleet_),
@@ -256,7 +256,7 @@ TEST_F(KeptCopies, a_copy_without_its_store_or_lease_is_replaced) {
 TEST_F(KeptCopies, variables_count_before_load_and_load_before_the_role) {
   node('a').count_missing_vars = [](const std::string&) { return 1U; };
   node('b').copies = 1;
-  node('c').row.set("role", "coordinator");
+  node('c').row.role = "coordinator";
   for (int copies = 0; const char* expected : {"---1", "--11", "-111"}) {
     start(++copies);
     EXPECT_EQ(after(0), expected);
@@ -268,15 +268,15 @@ TEST_F(KeptCopies, variables_count_before_load_and_load_before_the_role) {
 }
 
 TEST_F(KeptCopies, all_follows_the_selector_and_never_means_everywhere) {
-  node('d').row.set("labels", Value::object());
+  node('d').row.labels = {};
   start("all");
   power('a', false);
-  node('d').row.set("labels", Value{{"env", "prod"}});
+  node('d').row.labels = {{"env", "prod"}};
   EXPECT_EQ(after(60), "x111");
   EXPECT_EQ(web().select.nodes.size(), 4U);
   EXPECT_TRUE(web().epochs.empty());
   power('a', true);
-  for (FleetNode& each : fleet_) each.row.set("labels", Value::object());
+  for (FleetNode& each : fleet_) each.row.labels = {};
   EXPECT_EQ(after(2), "----");
 }
 

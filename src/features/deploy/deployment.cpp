@@ -230,9 +230,9 @@ bool Deployment::may_replace(std::string_view node) const {
 
 std::vector<std::string> Deployment::previous() const { return other_packages(history, package); }
 
-bool Deployment::is_placed_on(const Value& node) const {
+bool Deployment::is_placed_on(const NodeRow& node) const {
   const auto is_in = [&](const auto& placement) {
-    return placement.canaries.contains(node["node_id"].get<std::string>()) ||
+    return placement.canaries.contains(node.id) ||
            (!placement.package.empty() && placement.select.matches(node));
   };
   return is_in(*this) || (before && !is_exclusive() && is_in(*before));
@@ -244,7 +244,7 @@ void DeploymentTable::assign_epochs(std::uint64_t highest, WallTime now) {
   const bool is_behind = last_epoch < highest;
   for (Deployment& each : deployments) {
     std::erase_if(each.epochs, [&](const auto& held) {
-      return is_behind || !each.has_number() || !each.is_placed_on(Value{{"node_id", held.first}});
+      return is_behind || !each.has_number() || !each.is_placed_on({.id = held.first});
     });
     if (is_behind || (each.copies && last_epoch == 0)) last_epoch = next;
     if (!each.has_number()) continue;
@@ -326,27 +326,26 @@ Result<DeploymentTable> DeploymentTable::parse(std::string_view text) {
   }
 }
 
-Wanted wanted_on(const Deployment& deployment, const Value& node, const std::vector<Value>& neighbours) {
+Wanted wanted_on(const Deployment& deployment, const NodeRow& node, const NodeRows& neighbours) {
   const Rollout& rollout = deployment.rollout;
   const bool is_partial =
       (deployment.is_rolling() && !rollout.is_rolling_back) || rollout.status == RolloutStatus::failed;
-  const auto id_of = [](const Value& row) { return row["node_id"].get<std::string>(); };
   if (deployment.copies) {
-    const auto is_placed = [&](const Value& row) { return deployment.is_placed_on(row); };
+    const auto is_placed = [&](const NodeRow& row) { return deployment.is_placed_on(row); };
     if (!is_placed(node) && std::ranges::none_of(neighbours, is_placed)) return {Wanted::Kind::nothing, {}};
     // A replacement does not get the version of a canary, or of a rollout that has failed.
-    if (is_partial && rollout.find(id_of(node)) == nullptr && deployment.select.matches(node) &&
-        !deployment.canaries.contains(id_of(node)))
+    if (is_partial && rollout.find(node.id) == nullptr && deployment.select.matches(node) &&
+        !deployment.canaries.contains(node.id))
       return {Wanted::Kind::package, deployment.before ? deployment.before->package : deployment.package};
   }
   if (is_partial)
-    return rollout.has_reached(id_of(node)) ? Wanted{Wanted::Kind::package, rollout.package} : Wanted{};
-  if (const auto canary = deployment.canaries.find(id_of(node)); canary != deployment.canaries.end())
+    return rollout.has_reached(node.id) ? Wanted{Wanted::Kind::package, rollout.package} : Wanted{};
+  if (const auto canary = deployment.canaries.find(node.id); canary != deployment.canaries.end())
     return {Wanted::Kind::package, canary->second};
   if (std::ranges::any_of(neighbours,
-                          [&](const Value& row) { return deployment.canaries.contains(id_of(row)); }))
+                          [&](const NodeRow& row) { return deployment.canaries.contains(row.id); }))
     return {};
-  const auto is_selected = [&](const Value& row) { return deployment.select.matches(row); };
+  const auto is_selected = [&](const NodeRow& row) { return deployment.select.matches(row); };
   if (!deployment.package.empty() && is_selected(node)) return {Wanted::Kind::package, deployment.package};
   if (!deployment.package.empty() && std::ranges::any_of(neighbours, is_selected)) return {};
   const bool was_rolled_back = rollout.is_rolling_back || rollout.status == RolloutStatus::rolled_back;
@@ -354,11 +353,11 @@ Wanted wanted_on(const Deployment& deployment, const Value& node, const std::vec
   return {Wanted::Kind::nothing, {}};
 }
 
-bool is_deployed_to(const Deployment& deployment, const Value& node, std::string_view package) {
+bool is_deployed_to(const Deployment& deployment, const NodeRow& node, std::string_view package) {
   if (package.empty()) return false;
   const Wanted wanted = wanted_on(deployment, node);
   if (wanted.kind == Wanted::Kind::package && wanted.package == package) return true;
-  const auto id = node["node_id"].get<std::string>();
+  const std::string& id = node.id;
   const RolloutNode* const part = deployment.rollout.find(id);
   if (deployment.is_rolling() && part != nullptr && deployment.rollout.package == package) return true;
   if (const std::optional<Deployment::Before>& before = deployment.before) {

@@ -126,7 +126,7 @@ struct Deployment {
   /// The nodes that have the service or may get it.
   [[nodiscard]] const NodeSelector& candidates() const noexcept { return copies ? copies->among : select; }
   /// Whether the node with this row is to run some version, if only until the rollout is done.
-  [[nodiscard]] bool is_placed_on(const Value& node) const;
+  [[nodiscard]] bool is_placed_on(const NodeRow& node) const;
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
   /// Whether a folder that was put on this node by hand may be replaced.
   [[nodiscard]] bool may_replace(std::string_view node) const;
@@ -176,12 +176,13 @@ struct Wanted {
 };
 
 /// `node`: its row of /cluster/nodes. `neighbours`: the rows of the nodes that share its services folder.
-[[nodiscard]] Wanted wanted_on(const Deployment& deployment, const Value& node,
-                               const std::vector<Value>& neighbours = {});
+[[nodiscard]] Wanted wanted_on(const Deployment& deployment, const NodeRow& node,
+                               const NodeRows& neighbours = {});
 
 /// Whether the node with this row may download the package: it is to run there, a rollout is bringing it there, or the
 /// node returns to it if that rollout fails.
-[[nodiscard]] bool is_deployed_to(const Deployment& deployment, const Value& node, std::string_view package);
+[[nodiscard]] bool is_deployed_to(const Deployment& deployment, const NodeRow& node,
+                                  std::string_view package);
 
 /// Selects exactly these nodes, also if there are none.
 [[nodiscard]] NodeSelector selector_of_ids(std::vector<std::string> ids);

@@ -63,8 +63,8 @@ std::set<std::string> nodes_of(const Deployment& deployment, const FleetNodes& f
 std::vector<std::string> uncovered_nodes(const Deployment& deployment, const FleetNodes& fleet) {
   std::vector<std::string> ids;
   if (deployment.by_labels.empty()) return ids;
-  const auto is_covered = [&](const Value& row) {
-    return deployment.select.matches(row) || deployment.canaries.contains(row["node_id"].as_string());
+  const auto is_covered = [&](const NodeRow& row) {
+    return deployment.select.matches(row) || deployment.canaries.contains(row.id);
   };
   for (const FleetNode& node : fleet)
     if (node.is_expected() && deployment.by_labels.matches(node.row) && !is_covered(node.row) &&
@@ -108,7 +108,7 @@ NodeCondition condition_of(const Deployment& deployment, const FleetNode& node, 
 }
 
 Value node_page(const Deployment& deployment, const FleetNode& node) {
-  const Wanted wanted = node.row.is_null() ? Wanted{} : node.wanted(deployment);
+  const Wanted wanted = node.row.id.empty() ? Wanted{} : node.wanted(deployment);
   const std::string running = node.installed(deployment.service);
   const NodeCondition condition = condition_of(deployment, node, wanted);
   Value row{{"node_id", node.id},
@@ -139,7 +139,7 @@ std::size_t running_copies(const Deployment& deployment, const FleetNodes& fleet
     const FleetNode* const node = find_node(fleet, id);
     const ServiceReport* const report = node == nullptr ? nullptr : node->report(deployment.service);
     return report != nullptr && report->is_up && !node->is_off && !node->is_silent &&
-           node->row["state"] != Value("draining");
+           node->row.state != "draining";
   }));
 }
 
@@ -161,7 +161,7 @@ Value copies_page(const Deployment& deployment, const FleetNodes& fleet) {
 std::size_t ready_copies(const Deployment& deployment, const FleetNodes& fleet) {
   return static_cast<std::size_t>(std::ranges::count_if(deployment.select.nodes, [&](const std::string& id) {
     const FleetNode* const node = find_node(fleet, id);
-    return node != nullptr && node->has_ready(deployment.service) && !node->row_has("state", "draining");
+    return node != nullptr && node->has_ready(deployment.service) && node->row.state != "draining";
   }));
 }
 

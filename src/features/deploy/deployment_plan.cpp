@@ -30,8 +30,8 @@ std::vector<std::string> ids_of(const Chosen& nodes, const std::function<bool(co
   return ids;
 }
 
-Value fleet_rows(const FleetNodes& fleet) {
-  Value rows = Value::array();
+NodeRows fleet_rows(const FleetNodes& fleet) {
+  NodeRows rows;
   for (const FleetNode& node : fleet) rows.push_back(node.row);
   return rows;
 }
@@ -115,7 +115,7 @@ Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chose
 
 Result<void> check_settings(const DeploymentRequest& request, const Chosen& chosen, const FleetNodes& fleet) {
   if (request.settings.empty()) return {};
-  Array rows;
+  NodeRows rows;
   for (const FleetNode* node : with_neighbours(chosen, fleet)) rows.push_back(node->row);
   return check_settings_known(request.settings, rows);
 }
@@ -127,7 +127,7 @@ Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
             .with("hint",
                   "deploy the service without --canary, or undo that rollout: p2p_admin deploy rollback " +
                       current.service));
-  const auto older = ids_of(chosen, [](const FleetNode& node) { return protocol_level_of(node.row) < 2; });
+  const auto older = ids_of(chosen, [](const FleetNode& node) { return node.row.level() < 2; });
   if (older.empty()) return {};
   return fail(
       Error(Errc::conflict,
@@ -150,7 +150,7 @@ std::vector<RolloutNode> steps_for(const Chosen& chosen, const std::string& serv
   for (const FleetNode* node : chosen) {
     const ServiceReport* const report = node->report(service);
     nodes.push_back({node->id, node->folder, report == nullptr ? "" : report->package, node->is_off,
-                     node->row["roaming"] == Value(true)});
+                     node->row.is_roaming});
   }
   return plan_steps(nodes, batch);
 }
@@ -495,7 +495,7 @@ std::vector<std::string> placement_warnings(const Deployment* current, const Dep
                                             const FleetNodes& fleet) {
   std::vector<std::string> warnings;
   for (const FleetNode& node : fleet)
-    if (next.copies && node.row_has("role", "coordinator") && next.is_placed_on(node.row) &&
+    if (next.copies && node.row.is_coordinator() && next.is_placed_on(node.row) &&
         (current == nullptr || !current->is_placed_on(node.row)))
       warnings.push_back(
           fmt::format("the copy of {} on the coordinator {} can read the key of the cluster's CA; to "

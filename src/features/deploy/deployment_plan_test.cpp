@@ -19,13 +19,13 @@ struct PlannedCluster {
   explicit PlannedCluster(std::string_view names) {
     for (const char name : names) {
       fleet.push_back({.id = std::string(1, name)});
-      fleet.back().row = Value{{"node_id", fleet.back().id}, {"metadata", Value{{"protocol_level", 2}}}};
+      fleet.back().row = {.id = fleet.back().id, .metadata = {.protocol_level = 2}};
       set_off(fleet.back(), false);
     }
   }
   static void set_off(FleetNode& node, bool is_off) {
     node.is_off = is_off;
-    node.row.set("status", is_off ? "left" : "alive");
+    node.row.status = is_off ? "left" : "alive";
   }
 
   [[nodiscard]] Result<Deployment> plan(char version, std::string_view names,
@@ -86,8 +86,8 @@ struct PlannedCluster {
 
 TEST(DeploymentPlan, nodes_that_would_refuse_the_settings_are_named) {
   PlannedCluster cluster("abc");
-  cluster.fleet[0].row.set("metadata", Value{{"protocol_level", 9}});
-  cluster.fleet[1].row.set("metadata", Value{{"protocol_level", 8}});
+  cluster.fleet[0].row.metadata.protocol_level = 9;
+  cluster.fleet[1].row.metadata.protocol_level = 8;
   PlannedCluster::set_off(cluster.fleet[2], true);
   const Value health{{"settings", Value::array({"health"})}};
   EXPECT_EQ(cluster.run(cluster.plan('1', "", health)),
@@ -121,7 +121,7 @@ TEST(DeploymentPlan, dropping_a_selection_of_all_present_nodes_widens_it_to_late
 
 TEST(DeploymentPlan, machines_that_get_the_labels_later_are_named_as_long_as_the_selection_lasts) {
   PlannedCluster cluster("abcd");
-  const auto label = [&](std::size_t at) { cluster.fleet[at].row.set("labels", Value{{"env", "prod"}}); };
+  const auto label = [&](std::size_t at) { cluster.fleet[at].row.labels = {{"env", "prod"}}; };
   const auto uncovered_after = [&](const Result<Deployment>& planned) {
     cluster.run(planned.value());
     return Value(deployment_page(cluster.current.value_or(Deployment{}), cluster.fleet)["uncovered"]);
@@ -163,7 +163,7 @@ TEST(DeploymentPlan, a_rule_must_cover_the_nodes_that_get_or_lose_the_service) {
   EXPECT_THAT(affected(plan_removal(current, cluster.fleet, {})), ElementsAre("a", "b"));
   Deployment everywhere = cluster.plan('2', "").value();
   pin_to_planned_nodes(everywhere);
-  EXPECT_FALSE(everywhere.select.matches(Value{{"node_id", "joins-later"}}));
+  EXPECT_FALSE(everywhere.select.matches({.id = "joins-later"}));
   EXPECT_TRUE(is_package_of_other_service({1, {current}}, "mine", current.package));
   EXPECT_FALSE(is_package_of_other_service({1, {current}}, "web", current.package));
 }
@@ -182,7 +182,7 @@ TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_re
 
 TEST(DeploymentPlan, a_canary_is_refused_for_a_node_that_would_misread_it) {
   PlannedCluster cluster("ab");
-  cluster.fleet[1].row.set("metadata", Value::object());
+  cluster.fleet[1].row.metadata = {};
   EXPECT_EQ(cluster.run(cluster.plan('1', "")), "11");
   EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("on b is too old"));
   EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21");
@@ -191,7 +191,7 @@ TEST(DeploymentPlan, a_canary_is_refused_for_a_node_that_would_misread_it) {
 TEST(DeploymentPlan, machines_that_are_off_are_pending_and_count_neither_for_batches_nor_for_failures) {
   PlannedCluster cluster("abcde");
   for (const std::size_t off : {0U, 1U, 4U}) PlannedCluster::set_off(cluster.fleet[off], true);
-  cluster.fleet[4].row.set("in_inventory", false);
+  cluster.fleet[4].row.in_inventory = false;
   const Result<Deployment> planned = cluster.plan('1', "", Value{{"batch", "50%"}, {"max_failures", "25%"}});
   EXPECT_EQ(planned->rollout.steps, 2U);
   EXPECT_EQ(planned->rollout.max_failures, 0U);
@@ -231,7 +231,7 @@ TEST(DeploymentPlan, a_canary_needs_a_live_node_and_no_older_one_even_if_that_is
   PlannedCluster::set_off(cluster.fleet[1], true);
   EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("nothing would be tested"));
   EXPECT_EQ(cluster.run(cluster.canary('2', "ab")), "21");
-  cluster.fleet[1].row.set("metadata", Value{{"protocol_level", 1}});
+  cluster.fleet[1].row.metadata.protocol_level = 1;
   EXPECT_THAT(cluster.run(cluster.canary('3', "ab")), testing::HasSubstr("on b is too old"));
 }
 

@@ -7,7 +7,7 @@ namespace {
 
 using Kind = Wanted::Kind;
 
-Value row(const char* id, const char* role = "worker") { return Value{{"node_id", id}, {"role", role}}; }
+NodeRow row(const char* id, const char* role = "worker") { return {.id = id, .role = role}; }
 
 Deployment web_check() {
   Deployment deployment{.service = "web_check", .package = "new", .select = {.roles = {"worker"}}};
@@ -70,7 +70,7 @@ TEST(Deployment, a_stored_empty_list_of_nodes_still_means_all) {
       R"({"version":1,"deployments":[{"service":"web","package":"new","select":{"nodes":[]},)"
       R"("rollout":{"status":"done","nodes":[]}}]})");
   ASSERT_TRUE(read) << read.error().message();
-  EXPECT_EQ(wanted_on(read->deployments.at(0), Value{{"node_id", "a"}}).package, "new");
+  EXPECT_EQ(wanted_on(read->deployments.at(0), {.id = "a"}).package, "new");
 }
 
 TEST(Deployment, a_damaged_table_is_an_error) {
@@ -113,7 +113,7 @@ TEST(Deployment, a_running_rollout_changes_only_the_nodes_of_its_steps) {
 }
 
 TEST(Deployment, a_node_does_not_remove_what_another_one_with_its_services_folder_is_to_run) {
-  const std::vector<Value> neighbours{row("w1")};
+  const NodeRows neighbours{row("w1")};
   EXPECT_EQ(wanted_on(web_check(), row("c1", "coordinator"), neighbours).kind, Kind::as_it_is);
 }
 

@@ -154,7 +154,7 @@ bool Deployments::is_deployed(std::string_view node, std::string_view package) c
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const member = view->find(node);
   if (member == nullptr) return false;
-  const Value row = node_.view.row_of(*member);
+  const NodeRow row = node_.view.row_of(*member);
   return std::ranges::any_of(table_.snapshot().deployments, [&](const Deployment& deployment) {
     return is_deployed_to(deployment, row, package);
   });
@@ -167,8 +167,8 @@ void Deployments::keep_services() {
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const self = view->find(node_.facts.node_id);
   if (self == nullptr) return;
-  const Value row = node_.view.row_of(*self);
-  const std::vector<Value> neighbours = neighbours_of(*self);
+  const NodeRow row = node_.view.row_of(*self);
+  const NodeRows neighbours = neighbours_of(*self);
   std::vector<ServiceKeeper::Order> orders;
   for (const Deployment& deployment : table_.snapshot().deployments)
     orders.push_back({.service = deployment.service,
@@ -186,8 +186,8 @@ void Deployments::keep_services() {
     stop_if_replaced(*table_.snapshot().find(order.service), order.wanted);
 }
 
-std::vector<Value> Deployments::neighbours_of(const ClusterMember& member) const {
-  std::vector<Value> rows;
+NodeRows Deployments::neighbours_of(const ClusterMember& member) const {
+  NodeRows rows;
   const std::string_view folder = member.is_self ? std::string_view(folder_) : folder_in(member);
   if (folder.empty()) return rows;
   for (const ClusterMember& other : node_.peers.members()->members())
@@ -451,8 +451,8 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
 
 /// In local mode any node may write the table, and one of protocol level 1 would drop the canaries from it.
 Result<void> Deployments::check_canaries_survive(const FleetNodes& nodes) const {
-  const auto older = std::ranges::find_if(
-      nodes, [](const FleetNode& node) { return !node.is_off && protocol_level_of(node.row) < 2; });
+  const auto older =
+      std::ranges::find_if(nodes, [](const FleetNode& node) { return !node.is_off && node.row.level() < 2; });
   if (node_.leadership.is_networked() || older == nodes.end()) return {};
   return fail(Error(Errc::conflict, "canary: " + older->id + " runs an older p2p_admin; nothing was changed")
                   .with("hint", "restart all nodes of this machine with the new release of p2p_admin"));

@@ -118,7 +118,7 @@ class Deployments final : public Placements {
   void advance_rollouts();
   [[nodiscard]] NodeProgress progress_of(const std::string& node, const std::string& service) const;
   [[nodiscard]] NodeProgress reported_progress(const std::string& node, const std::string& service) const;
-  [[nodiscard]] std::vector<Value> neighbours_of(const ClusterMember& member) const;
+  [[nodiscard]] NodeRows neighbours_of(const ClusterMember& member) const;
 
   /// Also assigns epochs to new placements.
   [[nodiscard]] Store::Edit with_epochs(Store::Edit edit);

@@ -19,11 +19,11 @@ std::optional<std::uint64_t> Deployments::epoch(std::string_view folder, std::st
   const ClusterMember* const member = view->find(node);
   if (member == nullptr || deployment->is_exclusive()) return std::nullopt;
   // Another machine could claim any folder.
-  std::vector<Value> rows = node_.leadership.is_networked() ? std::vector<Value>() : neighbours_of(*member);
+  NodeRows rows = node_.leadership.is_networked() ? NodeRows() : neighbours_of(*member);
   rows.push_back(node_.view.row_of(*member));
-  for (const Value& row : rows)
+  for (const NodeRow& row : rows)
     if (deployment->is_placed_on(row)) {
-      const auto held = deployment->epochs.find(row["node_id"].as_string());
+      const auto held = deployment->epochs.find(row.id);
       return held == deployment->epochs.end() ? 0 : held->second;
     }
   return std::nullopt;
@@ -65,7 +65,7 @@ Result<void> Deployments::raise_format() {
 Result<void> Deployments::check_copies_survive(const Copies& copies, const FleetNodes& nodes) const {
   const int level = copies.replace_unhealthy.count() > 0 ? readiness_level : first_level;
   for (const FleetNode& node : nodes)
-    if (protocol_level_of(node.row) < level &&
+    if (node.row.level() < level &&
         (node_.leadership.is_networked() ? std::ranges::count(node_.leadership.coordinators(), node.id) > 0
                                          : !node.is_off))
       return fail(

@@ -20,7 +20,7 @@ std::set<std::string> nodes_to_poll(const std::set<std::string>& claimed, const 
         continue;
       polled.insert(node.id);
       const bool is_usable =
-          node.responds() && node.claim == FleetNode::Claim::none && !node.row_has("state", "draining");
+          node.responds() && node.claim == FleetNode::Claim::none && node.row.state != "draining";
       if (!is_claimed && is_usable && (node.reports.empty() || node.has_ready(deployment.service))) ++others;
     }
   }

@@ -15,9 +15,9 @@ constexpr std::chrono::milliseconds page_age{700},
     idle_age{2'000};  // a younger report is not asked for again
 
 void find_neighbours(FleetNodes& fleet) {
-  std::multimap<std::string_view, const Value*> rows;
+  std::multimap<std::string_view, const NodeRow*> rows;
   for (const FleetNode& node : fleet)
-    if (!node.folder.empty() && node.row["status"] != Value("left")) rows.emplace(node.folder, &node.row);
+    if (!node.folder.empty() && node.row.status != "left") rows.emplace(node.folder, &node.row);
   for (FleetNode& node : fleet)
     for (auto [at, end] = rows.equal_range(node.folder); at != end; ++at)
       if (at->second != &node.row) node.neighbours.push_back(*at->second);
@@ -37,11 +37,11 @@ bool is_listed(const Deployment& deployment, const FleetNodes& fleet) {
 
 FleetNodes Deployments::fleet(const ServiceReport* own) const {
   const ClusterViewPtr view = node_.peers.members();
-  const Value rows = node_.view.known_nodes();
+  const NodeRows rows = node_.view.known_nodes();
   const bool has_relays = !node_.leadership.other_coordinators().empty();
   FleetNodes fleet;
-  for (const Value& row : rows.as_array()) {
-    FleetNode node{.id = row["node_id"].as_string(), .row = row, .is_off = is_away(row)};
+  for (const NodeRow& row : rows) {
+    FleetNode node{.id = row.id, .row = row, .is_off = is_away(row)};
     const ClusterMember* const member = view->find(node.id);  // null: only the inventory knows it
     if (node.id == node_.facts.node_id) {
       node.folder = folder_;
@@ -51,7 +51,7 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       for (const Deployment& deployment : table_.snapshot().deployments)
         node.reports[deployment.service] = keeper_.report(deployment.service);
       if (own != nullptr) node.reports[own->service] = *own;
-    } else if (member != nullptr && member->tag("inst").empty() && row["in_inventory"] != Value(true)) {
+    } else if (member != nullptr && member->tag("inst").empty() && !row.in_inventory) {
       continue;  // not a node of this program
     } else if (const NodeReports::Report* const known = reports_.find(node.id); known != nullptr) {
       node.folder = known->folder;
@@ -61,9 +61,9 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       node.heard_at = known->at;
       node.drain = known->drain;
       // Another coordinator may reach a node that this one takes for dead.
-      if (!node.responds() && has_relays && !node.row_has("status", "left") &&
+      if (!node.responds() && has_relays && node.row.status != "left" &&
           node_.clock.now() - known->at < 2 * report_route.timeout && reports_.has_responded(node.id)) {
-        node.row.set("status", "alive");
+        node.row.status = "alive";
         node.is_off = false;
       }
     } else if (member != nullptr) {

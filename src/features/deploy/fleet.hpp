@@ -17,8 +17,8 @@
 namespace p2p {
 
 /// Whether the node with this row of /cluster/nodes is off, or is a roaming one that has lost its hubs.
-[[nodiscard]] inline bool is_away(const Value& row) {
-  return is_off(row) || (row["roaming"] == Value(true) && row["status"] != Value("alive"));
+[[nodiscard]] inline bool is_away(const NodeRow& row) {
+  return row.is_off() || (row.is_roaming && row.status != "alive");
 }
 
 struct FleetNode {
@@ -26,12 +26,12 @@ struct FleetNode {
   enum class Claim { none, announced, down };
 
   std::string id;
-  Value row{};                      ///< as in /cluster/nodes
-  std::string folder{};             ///< identifies its services folder; empty: not known
-  std::vector<Value> neighbours{};  ///< the rows of the other nodes with this folder
-  bool is_off = false;              ///< see is_away
-  bool is_unsuitable = false;       ///< its version of this program has no deployments
-  std::string problem{};            ///< why it cannot store the current table of deployments
+  NodeRow row{};               ///< without an id if the machine is no longer known
+  std::string folder{};        ///< identifies its services folder; empty: not known
+  NodeRows neighbours{};       ///< the rows of the other nodes with this folder
+  bool is_off = false;         ///< see is_away
+  bool is_unsuitable = false;  ///< its version of this program has no deployments
+  std::string problem{};       ///< why it cannot store the current table of deployments
   std::map<std::string, ServiceReport, std::less<>> reports{};  ///< the last ones, by service
   Instant heard_at{};                                           ///< when it sent them
   bool is_silent = false;                                       ///< see NodeReports::is_silent
@@ -40,11 +40,7 @@ struct FleetNode {
   Claim claim = Claim::none;
   std::function<std::size_t(const std::string& service)> count_missing_vars{};
 
-  [[nodiscard]] bool row_has(std::string_view member, std::string_view text) const {
-    const Value& value = row[member];
-    return value.is_string() && value.as_string() == text;
-  }
-  [[nodiscard]] bool responds() const { return !is_silent && row_has("status", "alive"); }
+  [[nodiscard]] bool responds() const { return !is_silent && row.status == "alive"; }
   [[nodiscard]] bool has_ready(std::string_view service) const {
     const ServiceReport* const known = report(service);
     return known != nullptr && known->readiness() == Readiness::ready && !is_off && !is_silent;
@@ -59,7 +55,7 @@ struct FleetNode {
     return known != nullptr && !known->is_by_hand ? known->package : "";
   }
   /// False for a machine that is off and not in the inventory, such as an ephemeral one.
-  [[nodiscard]] bool is_expected() const { return !is_off || row["in_inventory"] != Value(false); }
+  [[nodiscard]] bool is_expected() const { return !is_off || row.in_inventory; }
   [[nodiscard]] Wanted wanted(const Deployment& deployment) const {
     return wanted_on(deployment, row, neighbours);
   }

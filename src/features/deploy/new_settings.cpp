@@ -39,18 +39,17 @@ std::vector<std::string> new_settings_in(std::string_view archive) {
   return used;
 }
 
-Result<void> check_settings_known(const std::vector<std::string>& keys, const Array& rows) {
+Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows) {
   std::vector<std::string_view> used, older;
   int needed = 0;
   for (const auto& [key, level] : new_setting_keys) {
     if (std::ranges::count(keys, key) == 0) continue;
-    if (std::ranges::all_of(rows, [&](const Value& row) { return protocol_level_of(row) >= level; }))
-      continue;
+    if (std::ranges::all_of(rows, [&](const NodeRow& row) { return row.level() >= level; })) continue;
     used.push_back(key);
     needed = std::max(needed, level);
   }
-  for (const Value& row : rows)
-    if (protocol_level_of(row) < needed) older.emplace_back(row["node_id"].as_string());
+  for (const NodeRow& row : rows)
+    if (row.level() < needed) older.emplace_back(row.id);
   if (used.empty() || older.empty()) return {};
   return fail(
       Error(Errc::conflict,

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "model/node_row.hpp"
 
 namespace p2p {
 
@@ -23,7 +24,7 @@ inline constexpr std::string_view exclusive_setting = "exclusive=true";
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
 [[nodiscard]] std::vector<std::string> new_settings_in(std::string_view archive);
 
-/// conflict, naming the nodes that would refuse one of these keys. `rows`: as in /cluster/nodes.
-[[nodiscard]] Result<void> check_settings_known(const std::vector<std::string>& keys, const Array& rows);
+/// conflict, naming the nodes that would refuse one of these keys.
+[[nodiscard]] Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows);
 
 }  // namespace p2p

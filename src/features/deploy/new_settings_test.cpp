@@ -25,8 +25,8 @@ TEST(NewSettings, keys_count_only_in_their_place_however_they_are_written) {
 }
 
 TEST(NewSettings, the_error_names_only_the_nodes_and_keys_concerned) {
-  const Array rows{Value{{"node_id", "a"}, {"metadata", Value{{"protocol_level", 10}}}},
-                   Value{{"node_id", "b"}, {"metadata", Value{{"protocol_level", 11}}}}};
+  const NodeRows rows{{.id = "a", .metadata = {.protocol_level = 10}},
+                      {.id = "b", .metadata = {.protocol_level = 11}}};
   EXPECT_EQ(check_settings_known({"health", "health.warm_up"}, rows).error().message(),
             "service.toml: p2p_admin on a is too old for 'health.warm_up'; nothing was changed");
 }

@@ -54,10 +54,10 @@ class CopySlots {
 
 }  // namespace
 
-bool knows_copies(const FleetNode& node) { return protocol_level_of(node.row) >= Placements::first_level; }
+bool knows_copies(const FleetNode& node) { return node.row.level() >= Placements::first_level; }
 
 bool can_take_copy(const FleetNode& node) {
-  return node.drain == DrainStage::none && node.responds() && !node.row_has("state", "draining") &&
+  return node.drain == DrainStage::none && node.responds() && node.row.state != "draining" &&
          knows_copies(node);
 }
 
@@ -69,9 +69,9 @@ CopySite CopySite::of(const FleetNode& node, const std::string& service, State s
           .state = state,
           .is_ready = !is_vacant && node.has_ready(service),
           .has_files = report != nullptr && !report->is_by_hand && !report->package.empty(),
-          .is_roaming = node.row["roaming"] == Value(true),
+          .is_roaming = node.row.is_roaming,
           .is_claimed = node.claim != FleetNode::Claim::none,
-          .is_coordinator = node.row_has("role", "coordinator"),
+          .is_coordinator = node.row.is_coordinator(),
           .missing_vars = is_vacant && node.count_missing_vars ? node.count_missing_vars(service) : 0,
           .load = node.copies};
 }

@@ -176,9 +176,9 @@ TEST(CopyPlacer, a_writer_that_reaches_none_of_several_nodes_moves_nothing_and_c
   FleetNodes fleet;
   for (const std::string id : {"a", "b", "ctl"})
     fleet.push_back({.id = id,
-                     .row = Value{{"node_id", id},
-                                  {"status", id == "ctl" ? "alive" : "dead"},
-                                  {"metadata", Value{{"protocol_level", readiness_level}}}}});
+                     .row = {.id = id,
+                             .status = id == "ctl" ? "alive" : "dead",
+                             .metadata = {.protocol_level = readiness_level}}});
   const DeploymentTable table{
       .deployments = {
           {.service = "shop", .package = "1", .select = selector_of_ids({"a"}), .copies = Copies{1}}}};
@@ -187,7 +187,7 @@ TEST(CopyPlacer, a_writer_that_reaches_none_of_several_nodes_moves_nothing_and_c
     return !placer.advance(table, fleet, Instant(std::chrono::seconds(second))).empty();
   };
   EXPECT_FALSE(moves_at(1) || moves_at(100));
-  fleet[1].row.set("status", "alive");
+  fleet[1].row.status = "alive";
   EXPECT_FALSE(moves_at(101) || moves_at(130));
   EXPECT_TRUE(moves_at(131));
 }

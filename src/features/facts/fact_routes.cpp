@@ -22,9 +22,8 @@ Result<std::vector<std::string>> selected_machines(const ApiContext& api, const 
     return ids;
   }
   filter->resolve(api.node);
-  const Value rows = api.node.known_nodes();
-  for (const Value& row : rows.as_array())
-    if (filter->matches(row)) ids.push_back(row["node_id"].as_string());
+  for (const NodeRow& row : api.node.known_nodes())
+    if (filter->matches(row)) ids.push_back(row.id);
   return ids;
 }
 

@@ -244,7 +244,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   [[nodiscard]] Result<JobRecord> authorised_plan() {
-    const Value rows = jobs_.read_machines();
+    const NodeRows rows = jobs_.read_machines();
     Result<std::vector<std::string>> selected = nodes_.empty() ? select_job_nodes(spec_, rows) : nodes_;
     if (selected && !spec_.runbook.select.is_null()) selected = within_runbook(spec_, *selected, rows);
     if (!selected) return fail(selected.error());

@@ -43,7 +43,7 @@ struct TestKeeper {
       : peers(loop, id,
               {.members = [] { return std::make_shared<const ClusterView>(); }, .rpc = &cluster.node.rpc}) {
     if (store != nullptr) leadership.use_store(*store);
-    for (Value& row : cluster.rows.make_array()) row.set("metadata", Value{{"protocol_level", 10}});
+    for (NodeRow& row : cluster.rows) row.metadata.protocol_level = 10;
     restart();
   }
   ~TestKeeper() {
@@ -208,7 +208,7 @@ TEST(JobIntake, of_two_retries_one_starts_although_its_audit_record_is_still_bei
 
 /// For web-1, which is off.
 Result<Value> submit_waiting(TestKeeper& keeper, std::size_t script_bytes = 1) {
-  keeper.cluster.rows.make_array()[1].set("status", "dead");
+  keeper.cluster.rows[1].status = "dead";
   return keeper.submit(
       {.work = CommandJob{CommandJob::Form::script, std::string(script_bytes, 'x')}, .wait_offline = 24h});
 }
@@ -331,7 +331,7 @@ TEST(WaitingJob, starts_nothing_while_the_disk_is_full_and_continues_afterwards)
     const std::string id = text_in(submit_waiting(keeper).value()["job_id"]);
     {
       const test_state::Blocked full(keeper.folder.path() / "state/jobs" / (id + ".json"));
-      keeper.cluster.rows.make_array()[1].set("status", "alive");
+      keeper.cluster.rows[1].status = "alive";
       keeper.pass(10s);
       EXPECT_EQ(keeper.cluster.remote.nodes(), "");
     }
@@ -425,24 +425,24 @@ TEST(UnitKind, an_attached_job_starts_no_further_machine_without_its_client) {
 TEST(RestartRule, a_hub_has_finished_when_its_tunnels_are_back_and_fails_if_they_stay_away) {
   for (const bool returns : {true, false}) {
     TestKeeper keeper;
-    Value& behind =
-        keeper.cluster.rows.make_array()[2].set("dial_out", true).set("via", Value::array({"web-1"}));
-    ASSERT_TRUE(keeper.submit({.work = RebootJob()}));
-    behind.set("via", nullptr);
-    keeper.succeed();
-    keeper.pass(30s);
-    EXPECT_EQ(keeper.row()["status"], Value("running"));
-    if (returns) behind.set("via", Value::array({"web-1"}));
-    keeper.pass(returns ? 2s : time_to_reconnect);
-    EXPECT_EQ(keeper.row()["outcome"], Value(returns ? "ok" : "failed"));
-    if (returns) continue;
-    ASSERT_TRUE(
-        keeper.submit({.work = RebootJob(), .retry_of = text_in(keeper.jobs->list().at(0)["job_id"])}));
-    keeper.succeed();
-    keeper.pass(time_to_reconnect + 2s);
-    EXPECT_EQ(keeper.row()["outcome"], Value("failed"));
+    Value& behind = { keeper.cluster.rows[2].dials_out = true;
+    keeper.cluster.rows[2].via = {"web-1"};
   }
+  ASSERT_TRUE(keeper.submit({.work = RebootJob()}));
+  behind.set("via", nullptr);
+  keeper.succeed();
+  keeper.pass(30s);
+  EXPECT_EQ(keeper.row()["status"], Value("running"));
+  if (returns) behind.set("via", Value::array({"web-1"}));
+  keeper.pass(returns ? 2s : time_to_reconnect);
+  EXPECT_EQ(keeper.row()["outcome"], Value(returns ? "ok" : "failed"));
+  if (returns) continue;
+  ASSERT_TRUE(keeper.submit({.work = RebootJob(), .retry_of = text_in(keeper.jobs->list().at(0)["job_id"])}));
+  keeper.succeed();
+  keeper.pass(time_to_reconnect + 2s);
+  EXPECT_EQ(keeper.row()["outcome"], Value("failed"));
 }
+}  // namespace
 
 TEST(JobIntake, a_failure_is_reported_once_it_can_be_saved_also_after_a_restart) {
   TestKeeper keeper;
@@ -522,5 +522,5 @@ TEST(JobIntake, a_machine_is_in_maintenance_only_during_its_reboot) {
   EXPECT_THAT(keeper.jobs->machines_in_maintenance(), testing::IsEmpty());
 }
 
-}  // namespace
+}  // namespace p2p
 }  // namespace p2p

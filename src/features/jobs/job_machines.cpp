@@ -2,10 +2,6 @@
 
 #include <algorithm>
 
-#include "fleet/broadcast.hpp"
-#include "jobs/job_request.hpp"
-#include "model/protocol_level.hpp"
-
 namespace p2p {
 
 bool JobMachine::shares_machine(const JobMachine& other) const {
@@ -14,27 +10,25 @@ bool JobMachine::shares_machine(const JobMachine& other) const {
   return !address.empty() && address == other.address;
 }
 
-JobMachines::JobMachines(const Value& rows, const std::vector<std::string>& hubs, Voters voters)
+JobMachines::JobMachines(const NodeRows& rows, const std::vector<std::string>& hubs, Voters voters)
     : voters_(std::move(voters)) {
-  for (const Value& row : rows.as_array()) {
-    const std::string id = text_in(row["node_id"]);
-    const bool dials_out = row["dial_out"] == Value(true);
-    JobMachine& node =
-        nodes_[id] = {.id = id,
-                      .hostname = text_in(row["hostname"]),
-                      .address = dials_out ? "" : text_in(row["address"]),
-                      .off_status = is_off(row) ? text_in(row["status"]) : std::string(),
-                      .protocol_level = protocol_level_of(row),
-                      .is_up = !is_off(row),
-                      .is_expected = row["in_inventory"] != Value(false) || row["ephemeral"] == Value(true),
-                      .dials_out = dials_out,
-                      .roams = row["roaming"] == Value(true),
-                      .is_coordinator = row["role"] == Value("coordinator"),
-                      .is_hub = std::ranges::count(hubs, id) > 0};
-    (void)read_job_texts(row, "via", node.via);
+  for (const NodeRow& row : rows) {
+    const std::string& id = row.id;
+    const JobMachine& node = nodes_[id] = {.id = id,
+                                           .hostname = row.hostname.value_or(""),
+                                           .address = row.dials_out ? "" : row.address,
+                                           .off_status = row.is_off() ? row.status : "",
+                                           .protocol_level = row.level(),
+                                           .via = row.via,
+                                           .is_up = !row.is_off(),
+                                           .is_expected = row.in_inventory || row.is_ephemeral,
+                                           .dials_out = row.dials_out,
+                                           .roams = row.is_roaming,
+                                           .is_coordinator = row.is_coordinator(),
+                                           .is_hub = std::ranges::count(hubs, id) > 0};
     if (node.is_up && !node.address.empty()) by_address_.emplace(node.address, id);
     if (node.is_up && node.via.size() == 1) by_only_hub_.emplace(node.via.front(), id);
-    if (row["self"] == Value(true)) self_ = id;
+    if (row.is_self) self_ = id;
     if ((node.is_coordinator || node.is_hub) && (node.is_up || node.is_expected)) central_.push_back(id);
   }
 }

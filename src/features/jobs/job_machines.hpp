@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <p2p/value.hpp>
+#include "model/node_row.hpp"
 
 namespace p2p {
 
@@ -32,8 +32,7 @@ class JobMachines {
   using Voters = std::map<std::string, bool>;
 
   JobMachines() = default;
-  /// `rows`: those of GET /cluster/nodes.
-  explicit JobMachines(const Value& rows, const std::vector<std::string>& hubs = {}, Voters voters = {});
+  explicit JobMachines(const NodeRows& rows, const std::vector<std::string>& hubs = {}, Voters voters = {});
 
   /// An unknown node is neither up nor off.
   [[nodiscard]] const JobMachine& operator[](const std::string& id) const;

@@ -39,7 +39,7 @@ Value planned_batches(const JobRecord& job) {
 
 }  // namespace
 
-Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const Value& rows) {
+Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const NodeRows& rows) {
   Result<BroadcastOptions> options =
       BroadcastOptions::read(Value{{"method", "job"}, {"select", spec.select}});
   if (!options) return fail(options.error());
@@ -51,7 +51,7 @@ Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const Val
 }
 
 Result<std::vector<std::string>> within_runbook(const JobSpec& spec, std::vector<std::string> nodes,
-                                                const Value& rows) {
+                                                const NodeRows& rows) {
   Result<std::vector<std::string>> own = select_job_nodes({.select = spec.runbook.select}, rows);
   if (!own) return own;
   const NodeSelector wanted = read_selector(spec.select).value_or(NodeSelector()).resolved(rows);

@@ -14,11 +14,11 @@ namespace p2p {
 
 /// The ids that the spec selects among the rows of GET /cluster/nodes; node_not_found if there are none. `where` must have been
 /// resolved.
-[[nodiscard]] Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const Value& rows);
+[[nodiscard]] Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const NodeRows& rows);
 /// Those of `nodes` that the job's runbook selects. node_not_found if there is none; invalid_params if another one was named.
 [[nodiscard]] Result<std::vector<std::string>> within_runbook(const JobSpec& spec,
                                                               std::vector<std::string> nodes,
-                                                              const Value& rows);
+                                                              const NodeRows& rows);
 /// The JobSpec::select for exactly these nodes.
 [[nodiscard]] Value selection_of(const std::vector<std::string>& nodes);
 

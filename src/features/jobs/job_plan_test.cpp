@@ -16,18 +16,18 @@ namespace {
 using testing::HasSubstr;
 
 /// The first letter says what a node is: a coordinator, a hub, a worker, or one that dials out. c1 keeps the job.
-Value fleet_rows(const std::vector<std::string>& ids, const std::set<std::string>& off = {}) {
-  Value rows = Value::array();
+NodeRows fleet_rows(const std::vector<std::string>& ids, const std::set<std::string>& off = {}) {
+  NodeRows rows;
   for (const std::string& id : ids)
-    rows.push_back(Value{{"node_id", id},
-                         {"hostname", id},
-                         {"address", id.substr(id.find('@') + 1)},
-                         {"self", id == "c1"},
-                         {"role", id[0] == 'c' ? "coordinator" : "worker"},
-                         {"status", off.contains(id) ? "dead" : "alive"},
-                         {"dial_out", id[0] == 'd'},
-                         {"via", id[0] == 'd' ? Value::array({"h1"}) : Value()},
-                         {"metadata", Value{{"protocol_level", 10}}}});
+    rows.push_back({.id = id,
+                    .address = id.substr(id.find('@') + 1),
+                    .role = id[0] == 'c' ? "coordinator" : "worker",
+                    .status = off.contains(id) ? "dead" : "alive",
+                    .metadata = {.protocol_level = 10},
+                    .hostname = id,
+                    .via = std::vector<std::string>(id[0] == 'd' ? 1 : 0, "h1"),
+                    .is_self = id == "c1",
+                    .dials_out = id[0] == 'd'});
   return rows;
 }
 

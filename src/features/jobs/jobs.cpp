@@ -514,10 +514,10 @@ bool Jobs::renew_machine_sources() {
   return std::exchange(machine_sources_, sources) != sources || !parts_.fleet;
 }
 
-Value Jobs::read_machines() {
+NodeRows Jobs::read_machines() {
   renew_machine_sources();
   const auto& [view, hubs, voters] = machine_sources_;
-  Value rows = parts_.known_nodes();
+  NodeRows rows = parts_.known_nodes();
   const JobMachines before = std::exchange(machines_, JobMachines(rows, hubs, voters));
   machines_.add_differing(before, changed_machines_);
   before.add_differing(machines_, changed_machines_);

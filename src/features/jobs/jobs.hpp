@@ -49,7 +49,7 @@ class Jobs final : public system_service::NodeJobs {
     const StateDir& state;
     Log& log;
     Random& random;
-    std::function<Value()> known_nodes;                      ///< the rows of GET /cluster/nodes
+    std::function<NodeRows()> known_nodes;                   ///< the rows of GET /cluster/nodes
     std::function<void(const JobRecord& job)> record_end{};  ///< in the audit log; may be empty
     system_service::DetachedCommands* detached = nullptr;
     const Leadership* leadership = nullptr;  ///< without it, jobs are not shared
@@ -81,7 +81,7 @@ class Jobs final : public system_service::NodeJobs {
   /// At most a second old. Valid until the next call of either function.
   [[nodiscard]] const JobMachines& machines();
   /// Renews them, and returns their rows.
-  Value read_machines();
+  NodeRows read_machines();
   [[nodiscard]] const CommandCalls& calls() const { return calls_; }
   /// The node begins to stop: ends all readers. The commands continue, and so do the jobs after the next start.
   void stop();

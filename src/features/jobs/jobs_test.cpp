@@ -161,8 +161,7 @@ TEST_F(JobsTest, after_a_restart_a_command_is_followed_and_not_started_again) {
 TEST_F(JobsTest, steps_are_appended_only_when_no_rollback_is_left_and_no_crash_repeats_a_start) {
   ASSERT_TRUE(load_cluster_keys(*state_, random_));
   std::filesystem::remove(state_->path() / format_permit_file);
-  for (int i = 0; i < 100; ++i)
-    cluster_.rows.push_back(Value{{"node_id", "off-" + std::to_string(i)}, {"status", "dead"}});
+  for (int i = 0; i < 100; ++i) cluster_.rows.push_back({.id = "off-" + std::to_string(i), .status = "dead"});
   for (const bool is_allowed : {false, true}) {
     ASSERT_TRUE(!is_allowed || state_->write(format_permit_file, ""));
     begin(Value{{"select", Value{{"nodes", Value::array({"web-1", "web-2", "off-*"})}}}, {"batch", 1}});
@@ -199,19 +198,18 @@ TEST_F(JobsTest, the_calls_of_jobs_do_not_use_up_the_limit_of_other_calls) {
 }
 
 TEST_F(JobsTest, a_waiting_job_reads_the_machines_only_when_they_have_changed) {
-  Value& row = *std::ranges::find(cluster_.rows.make_array(), Value("web-1"),
-                                  [](const Value& each) { return each["node_id"]; });
+  NodeRow& row = *std::ranges::find(cluster_.rows, "web-1", &NodeRow::id);
   const auto pass = [this] {
     executor_.advance(1s);
     jobs_->tick();
     settle();
   };
-  row.set("status", "dead");
+  row.status = "dead";
   begin(Value{{"select", Value{{"nodes", "web-1"}}}, {"wait_offline_ms", 3'600'000}});
   for (int i = 0; i < 5; ++i) pass();
   EXPECT_EQ(readings_, 1);
   EXPECT_TRUE(cluster_.remote.sent.empty());
-  row.set("status", "alive");
+  row.status = "alive";
   fleet_ = std::make_shared<const ClusterView>();
   pass();
   EXPECT_FALSE(cluster_.remote.sent.empty());

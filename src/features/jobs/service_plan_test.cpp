@@ -45,8 +45,7 @@ TEST_F(RestartWithServices, a_machine_with_several_services_takes_the_smallest_b
 }
 
 TEST_F(RestartWithServices, a_rollback_takes_the_coordinator_last_if_there_are_services) {
-  const JobMachines machines(
-      Value::array({Value{{"node_id", "ctl"}, {"role", "coordinator"}, {"status", "alive"}}}));
+  const JobMachines machines(NodeRows{{.id = "ctl", .role = "coordinator", .status = "alive"}});
   JobSpec spec{.work = UpgradeJob{"rollback"}, .first = {"ctl"}};
   keep_coordinators_for_last(spec, machines, copies_);
   EXPECT_EQ(spec.first.size(), 1U);

@@ -88,9 +88,10 @@ void audit(ApiContext& api, const Request& request, HttpExchange& exchange) {
 /// The retired machines that may have matching records. Only their names are known, so other filters exclude none.
 Value retired_members(Array rows, const NodeFilter& nodes, const std::string& since) {
   constexpr std::size_t max_listed = 100;
-  const NodeSelector names = NodeSelector{.nodes = nodes.selector().nodes}.resolved(Value(rows));
+  const NodeSelector names = NodeSelector{.nodes = nodes.selector().nodes}.resolved(read_node_rows(rows));
   std::erase_if(rows, [&](const Value& row) {
-    return !names.matches(row) || (row["retired_at"].is_string() && row["retired_at"].as_string() < since);
+    return !names.matches(readable_part<NodeRow>(row)) ||
+           (row["retired_at"].is_string() && row["retired_at"].as_string() < since);
   });
   const std::size_t total = rows.size();
   if (total == 0) return Value::object();

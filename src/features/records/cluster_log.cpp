@@ -7,6 +7,7 @@
 #include "records/cluster_log.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "base/backoff.hpp"
 #include "records/cluster_page.hpp"
@@ -18,11 +19,6 @@ constexpr std::chrono::seconds look_interval{1};  // for new nodes, and until an
 constexpr std::chrono::seconds max_pause{60};     // between calls that fail: each doubles the pause
 constexpr std::chrono::seconds max_since{24 * 3600};
 constexpr std::size_t max_tail = 10'000;  // as in the methods
-
-/// By its row of /cluster/nodes: the outcome that a call would have; empty: it takes calls.
-std::string_view why_not_callable(const Value& row) {
-  return row["status"] == Value("dead") || row["status"] == Value("left") ? "dead" : "";
-}
 
 std::string text_of(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
 
@@ -133,17 +129,16 @@ ClusterLog::~ClusterLog() {
 
 /// Starts the calls that are due, and looks again a moment later.
 void ClusterLog::look_for_nodes() {
-  const Value rows = api_.node.known_nodes();
-  std::map<std::string_view, std::string_view> not_callable;
-  for (const Value& row : rows.as_array())
-    if (const std::string_view outcome = why_not_callable(row); !outcome.empty())
-      not_callable.emplace(row["node_id"].as_string(), outcome);
+  const NodeRows rows = api_.node.known_nodes();
+  std::set<std::string_view> off;
+  for (const NodeRow& row : rows)
+    if (row.is_off()) off.insert(row.id);
   for (const std::string& node : query_.nodes.choose(rows)) {
     std::unique_ptr<Source>& source = sources_[node];
     if (source == nullptr) source = std::make_unique<Source>(*this, node, timer_ != 0);
     if (source->is_running) continue;
-    if (const auto skipped = not_callable.find(node); skipped != not_callable.end())
-      source->skip(skipped->second);
+    if (off.contains(node))
+      source->skip("dead");
     else if (source->start_at <= api_.clock.now())
       start(*source);
   }

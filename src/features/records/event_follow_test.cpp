@@ -58,7 +58,7 @@ class EventFollow : public testing::Test {
   void record_event(std::string_view what, std::string_view node = "web-1",
                     EventTopic topic = EventTopic::nodes) {
     events.publish(topic, Value{{"node_id", node}, {"change", what}},
-                   Value{{"node_id", node}, {"role", "worker"}, {"status", "alive"}}, clock.wall());
+                   {.id = std::string(node), .role = "worker", .status = "alive"}, clock.wall());
     executor.run_ready();
   }
   /// The changes that were sent, and anything that is not an event.
@@ -231,7 +231,7 @@ TEST_F(EventFollow, ends_when_the_token_is_revoked) {
 
 TEST_F(EventFollow, samples_come_every_two_seconds_while_a_stream_wants_them) {
   const auto load = [](std::string_view node, int cpu) {
-    return NodeLoad{Value{{"node_id", node}, {"role", "worker"}, {"status", "alive"}},
+    return NodeLoad{{.id = std::string(node), .role = "worker", .status = "alive"},
                     Value{{"cpu_percent", cpu}}};
   };
   EventClient without, all, one;
@@ -257,7 +257,7 @@ TEST_F(EventFollow, samples_come_every_two_seconds_while_a_stream_wants_them) {
 }
 
 TEST_F(EventFollow, a_slow_client_misses_samples_but_no_node_events) {
-  loads = {NodeLoad{Value{{"node_id", "web-1"}}, Value{{"x", std::string(40'000, 'x')}}}};
+  loads = {NodeLoad{{.id = "web-1"}, Value{{"x", std::string(40'000, 'x')}}}};
   EventClient slow;
   slow.reads = false;
   follow(slow, "topics=nodes,samples");

@@ -24,7 +24,7 @@ void LoadSamples::take(std::chrono::milliseconds next) {
 void LoadSamples::append(const NodeFilter& filter, std::string& text) const {
   Value nodes = Value::object();
   for (const NodeLoad& load : newest_)
-    if (filter.matches(load.node)) nodes.set(load.node["node_id"].as_string(), load.figures);
+    if (filter.matches(load.node)) nodes.set(load.node.id, load.figures);
   text.append("event: samples\ndata: ");
   json::write(Value{{"at", rfc3339(taken_at_)}, {"nodes", std::move(nodes)}}, text);
   text.append("\n\n");

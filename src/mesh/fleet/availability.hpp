@@ -70,7 +70,7 @@ struct Disruption {
   std::set<std::string> stopped{};  ///< nodes that stop serving at once
   std::string service{};            ///< only the one with this folder or name is affected; empty: all
   bool stops_writer = false;        ///< no coordinator will renew leases
-  std::map<std::string, Value> relabelled{};  ///< by node: its row of /cluster/nodes after the change
+  std::map<std::string, NodeRow> relabelled{};  ///< by node: its row of /cluster/nodes after the change
   /// Whether the change takes away the right with which a user has deployed a service.
   std::function<bool(const ServiceCopies&)> revokes{};
 };

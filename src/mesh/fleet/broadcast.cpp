@@ -11,15 +11,15 @@ namespace p2p {
 namespace {
 
 /// Whether a node counts although the selector does not ask for it by its id or its status.
-bool is_expected(const Value& row, const BroadcastOptions& options) {
-  if (!options.include_left) return row["status"] != Value("left");
-  return !is_off(row) || row["in_inventory"] != Value(false);
+bool is_expected(const NodeRow& row, const BroadcastOptions& options) {
+  if (!options.include_left) return row.status != "left";
+  return !row.is_off() || row.in_inventory;
 }
 
-FanOutRow off_row(const Value& node, std::size_t index) {
-  const std::string& id = node["node_id"].as_string();
-  std::string text = id + (node["status"] == Value("left") ? " has left" : " is dead");
-  if (const Value& seen = node["last_seen"]; seen.is_string()) text += "; last seen " + seen.as_string();
+FanOutRow off_row(const NodeRow& node, std::size_t index) {
+  const std::string& id = node.id;
+  std::string text = id + (node.status == "left" ? " has left" : " is dead");
+  if (!node.last_seen.empty()) text += "; last seen " + node.last_seen;
   Error why(Errc::node_unreachable, std::move(text),
             Value{{"reason", "dead"}, {"sent", false}, {"node_id", id}});
   return {.node = id, .outcome = "dead", .result = {}, .error = std::move(why), .index = index};
@@ -117,19 +117,19 @@ void Broadcast::on_end() {
 
 // ---------------------------------------------------------------- choice of nodes, permission
 
-ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows, const TraceId& chance) {
+ChosenNodes choose_nodes(const BroadcastOptions& options, const NodeRows& rows, const TraceId& chance) {
   const NodeSelector select = options.select.resolved(rows);
   ChosenNodes chosen;
-  std::map<std::string_view, const Value*> off;
+  std::map<std::string_view, const NodeRow*> off;
   std::vector<std::string> exact = select.exact_ids();
-  for (const Value& row : rows.as_array()) {
-    const std::string& id = row["node_id"].as_string();
+  for (const NodeRow& row : rows) {
+    const std::string& id = row.id;
     const bool is_exact = std::erase(exact, id) > 0;
-    const bool self = row["self"] == Value(true);
+    const bool self = row.is_self;
     const bool matches = select.matches(row);
     bool in = matches && (is_exact || !select.status.empty() || is_expected(row, options));
-    if (matches && !in && row["in_inventory"] != Value(false)) chosen.left.push_back(id);
-    if (in && is_off(row)) off.emplace(id, &row);
+    if (matches && !in && row.in_inventory) chosen.left.push_back(id);
+    if (in && row.is_off()) off.emplace(id, &row);
     if (self && options.include_self) in = *options.include_self;
     if (self && !options.include_self && select.empty()) {
       in = false;
@@ -146,22 +146,21 @@ ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows, con
   return chosen;
 }
 
-std::vector<FanOutRow> plan_broadcast(const std::vector<std::string>& ids, const Value& rows,
+std::vector<FanOutRow> plan_broadcast(const std::vector<std::string>& ids, const NodeRows& rows,
                                       const CatalogueView& offers, const MethodPath& path) {
   std::vector<FanOutRow> plan;
   const CatalogueView::Nodes with = offers.nodes_offering(path.text());
   for (const std::string& id : ids) {
-    const auto row = std::ranges::find_if(
-        rows.as_array(), [&](const Value& candidate) { return candidate["node_id"] == Value(id); });
-    const bool known = row != rows.as_array().end();
+    const auto row = std::ranges::find(rows, id, &NodeRow::id);
+    const bool known = row != rows.end();
     const bool offered = std::ranges::any_of(with, [&](const auto* node) { return node->id == id; });
-    const bool dead = known && is_off(*row);
+    const bool dead = known && row->is_off();
     plan.push_back({.node = id,
-                    .outcome = !known                                 ? "unreachable"
-                               : dead                                 ? "dead"
-                               : (*row)["state"] == Value("draining") ? "draining"
-                               : !offered                             ? "no_such_method"
-                                                                      : "planned",
+                    .outcome = !known                     ? "unreachable"
+                               : dead                     ? "dead"
+                               : row->state == "draining" ? "draining"
+                               : !offered                 ? "no_such_method"
+                                                          : "planned",
                     .result = {},
                     .error = {},
                     .index = plan.size()});

@@ -18,7 +18,7 @@
 
 namespace p2p {
 
-/// Whether the node with this row of /cluster/nodes is dead or has left.
+/// NodeRow::is_off for clients, which keep the rows of /cluster/nodes as JSON.
 [[nodiscard]] bool is_off(const Value& row);
 
 class BroadcastListener {
@@ -80,11 +80,11 @@ struct ChosenNodes {
   std::vector<std::string>
       left{};  ///< machines of the inventory that match, but were not chosen because they have left
 };
-[[nodiscard]] ChosenNodes choose_nodes(const BroadcastOptions& options, const Value& rows,
+[[nodiscard]] ChosenNodes choose_nodes(const BroadcastOptions& options, const NodeRows& rows,
                                        const TraceId& chance);
 
 /// The expected outcome of each node, for a dry run. Calls nothing.
-[[nodiscard]] std::vector<FanOutRow> plan_broadcast(const std::vector<std::string>& ids, const Value& rows,
+[[nodiscard]] std::vector<FanOutRow> plan_broadcast(const std::vector<std::string>& ids, const NodeRows& rows,
                                                     const CatalogueView& offers, const MethodPath& path);
 
 /// forbidden when `caller` lacks the role for the method, or the method does not allow broadcasts.

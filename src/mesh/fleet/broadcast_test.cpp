@@ -320,8 +320,9 @@ TEST_F(BroadcastTest, with_any_nodes_off_each_gets_one_row_and_only_failures_of_
 }
 
 TEST(ChooseNodes, machines_that_left_are_chosen_on_request_and_otherwise_reported) {
-  const Value rows = Value::array({FakeCluster::row("web-1"), FakeCluster::row("old", "left"),
-                                   FakeCluster::row("autoscaled", "left").set("in_inventory", false)});
+  NodeRows rows{FakeCluster::row("web-1"), FakeCluster::row("old", "left"),
+                FakeCluster::row("autoscaled", "left")};
+  rows.back().in_inventory = false;
   BroadcastOptions options;
   EXPECT_EQ(choose_nodes(options, rows, {}).left, std::vector<std::string>{"old"});
   options.include_left = true;
@@ -333,8 +334,7 @@ TEST(ChooseNodes, machines_that_left_are_chosen_on_request_and_otherwise_reporte
 }
 
 TEST(ChooseNodes, this_node_is_included_on_request_and_a_node_that_left_when_named) {
-  Value rows =
-      Value::array({FakeCluster::row("node-1"), FakeCluster::row("web-1"), FakeCluster::row("old", "left")});
+  const NodeRows rows{FakeCluster::row("node-1"), FakeCluster::row("web-1"), FakeCluster::row("old", "left")};
   const auto ids = [&](const std::string& more) {
     std::string all;
     const ChosenNodes chosen = choose_nodes(

@@ -10,16 +10,16 @@ namespace p2p {
 namespace {
 
 /// Limits `select` to the nodes that also match `text`, which is the selector of a broadcast or the target of a call.
-Result<void> narrow_selection(NodeSelector& select, std::string text, const Value& rows) {
+Result<void> narrow_selection(NodeSelector& select, std::string text, const NodeRows& rows) {
   if (text.empty() || text == "auto") return {};
   if (text.contains('=') && !text.starts_with("tag:")) text.insert(0, "tag:");
   const Result<NodeSelector> read = read_selector(detail::selection({}, text));
   if (!read) return fail(read.error());
   const NodeSelector other = read->resolved(rows);
   std::set<std::string, std::less<>> among;
-  for (const Value& row : rows.as_array()) {
-    const std::string& id = row["node_id"].as_string();
-    const bool matches = text == "local" ? row["self"] == Value(true) : other.matches(row);
+  for (const NodeRow& row : rows) {
+    const std::string& id = row.id;
+    const bool matches = text == "local" ? row.is_self : other.matches(row);
     if (matches && (!select.among || select.among->contains(id))) among.insert(id);
   }
   select.among = std::move(among);
@@ -27,7 +27,7 @@ Result<void> narrow_selection(NodeSelector& select, std::string text, const Valu
 }
 
 /// Services have one more option than HTTP: `within`, further selectors that each node must match.
-Result<BroadcastOptions> read_options_of_service(Value body, const Value& rows) {
+Result<BroadcastOptions> read_options_of_service(Value body, const NodeRows& rows) {
   constexpr std::size_t max_selectors = 16;
   const Value within = std::as_const(body)["within"];
   std::erase_if(body.make_object(), [](const Member& member) { return member.first == "within"; });
@@ -73,7 +73,7 @@ Result<void> RoutedBroadcast::start() {
   request_.broadcast_options.set("method", path_);
   if (!request_.call.params.is_null())
     request_.broadcast_options.set("params", std::move(request_.call.params));
-  const Value rows = sources_.nodes();
+  const NodeRows rows = sources_.nodes();
   Result<BroadcastOptions> options = read_options_of_service(std::move(request_.broadcast_options), rows);
   if (!options) return fail(std::move(options.error()));
   const CatalogueViewPtr offers = sources_.catalogue();

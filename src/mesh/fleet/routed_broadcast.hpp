@@ -19,7 +19,7 @@ class RoutedBroadcast final : public RoutedCall, private BroadcastListener {
     Executor& home;
     RPCMethods& rpc;  ///< of the home loop
     std::function<CatalogueViewPtr()> catalogue;
-    std::function<Value()> nodes;  ///< returns the rows of /cluster/nodes
+    std::function<NodeRows()> nodes;  ///< returns the rows of /cluster/nodes
   };
   RoutedBroadcast(Sources sources, CallRunner& caller, CallRecord& record, RemoteCallRequest request);
   ~RoutedBroadcast() override;

@@ -62,9 +62,9 @@ bool is_cut(std::string_view svc) { return svc.find('+') != svc.npos; }
 
 void NodeEvents::publish_node_event(const ClusterMember& member, std::string_view change,
                                     std::string_view status) {
-  Value row = row_(member);
-  row.set("status", status);  // as of this event; the view may be newer
-  if (status != "alive") row.set("state", status);
+  NodeRow row = row_(member);
+  row.status = status;  // as of this event; the view may be newer
+  if (status != "alive") row.state = status;
   Value data{{"node_id", member.id}, {"change", change}, {"status", status}};
   if (change == "degraded") data.set("degraded", member.degraded_reasons());
   data.set("by", self_);
@@ -96,7 +96,7 @@ void NodeEvents::cluster_changed(const ClusterViewPtr& view, const std::vector<g
   last_ = view;
 }
 
-void NodeEvents::drain_changed(bool drain_changed, const Value& row) {
+void NodeEvents::drain_changed(bool drain_changed, const NodeRow& row) {
   Value data{{"node_id", self_},
              {"change", drain_changed ? "draining" : "ready"},
              {"status", "alive"},
@@ -127,7 +127,7 @@ void NodeEvents::compare_services(const ClusterMember& before, const ClusterMemb
 }
 
 void NodeEvents::publish_service_event(std::string_view node, std::string_view service,
-                                       std::string_view change, const Value& row, Value more) {
+                                       std::string_view change, const NodeRow& row, Value more) {
   if (change == "reloaded" && reloaded_) reloaded_(node, service);
   Value data{{"node_id", node}, {"service", service}, {"change", change}};
   for (Member& member : more.make_object()) data.set(member.first, std::move(member.second));
@@ -135,7 +135,7 @@ void NodeEvents::publish_service_event(std::string_view node, std::string_view s
   on_change();
 }
 
-void NodeEvents::publish_and_share(std::string_view service, std::string_view change, const Value& row,
+void NodeEvents::publish_and_share(std::string_view service, std::string_view change, const NodeRow& row,
                                    Value more) {
   Value event{{"node_id", self_}, {"service", service}, {"change", change}};
   for (const auto& [name, value] : more.as_object()) event.set(name, value);
@@ -152,7 +152,7 @@ void NodeEvents::publish_and_share(std::string_view service, std::string_view ch
   share_(std::move(text));
 }
 
-void NodeEvents::health_changed(std::string_view service, const std::string& reason, const Value& row) {
+void NodeEvents::health_changed(std::string_view service, const std::string& reason, const NodeRow& row) {
   if (reason.empty()) return publish_and_share(service, "healthy", row, Value::object());
   publish_and_share(service, "unhealthy", row, Value{{"reason", reason}});
 }
@@ -186,7 +186,7 @@ NodeEvents::Service NodeEvents::snapshot_of(const ServiceSlot& slot) {
   return service;
 }
 
-void NodeEvents::services_changed(const ServiceRegistry& services, const Value& row) {
+void NodeEvents::services_changed(const ServiceRegistry& services, const NodeRow& row) {
   std::map<std::string, Service> now;
   for (const std::string& folder : services.names())
     if (const ServiceSlot* slot = services.find_folder(folder); slot != nullptr) {
@@ -203,7 +203,7 @@ void NodeEvents::services_changed(const ServiceRegistry& services, const Value& 
   on_change();
 }
 
-void NodeEvents::compare(const Service& before, const Service& now, const Value& row) {
+void NodeEvents::compare(const Service& before, const Service& now, const NodeRow& row) {
   const Value generation{{"generation", now.generation}};
   if (now.generation != 0 && before.generation == 0)
     publish_service_event(self_, now.name, "loaded", row, generation);

@@ -24,7 +24,7 @@ class NodeEvents {
   static constexpr std::size_t max_shared_bytes = 480;             ///< with the name, gossip takes 512
 
   /// `row`: a member as /cluster/nodes shows it. `share`: sends the event to all nodes. All arguments outlive this object.
-  NodeEvents(LiveEvents& events, std::string self, std::function<Value(const ClusterMember&)> row,
+  NodeEvents(LiveEvents& events, std::string self, std::function<NodeRow(const ClusterMember&)> row,
              const Clock& clock, std::function<void(std::string event)> share = {})
       : events_(events),
         self_(std::move(self)),
@@ -35,11 +35,11 @@ class NodeEvents {
   /// `happened`: the changes in their order; `view` is the one after them.
   void cluster_changed(const ClusterViewPtr& view, const std::vector<gossip::MemberEvent>& events);
   /// This node was drained or resumed; `row` is its own.
-  void drain_changed(bool drain_changed, const Value& row);
+  void drain_changed(bool drain_changed, const NodeRow& row);
   /// The services of this node may have changed; `row` is this node's.
-  void services_changed(const ServiceRegistry& services, const Value& row);
+  void services_changed(const ServiceRegistry& services, const NodeRow& row);
   /// A service of this node has become unhealthy or, without a reason, healthy again.
-  void health_changed(std::string_view service, const std::string& reason, const Value& row);
+  void health_changed(std::string_view service, const std::string& reason, const NodeRow& row);
   /// `listener` learns of reloads on all nodes.
   using ReloadListener = std::function<void(std::string_view node, std::string_view service)>;
   void on_reload(ReloadListener listener) { reloaded_ = std::move(listener); }
@@ -58,17 +58,17 @@ class NodeEvents {
 
   void publish_node_event(const ClusterMember& member, std::string_view change, std::string_view status);
   void publish_service_event(std::string_view node, std::string_view service, std::string_view change,
-                             const Value& row, Value more = Value::object());
-  void publish_and_share(std::string_view service, std::string_view change, const Value& row, Value more);
+                             const NodeRow& row, Value more = Value::object());
+  void publish_and_share(std::string_view service, std::string_view change, const NodeRow& row, Value more);
   void on_shared_event(const ClusterView& view, std::string_view text);
   void compare(const ClusterMember* before, const ClusterMember& now, bool has_joined);
   void compare_services(const ClusterMember& before, const ClusterMember& now);
-  void compare(const Service& before, const Service& now, const Value& row);
+  void compare(const Service& before, const Service& now, const NodeRow& row);
   [[nodiscard]] static Service snapshot_of(const ServiceSlot& slot);
 
   LiveEvents& events_;
   const std::string self_;
-  const std::function<Value(const ClusterMember&)> row_;
+  const std::function<NodeRow(const ClusterMember&)> row_;
   const Clock& clock_;
   const std::function<void(std::string event)> share_;
   ReloadListener reloaded_;

@@ -54,12 +54,13 @@ class NodeEventsTest : public testing::Test {
 
   ManualClock clock;
   LiveEvents events{"run"};
-  NodeEvents node_events{
-      events, "self",
-      [](const ClusterMember& member) {
-        return Value{{"node_id", member.id}, {"role", member.role()}, {"status", status_name(member.status)}};
-      },
-      clock, [this](std::string event) { shared.push_back(std::move(event)); }};
+  NodeEvents node_events{events, "self",
+                         [](const ClusterMember& member) {
+                           return NodeRow{.id = member.id,
+                                          .role = std::string(member.role()),
+                                          .status = std::string(status_name(member.status))};
+                         },
+                         clock, [this](std::string event) { shared.push_back(std::move(event)); }};
   std::vector<std::string> shared;
   std::uint64_t seen = 0;
   LiveEvents::EventPtr last;
@@ -112,9 +113,9 @@ TEST_F(NodeEventsTest, tags_report_draining_and_degraded_nodes) {
 }
 
 TEST_F(NodeEventsTest, a_local_drain_is_reported_at_once_and_only_once) {
-  node_events.drain_changed(true, Value{{"node_id", "self"}});
+  node_events.drain_changed(true, {.id = "self"});
   see({member("self", {{"drain", "1"}})});
-  node_events.drain_changed(false, Value{{"node_id", "self"}});
+  node_events.drain_changed(false, {.id = "self"});
   see({member("self")});
   EXPECT_EQ(changes(), (Changes{"self draining", "self ready"}));
 }

@@ -160,50 +160,35 @@ Value NodeState::cluster_status() const {
                {"timestamp", timestamp()}};
 }
 
-Value NodeState::self() const {
-  Value running = Value::array();
+NodeRow NodeState::self() const {
+  const Endpoint at = connected_.cluster == nullptr ? facts_.listen : connected_.cluster->advertised();
+  const auto& tags = parts_.live.current().tags;
+  NodeRow row{.id = facts_.node_id,
+              .address = at.address_text(),
+              .port = at.port,
+              .role = facts_.role,
+              .status = "alive",
+              .state = std::string(state()),
+              .last_seen = timestamp(),
+              .metadata = {rfc3339(facts_.started_wall), facts_.version, protocol_level, facts_.instance},
+              .tags = Labels(tags.begin(), tags.end()),
+              .is_self = true};
   const auto snapshot = parts_.methods.snapshot();
   for (const auto& [name, entry] : snapshot->services)
-    if (entry->status == ServiceStatus::running) running.push_back(name);
-  Value capabilities = Value::array({"rpc"});
-  if (facts_.role == "coordinator") capabilities.push_back("admin");
-  Value tags = Value::object();
-  for (const auto& [key, value] : parts_.live.current().tags) tags.set(key, value);
-  const Endpoint at = connected_.cluster == nullptr ? facts_.listen : connected_.cluster->advertised();
-  Value row{{"node_id", facts_.node_id},
-            {"address", at.address_text()},
-            {"port", at.port},
-            {"role", facts_.role},
-            {"capabilities", std::move(capabilities)},
-            {"last_seen", timestamp()},
-            {"metadata", Value{{"started_at", rfc3339(facts_.started_wall)},
-                               {"version", facts_.version},
-                               {"protocol_level", protocol_level},
-                               {"instance", facts_.instance}}},
-            {"status", "alive"},
-            {"state", state()},
-            {"self", true},
-            {"tags", std::move(tags)},
-            {"services", std::move(running)},
-            {"rtt_ms", nullptr},
-            {"cpu_percent", nullptr},  // not sampled yet
-            {"memory_percent", nullptr},
-            {"facts_age_ms", nullptr}};
-  if (const ClusterViewPtr view = cluster(); const ClusterMember* member = view->find(facts_.node_id)) {
-    row.set("incarnation", member->incarnation);
-  }
+    if (entry->status == ServiceStatus::running) row.services.emplace_back(name);
+  if (const ClusterViewPtr view = cluster(); const ClusterMember* member = view->find(facts_.node_id))
+    row.incarnation = member->incarnation;
   add_inventory_facts(row, nullptr);
   if (connected_.own_catalogue != nullptr && !connected_.own_catalogue->hash().empty()) {
-    row.set("catalog", connected_.own_catalogue->hash());
-    row.set("catalog_known", true);
+    row.catalogue = connected_.own_catalogue->hash();
+    row.is_catalogue_known = true;
   }
   if (const auto usage = MachineUsage::read(parts_.cells, clock_.now())) {
-    row.set("cpu_percent", usage->cpu_percent);
-    row.set("memory_percent", usage->memory_percent);
-    row.set("facts_age_ms", usage->age.count());
+    row.cpu_percent = usage->cpu_percent;
+    row.memory_percent = usage->memory_percent;
+    row.usage_age = usage->age;
   }
-  if (const DegradedReasons reasons = degraded_reasons(); !reasons.empty())
-    row.set("degraded", reasons.text());
+  if (const DegradedReasons reasons = degraded_reasons(); !reasons.empty()) row.degraded = reasons.text();
   return row;
 }
 
@@ -216,15 +201,14 @@ Value NodeState::config() const {
   return all;
 }
 
-Value NodeState::cluster_nodes() const {
-  Value nodes = rows(true);
+NodeList NodeState::cluster_nodes() const {
+  NodeRows nodes = rows(true);
   const Roles roles = roles_of(*cluster(), facts_);
   const std::size_t total = nodes.size();
-  return Value{{"nodes", std::move(nodes)},
-               {"total", total},
-               {"coordinators", roles.coordinators},
-               {"workers", roles.workers},
-               {"next_cursor", nullptr}};
+  return {.nodes = std::move(nodes),
+          .total = total,
+          .coordinators = roles.coordinators,
+          .workers = roles.workers};
 }
 
 std::shared_ptr<const std::string> NodeState::catalogue_text(std::string_view hash) const {

@@ -104,10 +104,11 @@ class NodeState final : public NodeView {
 
   [[nodiscard]] Value health() const override;
   [[nodiscard]] Value cluster_status() const override;
-  [[nodiscard]] Value cluster_nodes() const override;
-  [[nodiscard]] Value known_nodes() const override { return rows(false); }
-  [[nodiscard]] Value self() const override;
-  [[nodiscard]] Value node_detail(std::string_view node_id) const override;
+  [[nodiscard]] NodeList cluster_nodes() const override;
+  [[nodiscard]] NodeRows known_nodes() const override { return rows(false); }
+  [[nodiscard]] NodeRow self() const override;
+  [[nodiscard]] std::optional<NodeRow> listed_node(std::string_view node_id) const override;
+  [[nodiscard]] std::optional<NodeDetail> node_detail(std::string_view node_id) const override;
   [[nodiscard]] Value local_services() const override;
   [[nodiscard]] Value folder_problems() const override;
   [[nodiscard]] Value compiling() const override;
@@ -124,7 +125,7 @@ class NodeState final : public NodeView {
   [[nodiscard]] std::vector<ReadyCheck> ready_checks() const override;
   [[nodiscard]] std::vector<ReadyCheck> live_checks() const override;
   [[nodiscard]] std::string metrics(MetricsFormat format) const override;
-  [[nodiscard]] Value row_of(const ClusterMember& member) const override {
+  [[nodiscard]] NodeRow row_of(const ClusterMember& member) const override {
     return member.is_self ? self() : remote_row(member);
   }
   [[nodiscard]] std::vector<NodeLoad> node_loads() override;
@@ -150,16 +151,16 @@ class NodeState final : public NodeView {
   [[nodiscard]] ClusterViewPtr fleet() const { return parts_.peers.machines(); }
   /// Adds to services, as ServiceRegistry describes them, their health and whether other nodes can call them.
   [[nodiscard]] Value with_health(Value services) const;
-  void add_inventory_facts(Value& row, const ClusterMember* member) const;
+  void add_inventory_facts(NodeRow& row, const ClusterMember* member) const;
   /// As announced to the other nodes.
   [[nodiscard]] DegradedReasons degraded_reasons() const {
     return connected_.watchdog == nullptr ? DegradedReasons() : connected_.watchdog->degraded_reasons();
   }
   [[nodiscard]] std::string degraded_text(const ClusterMember& member) const;
-  [[nodiscard]] Value remote_row(const ClusterMember& member) const;
-  [[nodiscard]] Value rows(bool with_figures) const;
-  void add_usage(Value& row) const;
-  [[nodiscard]] Value round_trip(std::string_view node_id) const;
+  [[nodiscard]] NodeRow remote_row(const ClusterMember& member) const;
+  [[nodiscard]] NodeRows rows(bool with_figures) const;
+  void add_usage(NodeRow& row) const;
+  [[nodiscard]] std::optional<double> round_trip(std::string_view node_id) const;
   [[nodiscard]] std::chrono::nanoseconds longest_stall() const;
   [[nodiscard]] std::string timestamp() const { return rfc3339(clock_.wall()); }
   [[nodiscard]] double uptime() const { return seconds(clock_.now() - facts_.started); }

@@ -31,13 +31,13 @@ Value offered_services(const CatalogueView::Node& node) {
 }
 
 /// The start time from the tag `inst`: milliseconds in base 36.
-Value started_at(std::string_view inst) {
+std::optional<std::string> started_at(std::string_view inst) {
   const std::string_view digits = inst.substr(0, inst.find('-'));
   std::int64_t ms = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), ms, 36);
   if (digits.empty() || error != std::errc() || end != digits.data() + digits.size() || ms < 0 ||
       ms > last_time)
-    return nullptr;
+    return std::nullopt;
   return rfc3339(WallTime(std::chrono::milliseconds(ms)));
 }
 
@@ -47,20 +47,21 @@ int announced_level(std::string_view tag) {
   return level;
 }
 
-Value ready_check_rows(const std::vector<ReadyCheck>& checks) {
-  Value rows = Value::array();
-  for (const ReadyCheck& check : checks)
-    rows.push_back(Value{{"name", check.name}, {"ok", check.ok}, {"text", check.text}});
+template <class Document>
+Array response_rows(const std::vector<Document>& documents) {
+  Array rows;
+  rows.reserve(documents.size());
+  for (const Document& each : documents) rows.push_back(to_response(each));
   return rows;
 }
 
 }  // namespace
 
 /// The round-trip time of this node's last probe, in milliseconds.
-Value NodeState::round_trip(std::string_view node_id) const {
+std::optional<double> NodeState::round_trip(std::string_view node_id) const {
   const auto time =
       connected_.cluster == nullptr ? std::nullopt : connected_.cluster->counters().round_trips.last(node_id);
-  if (!time) return Value();
+  if (!time) return std::nullopt;
   return std::round(std::chrono::duration<double, std::micro>(*time).count()) / 1e3;
 }
 
@@ -75,28 +76,29 @@ std::string NodeState::degraded_text(const ClusterMember& member) const {
 }
 
 /// `member`: null for this node.
-void NodeState::add_inventory_facts(Value& row, const ClusterMember* member) const {
+void NodeState::add_inventory_facts(NodeRow& row, const ClusterMember* member) const {
   const ClusterViewPtr view = fleet();
   const ClusterMember* known = view->find(member == nullptr ? facts_.node_id : member->id);
   if (known == nullptr) known = member;
   // In local mode all nodes are on this machine.
   const bool is_here = member == nullptr || (!parts_.leadership.is_networked() && member->is_node());
   const std::string& hostname = is_here ? facts_.hostname : known->hostname;
-  row.set("hostname", hostname.empty() ? Value() : Value(hostname));
-  row.set("in_inventory", known == nullptr || known->in_inventory());
-  row.set("ephemeral", known != nullptr && known->is_ephemeral);
-  row.set("labels", known == nullptr ? Value::object() : labels_value(known->labels));
-  if (known == nullptr || !known->dials_out()) return;
-  row.set("dial_out", true)
-      .set("via", Array(known->via.begin(), known->via.end()))
-      .set("roaming", known->is_roaming());
-  if (!known->site().empty()) row.set("site", known->site());
+  if (!hostname.empty()) row.hostname = hostname;
+  if (known == nullptr) return;
+  row.in_inventory = known->in_inventory();
+  row.is_ephemeral = known->is_ephemeral;
+  row.labels = known->labels;
+  if (!known->dials_out()) return;
+  row.dials_out = true;
+  row.via = known->via;
+  row.is_roaming = known->is_roaming();
+  row.site = known->site();
 }
 
 /// The row of another node, from gossip or the inventory. Its load and the details of its services are known only to the node
 /// itself.
-Value NodeState::remote_row(const ClusterMember& member) const {
-  Value services = Value::array();
+NodeRow NodeState::remote_row(const ClusterMember& member) const {
+  std::vector<std::string> services;
   const CatalogueViewPtr offers = catalogue();
   const CatalogueView::Node* known = offers->node(member.id);
   if (known != nullptr && (known->document == nullptr || !known->document->is_complete)) known = nullptr;
@@ -106,12 +108,8 @@ Value NodeState::remote_row(const ClusterMember& member) const {
   while (!names.empty()) {
     const std::string_view name = names.substr(0, names.find(','));
     names.remove_prefix(std::min(names.size(), name.size() + 1));
-    if (!name.starts_with('+')) services.push_back(name);
+    if (!name.starts_with('+')) services.emplace_back(name);
   }
-  Value tags = Value::object();
-  for (const auto& [key, value] : member.operator_tags()) tags.set(key, value);
-  Value capabilities = Value::array({"rpc"});
-  if (member.role() == "coordinator") capabilities.push_back("admin");
   const auto ago = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - member.status_since);
   const auto unseen = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - member.last_seen);
   const bool alive = member.status == MemberStatus::alive;
@@ -120,42 +118,37 @@ Value NodeState::remote_row(const ClusterMember& member) const {
                                  : member.draining() ? "draining"
                                  : !degraded.empty() ? "degraded"
                                                      : "ready";
-  Value row{{"node_id", member.id},
-            {"address", member.endpoint.address_text()},
-            {"port", member.endpoint.port},
-            {"role", member.role()},
-            {"capabilities", std::move(capabilities)},
-            {"last_seen", alive ? timestamp() : rfc3339(clock_.wall() - unseen)},
-            {"metadata", Value{{"started_at", started_at(member.tag("inst"))},
-                               {"version", member.tag("ver")},
-                               {"protocol_level", announced_level(member.tag("proto_level"))},
-                               {"instance", member.tag("inst")}}},
-            {"status", status_name(member.status)},
-            {"state", state},
-            {"self", false},
-            {"tags", std::move(tags)},
-            {"services", std::move(services)},
-            {"rtt_ms", alive ? round_trip(member.id) : Value()},
-            {"incarnation", member.incarnation},
-            {"since_ms", ago.count()},
-            {"cpu_percent", nullptr},
-            {"memory_percent", nullptr},
-            {"facts_age_ms", nullptr}};
-  if (!member.tag("cat").empty()) row.set("catalog", member.tag("cat"));
-  row.set("catalog_known", known != nullptr);
+  NodeRow row{.id = member.id,
+              .address = member.endpoint.address_text(),
+              .port = member.endpoint.port,
+              .role = std::string(member.role()),
+              .status = std::string(status_name(member.status)),
+              .state = std::string(state),
+              .last_seen = alive ? timestamp() : rfc3339(clock_.wall() - unseen),
+              .metadata = {.started_at = started_at(member.tag("inst")),
+                           .version = std::string(member.tag("ver")),
+                           .protocol_level = announced_level(member.tag("proto_level")),
+                           .instance = std::string(member.tag("inst"))},
+              .services = std::move(services),
+              .catalogue = std::string(member.tag("cat")),
+              .degraded = degraded,
+              .rtt_ms = alive ? round_trip(member.id) : std::nullopt,
+              .status_age = ago,
+              .incarnation = member.incarnation,
+              .is_catalogue_known = known != nullptr};
+  row.tags = member.operator_tags();
   add_inventory_facts(row, &member);
-  if (!degraded.empty()) row.set("degraded", degraded);
   return row;
 }
 
 /// Adds CPU and memory usage of living nodes. Members without a catalogue, such as Serf agents, have none.
-void NodeState::add_usage(Value& row) const {
-  if (row["self"] == Value(true) || row["status"] != Value("alive") || row.find("catalog") == nullptr) return;
-  const auto known = connected_.peer_usage->get(row["node_id"].as_string());
+void NodeState::add_usage(NodeRow& row) const {
+  if (row.is_self || row.status != "alive" || row.catalogue.empty()) return;
+  const auto known = connected_.peer_usage->get(row.id);
   if (!known) return;
-  row.set("cpu_percent", known->cpu_percent);
-  row.set("memory_percent", known->memory_percent);
-  row.set("facts_age_ms", known->age.count());
+  row.cpu_percent = known->cpu_percent;
+  row.memory_percent = known->memory_percent;
+  row.usage_age = known->age;
 }
 
 Value NodeState::own_load() const {
@@ -199,10 +192,10 @@ Value NodeState::problem_context() const {
   for (const auto& feature : parts_.features)
     std::ranges::move(feature->expected_services(), std::back_inserter(expected));
   const std::vector<std::string>& seeds = parts_.live.current().coordinators;
-  return Value{{"nodes", known_nodes()},
+  return Value{{"nodes", response_rows(known_nodes())},
                {"cluster", cluster_status()},
                {"services", std::move(services)},
-               {"ready_checks", ready_check_rows(ready_checks())},
+               {"ready_checks", response_rows(ready_checks())},
                {"seeds", Array(seeds.begin(), seeds.end())},
                {"expected", std::move(expected)}};
 }
@@ -224,9 +217,11 @@ std::vector<NodeLoad> NodeState::node_loads() {
 }
 
 /// Sorted: this node first, then by role and id.
-Value NodeState::rows(bool with_figures) const {
+NodeRows NodeState::rows(bool with_figures) const {
   const ClusterViewPtr view = fleet();
-  Value rows = Value::array({self()});
+  NodeRows rows;
+  rows.reserve(view->members().size() + 1);
+  rows.push_back(self());
   for (const std::string_view role : {"coordinator", "worker", ""})
     for (const ClusterMember& member : view->members()) {
       const bool known = member.role() == "coordinator" || member.role() == "worker";
@@ -234,28 +229,34 @@ Value NodeState::rows(bool with_figures) const {
         rows.push_back(remote_row(member));
     }
   if (with_figures)
-    for (Value& row : rows.make_array()) add_usage(row);
+    for (NodeRow& row : rows) add_usage(row);
   return rows;
 }
 
-Value NodeState::node_detail(std::string_view node_id) const {
-  if (node_id != facts_.node_id) {
-    const ClusterViewPtr view = fleet();
-    const ClusterMember* member = view->find(node_id);
-    if (member == nullptr) return Value();
-    Value node = remote_row(*member);
-    add_usage(node);
-    const CatalogueViewPtr offers = catalogue();
-    if (const CatalogueView::Node* known = offers->node(node_id);
-        known != nullptr && known->document != nullptr)
-      node.set("service_details", offered_services(*known));
+std::optional<NodeRow> NodeState::listed_node(std::string_view node_id) const {
+  if (node_id == facts_.node_id) return self();
+  const ClusterViewPtr view = fleet();
+  const ClusterMember* const member = view->find(node_id);
+  if (member == nullptr) return std::nullopt;
+  NodeRow row = remote_row(*member);
+  add_usage(row);
+  return row;
+}
+
+std::optional<NodeDetail> NodeState::node_detail(std::string_view node_id) const {
+  std::optional<NodeRow> row = listed_node(node_id);
+  if (!row) return std::nullopt;
+  NodeDetail node{.row = *std::move(row)};
+  if (node.row.is_self) {
+    node.running_calls = running_calls();
+    node.ready_checks = ready_checks();
+    node.service_details = with_health(parts_.services.describe());
     return node;
   }
-  Value node = self();
-  node.set("running_calls", running_calls());
-  node.set("ready_checks", ready_check_rows(ready_checks()));
-  Value services = with_health(parts_.services.describe());
-  node.set("service_details", std::move(services));
+  const CatalogueViewPtr offers = catalogue();
+  if (const CatalogueView::Node* known = offers->node(node_id);
+      known != nullptr && known->document != nullptr)
+    node.service_details = offered_services(*known);
   return node;
 }
 

@@ -22,12 +22,12 @@ Cluster::Cluster(unsigned seed, bool is_verbose) : random_(seed), is_verbose_(is
         coordinates ? fmt::format("c{}", i + 1) : fmt::format("w{:02}", i + 1 - coordinator_count);
     machines.emplace_back(*this, id, coordinates);
     fleet.push_back({.id = id,
-                     .row = Value{{"status", "alive"},
-                                  {"state", "ready"},
-                                  {"node_id", id},
-                                  {"role", coordinates ? "coordinator" : "worker"},
-                                  {"address", id},
-                                  {"metadata", Value{{"protocol_level", readiness_level}}}}});
+                     .row = {.id = id,
+                             .address = id,
+                             .role = coordinates ? "coordinator" : "worker",
+                             .status = "alive",
+                             .state = "ready",
+                             .metadata = {.protocol_level = readiness_level}}});
   }
   contacts_.resize(machines.size());
 }
@@ -71,14 +71,14 @@ void Cluster::gossip(const Machine& machine, FleetNode& node, Contact& contact) 
   if (machine.responds()) contact.responded_at = now();
   if (const bool is_off = now() - contact.responded_at >= until_dead;
       std::exchange(node.is_off, is_off) != is_off) {
-    node.row.set("status", is_off ? "dead" : "alive");
+    node.row.status = is_off ? "dead" : "alive";
     ++gossip_version;
   }
   if (!machine.responds() || machine.is_drained() == contact.is_shown_drained)
     contact.drain_agreed_at = now();
   if (now() - contact.drain_agreed_at < gossip_delay) return;
   contact.is_shown_drained = machine.is_drained();
-  node.row.set("state", machine.is_drained() ? "draining" : "ready");
+  node.row.state = machine.is_drained() ? "draining" : "ready";
 }
 
 /// The writer has a majority, so another coordinator bridges a single broken path.

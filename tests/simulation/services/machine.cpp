@@ -98,7 +98,7 @@ void Machine::stop(Seconds length, bool is_reboot, bool is_planned) {
 void Machine::receive(const TablePtr& table) {
   if (table_ == table) return;
   table_ = table;
-  const Value row{{"node_id", id}};
+  const NodeRow row{.id = id};
   for (const Deployment& deployment : table->deployments) {
     Copy& copy = copies.at(index_of(deployment.service));
     copy.wanted = wanted_on(deployment, row);

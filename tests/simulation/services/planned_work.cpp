@@ -14,7 +14,7 @@ constexpr Seconds job_timeout = 180s;
 
 const JobMachines& PlannedWork::machines() {
   if (std::exchange(gossip_version_, cluster_.gossip_version) == cluster_.gossip_version) return machines_;
-  Value rows = Value::array();
+  NodeRows rows;
   for (const FleetNode& node : cluster_.fleet) rows.push_back(node.row);
   return machines_ = JobMachines(rows, {}, {{"c1", true}, {"c2", true}, {"c3", true}});
 }

@@ -52,9 +52,9 @@ Result<CatalogueQuery> read_catalogue_query(ApiContext& api, const Query& query,
   result.includes_self = nodes->resolve(api.node).matches(api.node.self());
   if (nodes->selector().empty()) return result;
   result.nodes.emplace();
-  const Value rows = api.node.cluster_nodes();
-  for (const Value& node : rows["nodes"].as_array())
-    if (nodes->matches(node)) result.nodes->insert(node["node_id"].as_string());
+  const NodeList all = api.node.cluster_nodes();
+  for (const NodeRow& node : all.nodes)
+    if (nodes->matches(node)) result.nodes->insert(node.id);
   return result;
 }
 

@@ -151,12 +151,12 @@ TEST(ListQuery, the_etag_ignores_volatile_columns) {
 }
 
 TEST(NodeFilter, every_criterion_must_match_and_one_value_of_each_is_enough) {
-  const Value node{{"node_id", "web-1"},
-                   {"role", "worker"},
-                   {"status", "alive"},
-                   {"state", "draining"},
-                   {"tags", Value{{"zone", "a1"}, {"canary", ""}}},
-                   {"services", Value::array({"system", "shop"})}};
+  const NodeRow node{.id = "web-1",
+                     .role = "worker",
+                     .status = "alive",
+                     .state = "draining",
+                     .tags = {{"zone", "a1"}, {"canary", ""}},
+                     .services = {"system", "shop"}};
   const auto fits = [&](std::string_view text) {
     const Query query = query_of(text);
     const Result<NodeFilter> filter = NodeFilter::read(query, query.all("status"));

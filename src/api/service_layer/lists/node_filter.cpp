@@ -40,7 +40,7 @@ NodeFilter& NodeFilter::resolve(const NodeView& node) {
   return *this;
 }
 
-std::vector<std::string> NodeFilter::choose(const Value& rows) const {
+std::vector<std::string> NodeFilter::choose(const NodeRows& rows) const {
   BroadcastOptions options;
   options.select = selector_;
   options.include_left = true;

@@ -23,14 +23,13 @@ class NodeFilter {
   /// Call it before `matches` and `selector`: see NodeSelector::resolved.
   NodeFilter& resolve(const NodeView& node);
   /// The same for a caller that has all rows of /cluster/nodes.
-  void resolve(const Value& rows) { selector_ = selector_.resolved(rows); }
-  /// `node` is a row of /cluster/nodes.
-  [[nodiscard]] bool matches(const Value& node) const { return selector_.matches(node); }
+  void resolve(const NodeRows& rows) { selector_ = selector_.resolved(rows); }
+  [[nodiscard]] bool matches(const NodeRow& node) const { return selector_.matches(node); }
   [[nodiscard]] const NodeSelector& selector() const noexcept { return selector_; }
 
   /// The ids of the chosen nodes among `rows` of /cluster/nodes. Nodes that have left are chosen only by name or status.
   /// Unknown ones that are named are chosen too.
-  [[nodiscard]] std::vector<std::string> choose(const Value& rows) const;
+  [[nodiscard]] std::vector<std::string> choose(const NodeRows& rows) const;
 
   /// Whether the word is a status of a node.
   [[nodiscard]] static bool is_status(std::string_view word) { return NodeSelector::is_status(word); }

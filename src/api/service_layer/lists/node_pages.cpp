@@ -1,7 +1,6 @@
 #include "service_layer/lists/node_pages.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 #include "fleet/peers.hpp"
 #include "service_layer/node_view.hpp"
@@ -9,12 +8,12 @@
 namespace p2p {
 namespace {
 
-/// `all`: of NodeView::cluster_nodes. It resolves the filter.
-Array matching_rows(const Value& all, NodeFilter& filter) {
-  filter.resolve(all["nodes"]);
+/// Also resolves the filter.
+Array matching_rows(const NodeList& all, NodeFilter& filter) {
+  filter.resolve(all.nodes);
   Array rows;
-  std::ranges::copy_if(all["nodes"].as_array(), std::back_inserter(rows),
-                       [&](const Value& row) { return filter.matches(row); });
+  for (const NodeRow& row : all.nodes)
+    if (filter.matches(row)) rows.push_back(to_response(row));
   return rows;
 }
 
@@ -31,17 +30,8 @@ std::vector<std::string> all_ids(const Peers& peers) {
   return ids;
 }
 
-Value listed_row(const NodeView& node, const std::string& id) {
-  if (id == node.peers().self()) return node.self();
-  Value row = node.node_detail(id);
-  if (row.is_object())
-    std::erase_if(row.make_object(), [](const Member& each) { return each.first == "service_details"; });
-  return row;
-}
-
-Result<Value> with_role_counts(Result<Value> page, const Value& counts) {
-  if (page)
-    for (const char* role : {"coordinators", "workers"}) page->set(role, counts[role]);
+Result<Value> with_role_counts(Result<Value> page, const Value& coordinators, const Value& workers) {
+  if (page) page->set("coordinators", coordinators).set("workers", workers);
   return page;
 }
 
@@ -49,8 +39,8 @@ Result<Value> with_role_counts(Result<Value> page, const Value& counts) {
 
 Result<Value> NodePages::page(const NodeView& node, const ListQuery& list, NodeFilter filter, Instant now) {
   if (node.peers().machines()->members().size() <= ListQuery::max_limit) {
-    const Value all = node.cluster_nodes();
-    return with_role_counts(list.page(matching_rows(all, filter)), all);
+    const NodeList all = node.cluster_nodes();
+    return with_role_counts(list.page(matching_rows(all, filter)), all.coordinators, all.workers);
   }
   std::erase_if(orders_, [&](const Order& each) {
     return now >= each.expires || (list.is_first_page() && each.query == list.digest());
@@ -65,10 +55,12 @@ Result<Value> NodePages::page(const NodeView& node, const ListQuery& list, NodeF
                            {list.digest(), now + order_lifetime, std::move(filter), std::move(ids)});
   }
   const auto current_row = [&](const std::string& id) {
-    Value row = listed_row(node, id);
-    return !row.is_null() && order->filter.matches(row) ? std::move(row) : Value();
+    const std::optional<NodeRow> row = node.listed_node(id);
+    return row && order->filter.matches(*row) ? to_response(*row) : Value();
   };
-  return with_role_counts(list.page_of_keys(order->ids, current_row), node.cluster_status());
+  const Value status = node.cluster_status();
+  return with_role_counts(list.page_of_keys(order->ids, current_row), status["coordinators"],
+                          status["workers"]);
 }
 
 }  // namespace p2p

@@ -10,11 +10,11 @@ namespace p2p {
 namespace {
 
 /// The result of ApiSettings::match_facts, with remarks only about the nodes that `others` selects.
-FactMatch fact_match_of(const Value& found, const NodeSelector& others, const Value& rows) {
+FactMatch fact_match_of(const Value& found, const NodeSelector& others, const NodeRows& rows) {
   const NodeSelector select = others.resolved(rows);
   std::set<std::string> selected;
-  for (const Value& row : rows.as_array())
-    if (select.matches(row)) selected.insert(row["node_id"].as_string());
+  for (const NodeRow& row : rows)
+    if (select.matches(row)) selected.insert(row.id);
   const auto items = [&](const char* name) {
     return found[name].is_array() ? found[name].as_array() : Array();
   };

@@ -214,9 +214,10 @@ void list_problems(ApiContext& api, const Request& request, HttpExchange& exchan
 }
 
 /// What an assistant needs to choose a node.
-Value short_node_rows(const Value& nodes) {
+Value short_node_rows(const NodeRows& nodes) {
   Value rows = Value::array();
-  for (const Value& node : nodes.as_array()) {
+  for (const NodeRow& each : nodes) {
+    const Value node = to_response(each);
     Value row = Value::object();
     for (const char* key : {"node_id", "role", "state", "address", "labels", "tags", "services",
                             "cpu_percent", "memory_percent"})
@@ -300,7 +301,7 @@ void call_tool(ApiContext& api, const Request& request, McpReply reply, Value pa
   if (name == Value(mcp::list_nodes_tool))
     return run_route(api, request, std::move(reply), policies::read_cluster,
                      [&](const Request& plain, HttpExchange& route) {
-                       respond_json(api, plain, route, short_node_rows(api.node.cluster_nodes()["nodes"]));
+                       respond_json(api, plain, route, short_node_rows(api.node.cluster_nodes().nodes));
                      });
   if (name == Value(mcp::list_problems_tool))
     return run_route(api, request, std::move(reply), policies::read_cluster,

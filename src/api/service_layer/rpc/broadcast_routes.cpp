@@ -9,7 +9,7 @@
 namespace p2p {
 namespace {
 
-Value plan(ApiContext& api, const Value& rows, const ChosenNodes& nodes, const MethodPath& path) {
+Value plan(ApiContext& api, const NodeRows& rows, const ChosenNodes& nodes, const MethodPath& path) {
   Value results = Value::array();
   for (FanOutRow& row : plan_broadcast(nodes.ids, rows, *api.node.catalogue(), path))
     results.push_back(row.take_value().set("success", nullptr));
@@ -43,13 +43,13 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
   const std::string method = options->method;
   const Result<MethodPath> path = MethodPath::parse(method);
   if (!path) return refuse(path.error());
-  const Value nodes = api.node.cluster_nodes();
-  ChosenNodes chosen = choose_nodes(*options, nodes["nodes"], request.trace);
+  const NodeRows nodes = api.node.cluster_nodes().nodes;
+  ChosenNodes chosen = choose_nodes(*options, nodes, request.trace);
   const Result<CallerPtr> by = admit_broadcast(api, request.caller, *path, options->params, chosen.ids);
   if (!by) return refuse(by.error());
   Request admitted = request;
   admitted.caller = *by;
-  if (options->dry_run) return respond_json(api, request, exchange, plan(api, nodes["nodes"], chosen, *path));
+  if (options->dry_run) return respond_json(api, request, exchange, plan(api, nodes, chosen, *path));
   if (!can_record(api.node.audit(), admitted.caller))
     return refuse(api.node.audit().cannot_record("the command was not run"));
   if (api.broadcasts->full())

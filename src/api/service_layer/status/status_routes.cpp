@@ -72,8 +72,8 @@ void cluster_nodes(const std::shared_ptr<NodePages>& pages, ApiContext& api, con
 }
 
 void cluster_node(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  Value node = api.node.node_detail(request.path_params[0]);
-  if (!node.is_null()) return respond_json(api, request, exchange, node);
+  if (const auto node = api.node.node_detail(request.path_params[0]))
+    return respond_json(api, request, exchange, to_response(*node));
   respond_error(api, request, exchange,
                 Error(Errc::node_not_found, "no node " + std::string(request.path_params[0].substr(0, 64))));
 }
@@ -145,12 +145,13 @@ std::vector<Route> status_routes() {
       {.verb = "GET", .pattern = "/cluster/nodes", .handler = std::bind_front(&cluster_nodes, std::make_shared<NodePages>()),
        .policy = policies::read_cluster,
        .query = {"limit", "cursor", "sort", "fields", "q", "node", "role", "tag", "service", "status"},
-       .doc = {.id = "listNodes", .tag = "Cluster", .summary = "List the nodes of the cluster", .response = "NodeList"}},
+       .doc = {.id = "listNodes", .tag = "Cluster", .summary = "List the nodes of the cluster",
+               .response_type = &NodeList::document}},
       {.verb = "GET", .pattern = "/cluster/nodes/{id}", .handler = &cluster_node,
        .policy = policies::read_cluster,
        .doc = {.id = "getNode", .tag = "Cluster",
                .summary = "Get a node with its services and, for this node, its readiness checks",
-               .response = "Node", .errors = {Errc::node_not_found}}},
+               .response_type = &NodeDetail::document, .errors = {Errc::node_not_found}}},
       {.verb = "GET", .pattern = "/local/services", .handler = &local_services,
        .policy = policies::read_cluster,
        .doc = {.id = "listLocalServices", .tag = "Services",

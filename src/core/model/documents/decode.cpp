@@ -90,6 +90,8 @@ class DocumentDecoder {
     return read_fields(type, given, object, path);
   }
 
+  bool skips_unreadable = false;
+
  private:
   [[nodiscard]] bool is_request() const { return form_ == DocumentForm::request; }
   [[nodiscard]] bool checks_values() const { return form_ != DocumentForm::response; }
@@ -159,7 +161,7 @@ class DocumentDecoder {
           field.is_embedded()
               ? read_fields(*field.type->document, given, field.locate(object), path)
               : read_field(field, given.find(field.name), field.locate(object), {&path, field.name});
-      if (!read) return read;
+      if (!read && !skips_unreadable) return read;
     }
     return type.validate != nullptr && checks_values() ? classified(type.validate(object)) : Result<void>();
   }
@@ -286,6 +288,12 @@ std::vector<std::string_view> choices_of(const DocumentField& field) {
 Result<void> decode_document(const DocumentType& type, DocumentForm form, const Value& given, void* object,
                              std::vector<std::string>* ignored) {
   return DocumentDecoder(type.rules, form, ignored).read_object(type, given, object, {});
+}
+
+void decode_readable_part(const DocumentType& type, const Value& given, void* object) {
+  DocumentDecoder decoder(type.rules, DocumentForm::response, nullptr);
+  decoder.skips_unreadable = true;
+  (void)decoder.read_object(type, given, object, {});  // nothing is readable unless it is an object
 }
 
 }  // namespace p2p

@@ -96,6 +96,8 @@ struct DocumentType : DocumentInfo {
 /// Members that are absent keep the value that `object` has. `ignored` gets the paths of a request's ignored members.
 [[nodiscard]] Result<void> decode_document(const DocumentType& type, DocumentForm form, const Value& given,
                                            void* object, std::vector<std::string>* ignored = nullptr);
+/// See `readable_part`.
+void decode_readable_part(const DocumentType& type, const Value& given, void* object);
 /// Members are in the order of the field table.
 [[nodiscard]] Value encode_document(const DocumentType& type, DocumentForm form, const void* object);
 /// Returns the JSON Schema, or a reference to it. The named schemas that it needs are added to the object `named`.
@@ -128,6 +130,15 @@ template <class T>
 template <class T>
 [[nodiscard]] Result<T> from_response(const Value& given) {
   return from_form<T>(DocumentForm::response, given);
+}
+
+/// Like `from_response`, but a member of an unexpected type does not keep the others from being read. Use it to decide about
+/// another node's response, and pass on the original.
+template <class T>
+[[nodiscard]] T readable_part(const Value& given) {
+  T object{};
+  decode_readable_part(T::document, given, &object);
+  return object;
 }
 
 template <class T>

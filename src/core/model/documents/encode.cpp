@@ -38,7 +38,7 @@ Value encode_items(const DocumentField& field, const MemberType& type, DocumentF
 
 bool is_empty_member(const DocumentField& field, const void* member, const Value& written) {
   if (field.type->kind == MemberType::Kind::optional)
-    return member == nullptr ? written.is_null() : held_items(*field.type, member).empty();
+    return member == nullptr ? written.is_null() : field.type->held(member) == nullptr;
   switch (written.kind()) {
     case Value::Kind::boolean: return !written.as_bool();
     case Value::Kind::integer:
@@ -83,8 +83,8 @@ Value encode_member(const DocumentField& field, const MemberType& type, Document
     case custom: return type.write(member);
     case optional: break;
   }
-  const auto held = held_items(type, member);
-  return held.empty() ? Value() : encode_member(field, *type.item, form, held.front().object);
+  const void* const held = type.held(member);
+  return held == nullptr ? Value() : encode_member(field, *type.item, form, held);
 }
 
 Value encode_document(const DocumentType& type, DocumentForm form, const void* object) {

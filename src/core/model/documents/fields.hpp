@@ -85,6 +85,10 @@ struct DocumentField {
   /// Written only if the predicate, a function or member of the document, is true.
   template <auto predicate>
   constexpr DocumentField when() const;
+  /// Always written, but optional in the schema, because responses of older nodes are passed on.
+  constexpr DocumentField absent_in_older_releases() const {
+    return with(&DocumentField::is_written, [](const void*) { return true; });
+  }
   /// Null is read as if the member were absent.
   constexpr DocumentField null_is_absent() const { return with(&DocumentField::accepts_null, true); }
 

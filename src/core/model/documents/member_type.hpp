@@ -40,6 +40,7 @@ struct MemberType {
   void (*set_number)(void* object, std::int64_t number) = nullptr;
   // Optionals, lists and maps.
   const MemberType* item = nullptr;
+  const void* (*held)(const void* object) = nullptr;  ///< of an optional; null if it is empty
   void (*list_items)(const void* object, std::vector<Item>& items) = nullptr;
   void (*clear)(void* object) = nullptr;
   void* (*add)(void* object, const std::string& key) = nullptr;
@@ -81,10 +82,10 @@ template <class T>
 constexpr MemberType optional_member_type() {
   return {.kind = MemberType::Kind::optional,
           .item = &member_type<typename T::value_type>,
-          .list_items =
-              [](const void* object, std::vector<MemberType::Item>& items) {
-                if (const T& held = *static_cast<const T*>(object)) items.push_back({{}, &*held});
-              },
+          .held = [](const void* object) -> const void* {
+            const T& given = *static_cast<const T*>(object);
+            return given ? &*given : nullptr;
+          },
           .clear = [](void* object) { static_cast<T*>(object)->reset(); },
           .add = [](void* object, const std::string&) -> void* {
             return &static_cast<T*>(object)->emplace(typename T::value_type{});

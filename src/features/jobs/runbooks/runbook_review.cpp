@@ -59,18 +59,19 @@ void add_param_doubts(const Runbook& runbook, const CommandJob& command, std::ve
   for (const std::string& name : used) doubts.push_back("no parameter sets $" + shortened(name, 80));
 }
 
-void add_release_doubts(const Runbook& runbook, const Value& rows, std::vector<std::string>& doubts) {
+void add_release_doubts(const Runbook& runbook, const NodeRows& rows, std::vector<std::string>& doubts) {
   for (const char* member : {"keep_available", "ignore_services"}) {
     if (runbook.job.find(member) == nullptr) continue;
-    for (const Value& row : rows.as_array())
-      if (row["role"] == Value("coordinator") && protocol_level_of(row) < readiness_level)
-        doubts.push_back(fmt::format("the coordinator {} cannot run it, because its release lacks {}",
-                                     text_in(row["node_id"]), member));
+    for (const NodeRow& row : rows)
+      if (row.is_coordinator() && row.level() < readiness_level)
+        doubts.push_back(
+            fmt::format("the coordinator {} cannot run it, because its release lacks {}", row.id, member));
   }
 }
 
 /// `rows`: those of all machines.
-std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& runbook, const Value& rows) {
+std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& runbook,
+                                        const NodeRows& rows) {
   std::vector<std::string> doubts;
   JobSpec spec = read_job_spec(runbook.job).value_or(JobSpec());
   const bool has_conditions =
@@ -100,7 +101,7 @@ std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& 
 }  // namespace
 
 Value Runbooks::review(const RunbookTable& next, const Value& outcome) const {
-  const Value rows = node_.view.known_nodes();
+  const NodeRows rows = node_.view.known_nodes();
   Array warnings = rule_warnings(outcome);
   Value differences = Value::object();
   for (const std::string what : {"added", "changed", "removed"})

@@ -25,28 +25,27 @@ namespace {
 constexpr int selection_level = 2;
 constexpr std::size_t max_names_in_warning = 10;
 
-/// The rows of /cluster/nodes; null when the token may not read them.
-Result<Value> fetch_node_rows(P2PClient& client) {
+/// The rows of /cluster/nodes; none when the token may not read them.
+Result<NodeRows> fetch_node_rows(P2PClient& client) {
   Result<Value> document = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
-  if (document) return (*document)["nodes"];
-  if (document.error().code() == Errc::forbidden) return Value();
-  return document;
+  if (document) return read_node_rows((*document)["nodes"]);
+  if (document.error().code() == Errc::forbidden) return NodeRows();
+  return fail(document.error());
 }
 
-bool is_older_node(const Value& rows) {
-  return std::ranges::any_of(rows.as_array(), [](const Value& row) {
-    return row["self"] == Value(true) && protocol_level_of(row) < selection_level;
-  });
+bool is_older_node(const NodeRows& rows) {
+  return std::ranges::any_of(rows,
+                             [](const NodeRow& row) { return row.is_self && row.level() < selection_level; });
 }
 
-std::vector<std::string> matching_ids(const NodeSelector& select, const Value& rows) {
+std::vector<std::string> matching_ids(const NodeSelector& select, const NodeRows& rows) {
   std::vector<std::string> ids;
-  for (const Value& row : rows.as_array())
-    if (select.matches(row)) ids.push_back(cell_text(row["node_id"]));
+  for (const NodeRow& row : rows)
+    if (select.matches(row)) ids.push_back(cell_text(row.id));
   return ids;
 }
 
-Result<void> check_older_node(const NodeSelector& select, const Value& rows, const P2PClient& client) {
+Result<void> check_older_node(const NodeSelector& select, const NodeRows& rows, const P2PClient& client) {
   if (!is_older_node(rows)) return {};
   const std::vector<std::string> meant = matching_ids(select.resolved(rows), rows);
   if (meant == matching_ids(select, rows)) return {};
@@ -64,7 +63,7 @@ Result<void> check_older_node(const NodeSelector& select, const Value& rows, con
 
 bool is_exclusion(const NodeSelector::Unmatched& entry) { return entry.term.starts_with('!'); }
 
-std::string unmatched_warning(const NodeSelector::Unmatched& entry, const Value& rows) {
+std::string unmatched_warning(const NodeSelector::Unmatched& entry, const NodeRows& rows) {
   std::string text = fmt::format("--{} '{}'", entry.kind, entry.term);
   if (!entry.members.empty())
     return text + ": no node matches " + names_text(entry.members, max_names_in_warning);
@@ -149,9 +148,9 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
                              std::ranges::any_of(select->tags, excludes) ||
                              std::ranges::any_of(select->labels, excludes);
   if (select->nodes.empty() && !has_exclusion) return {};
-  const Result<Value> rows = fetch_node_rows(session.client());
+  const Result<NodeRows> rows = fetch_node_rows(session.client());
   if (!rows) return fail(rows.error());
-  if (rows->is_null()) {
+  if (rows->empty()) {
     if (has_exclusion)
       cli.terminal.err(
           "warning: cannot check that the nodes you excluded exist, because your access token is not allowed "
@@ -187,9 +186,9 @@ Result<void> check_selector_support(const Invocation& args, P2PClient& client) {
     return term.find_first_of("[.") != term.npos || term != lower_case(term);
   };
   if (std::ranges::none_of(select->nodes, may_be_misread)) return {};
-  const Result<Value> rows = fetch_node_rows(client);
+  const Result<NodeRows> rows = fetch_node_rows(client);
   if (!rows) return fail(rows.error());
-  return rows->is_null() ? Result<void>() : check_older_node(*select, *rows, client);
+  return rows->empty() ? Result<void>() : check_older_node(*select, *rows, client);
 }
 
 Result<std::vector<std::string>> select_machines(const Invocation& args, CliContext& cli, P2PClient& client,
@@ -197,10 +196,10 @@ Result<std::vector<std::string>> select_machines(const Invocation& args, CliCont
   Value select = selectors_of(args);
   if (select.size() == 0) select.set("nodes", Value::array({"*"}));
   body.set("select", std::move(select));
-  const Result<Value> rows = fetch_node_rows(client);
+  const Result<NodeRows> rows = fetch_node_rows(client);
   if (!rows) return fail(rows.error());
   std::vector<std::string> live, off;
-  if (rows->is_null() || !is_older_node(*rows)) {
+  if (rows->empty() || !is_older_node(*rows)) {
     body.set("include_left", true).set("skip_off", true);
     return off;
   }

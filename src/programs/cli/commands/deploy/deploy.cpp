@@ -110,7 +110,7 @@ Result<void> check_settings_here(const Invocation& args, P2PClient& client, Valu
   if (!selected) return fail(selected.error());
   const std::vector<std::string> keys = listed_names(body["settings"]);
   std::erase_if(body.make_object(), [](const Member& member) { return member.first == "settings"; });
-  return check_settings_known(keys, (*selected)["nodes"].as_array());
+  return check_settings_known(keys, read_node_rows((*selected)["nodes"]));
 }
 
 /// For a coordinator that accepts the member `settings`, but ignores this key in it.
@@ -126,8 +126,8 @@ Result<void> check_warm_up_here(P2PClient& client, const Value& plan) {
     if (std::ranges::any_of(plan["nodes"].as_array(), is_planned)) planned.push_back(row);
   }
   const std::vector<std::string> keys{std::string(warm_up_setting)};
-  if (check_settings_known(keys, coordinators)) return {};
-  return check_settings_known(keys, planned);
+  if (check_settings_known(keys, read_node_rows(coordinators))) return {};
+  return check_settings_known(keys, read_node_rows(planned));
 }
 
 /// For a coordinator without dry runs: the selected nodes and the removals, but no batches.

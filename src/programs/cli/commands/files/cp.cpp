@@ -34,8 +34,8 @@ Result<std::vector<CopyNode>> select_copy_nodes(const Invocation& args, CliConte
   }
   const Result<Value> rows = fetch_list(session.client(), query, node_list);
   // If every name and pattern matches a selected node, the list of all nodes would tell nothing more.
-  if (const auto select = names_and_tags(args);
-      !rows || !select || !select->tags.empty() || !select->unmatched((*rows)["nodes"]).empty())
+  if (const auto select = names_and_tags(args); !rows || !select || !select->tags.empty() ||
+                                                !select->unmatched(read_node_rows((*rows)["nodes"])).empty())
     if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
   if (!rows) return fail(rows.error());
   std::vector<CopyNode> nodes;

@@ -41,7 +41,7 @@ class UnitJobReader {
     if (off.select.nodes.empty()) return;
     const Result<Value> rows = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
     if (!rows) return;
-    ChosenNodes chosen = choose_nodes(off, (*rows)["nodes"], {});
+    ChosenNodes chosen = choose_nodes(off, read_node_rows((*rows)["nodes"]), {});
     for (FanOutRow& row : chosen.off) show(row.take_value());
   }
 
