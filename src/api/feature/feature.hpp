@@ -26,6 +26,7 @@
 #include "fleet/peers.hpp"
 #include "model/problems/problem.hpp"
 #include "service_layer/api_context.hpp"
+#include "state/cluster_file.hpp"
 #include "state/state_dir.hpp"
 #include "telemetry/metrics_text.hpp"
 #include "telemetry/trace_ring.hpp"
@@ -50,7 +51,8 @@ struct NodeContext {
   LiveConfig& live_config;
   const NodeFacts& facts;
   const StateDir& state;
-  const std::string home;  ///< this node's folder in the state directory
+  const std::string home;      ///< this node's folder in the state directory
+  ClusterFiles cluster_files;  ///< of all features
   Peers& peers;
   Leadership& leadership;
   ChannelHost& channels;

@@ -38,31 +38,25 @@ Result<Files> files_of_joined(const JoinedCluster& joined, Random& random) {
   return files;
 }
 
-/// What only coordinators hold, and each node's own variables.
-std::vector<std::string> private_tables(const StateDir& state) {
-  std::vector<std::string> names{"vars.json",
-                                 "runbooks.json",
-                                 "schedules.json",
-                                 std::string(restore_mark_file),
-                                 "notify.json",
-                                 "notify-queue.json",
-                                 std::string(recovery_notice_file)};
+std::vector<std::string> paths_of_cluster_file(const StateDir& state, const ClusterFile& file) {
+  if (!file.is_per_node) return {file.file_name()};
+  std::vector<std::string> names;
   std::error_code ignored;
   for (const std::string& node : state.names_in("nodes").value_or(std::vector<std::string>()))
-    if (std::filesystem::exists(state.path() / node / "own-vars.json", ignored))
-      names.push_back(node + "/own-vars.json");
+    if (std::filesystem::exists(state.path() / node / file.file_name(), ignored))
+      names.push_back(node + '/' + file.file_name());
   return names;
 }
 
 /// Whatever belongs to a cluster and not to the machine: keys, certificates, join tokens, tables, addresses of members.
-Result<Files> files_of_own_cluster(const StateDir& state) {
+Result<Files> files_of_own_cluster(const StateDir& state, ClusterFiles declared) {
   std::vector<std::string> names{"cluster.json",
                                  "cluster.key",
                                  "gossip.keys",
                                  std::string(enrolment_file),
                                  std::string(access_file),
-                                 "deployments.json",
-                                 "deployment-options.json"};
+                                 std::string(restore_mark_file),
+                                 std::string(recovery_notice_file)};
   for (std::size_t number = 1; number <= max_other_access_files; ++number)
     names.push_back(other_access_file(number));
   for (const std::string_view folder : {"jwt", "tls", "nodes"}) {
@@ -71,7 +65,8 @@ Result<Files> files_of_own_cluster(const StateDir& state) {
     for (std::string& name : *found)
       names.push_back(folder == "nodes" ? name + "/peers.json" : std::move(name));
   }
-  std::ranges::move(private_tables(state), std::back_inserter(names));
+  for (const ClusterFile& file : declared)
+    std::ranges::move(paths_of_cluster_file(state, file), std::back_inserter(names));
   Files files;
   for (std::string& name : names) {
     auto bytes = state.read(name);
@@ -117,7 +112,8 @@ std::string unused_folder(const StateDir& state, const std::string& cluster_id) 
 
 }  // namespace
 
-Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, Random& random) {
+Result<void> adopt_cluster(const StateDir& state, ClusterFiles declared, const JoinedCluster& joined,
+                           Random& random) {
   auto files = files_of_joined(joined, random);
   if (!files) return fail(std::move(files.error()));
   const auto idle = keep_nodes_out(state);
@@ -125,7 +121,7 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
   if (auto finished = state.finish_changes(); !finished) return finished;
   const auto own_id = read_cluster_id(state);
   if (!own_id) return fail(own_id.error());
-  auto own = files_of_own_cluster(state);
+  auto own = files_of_own_cluster(state, declared);
   if (!own) return fail(std::move(own.error()));
   if (own_id->empty()) files->push_back({std::string(format_permit_file), Secret()});
   if (has_newest_format(state))  // its journals stay
@@ -163,11 +159,15 @@ Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, R
   return move_large_folders(state, folder);
 }
 
-Result<void> give_up_ca(const StateDir& state, Random& random) {
+Result<void> give_up_ca(const StateDir& state, ClusterFiles declared, Random& random) {
   Files changes;
-  for (const std::string_view name : {ca_key_file, next_ca_key_file, joined_coordinator_file, enrolment_file})
+  for (const std::string_view name : {ca_key_file, next_ca_key_file, joined_coordinator_file, enrolment_file,
+                                      restore_mark_file, recovery_notice_file})
     changes.push_back({std::string(name), std::nullopt});
-  for (std::string& name : private_tables(state)) changes.push_back({std::move(name), std::nullopt});
+  for (const ClusterFile& file : declared)
+    if (file.holds_secrets)
+      for (std::string& name : paths_of_cluster_file(state, file))
+        changes.push_back({std::move(name), std::nullopt});
   changes.push_back(new_jwt_seed_file(random));
   std::error_code error;
   std::filesystem::remove_all(state.path() / etcd_folder, error);

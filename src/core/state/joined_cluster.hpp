@@ -3,7 +3,7 @@
 //   if (const auto idle = keep_nodes_out(state); !idle) ...   // before a join token is spent, unless the machine
 //                                                             // is in this cluster already
 //   JoinedCluster joined = ...;                               // from the coordinator, which was authenticated
-//   if (auto adopted = adopt_cluster(state, joined, random); !adopted) ...
+//   if (auto adopted = adopt_cluster(state, all_cluster_files(), joined, random); !adopted) ...
 //   auto running = RunningNode::enter(state);                 // and not earlier
 #pragma once
 
@@ -13,6 +13,7 @@
 #include "base/random.hpp"
 #include "base/result.hpp"
 #include "base/secret.hpp"
+#include "state/cluster_file.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
@@ -36,10 +37,11 @@ struct JoinedCluster {
 ///
 /// conflict, with port and process, when a node is running here, since its keys must not change; also on the
 /// machine of the cluster's coordinator. invalid_params when a key has a wrong length.
-[[nodiscard]] Result<void> adopt_cluster(const StateDir& state, const JoinedCluster& joined, Random& random);
+[[nodiscard]] Result<void> adopt_cluster(const StateDir& state, ClusterFiles declared,
+                                         const JoinedCluster& joined, Random& random);
 
-/// For a coordinator that was removed from its cluster: deletes the keys of the CA, the join and claim tokens and the files of
-/// etcd, and replaces the seed with which it has signed tokens for the whole cluster.
-[[nodiscard]] Result<void> give_up_ca(const StateDir& state, Random& random);
+/// For a coordinator that was removed from its cluster: deletes the keys of the CA, the join and claim tokens, the files of
+/// etcd and those that hold secrets, and replaces the seed with which it has signed tokens for the whole cluster.
+[[nodiscard]] Result<void> give_up_ca(const StateDir& state, ClusterFiles declared, Random& random);
 
 }  // namespace p2p

@@ -53,7 +53,7 @@ struct JoinedClusterTest : testing::Test {
     return same == std::ssize(parts) ? text.substr(0, 1) : same == 0 ? "own" : "mixed";
   }
   [[nodiscard]] bool adopt(char digit) {
-    const auto adopted = adopt_cluster(state, cluster_of(digit), random);
+    const auto adopted = adopt_cluster(state, {}, cluster_of(digit), random);
     if (!adopted) ADD_FAILURE() << adopted.error().message();
     return adopted.has_value();
   }
@@ -79,16 +79,13 @@ TEST_F(JoinedClusterTest, keys_of_the_own_cluster_are_set_aside) {
   ASSERT_TRUE(write_ca(state, {.certificate = "own ca", .private_key = Secret("own ca key")}));
   ASSERT_TRUE(
       write_node_certificate(state, "hub", {.certificate = "own node", .private_key = Secret("key")}));
-  for (const char* name :
-       {"enrolment.json", "vars.json", "runbooks.json", "schedules.json", "notify.json", "notify-queue.json",
-        "nodes/8001/own-vars.json", "nodes/8001/peers.json", "nodes/8001/node_id", "network.json"})
+  for (const char* name : {"enrolment.json", "nodes/8001/peers.json", "nodes/8001/node_id", "network.json"})
     ASSERT_TRUE(state.write(name, "own"));
   ASSERT_TRUE(adopt('a'));
   EXPECT_EQ(found(), "a");
   EXPECT_FALSE(read_ca(state)->private_key) << "a worker has no key of a CA";
   EXPECT_FALSE(read_node_certificate(state, "hub")->has_value());
-  for (const char* name : {"enrolment.json", "vars.json", "runbooks.json", "schedules.json", "notify.json",
-                           "notify-queue.json", "nodes/8001/own-vars.json", "nodes/8001/peers.json"})
+  for (const char* name : {"enrolment.json", "nodes/8001/peers.json"})
     EXPECT_FALSE(fs::exists(root / name)) << name;
   for (const char* name : {"nodes/8001/node_id", "network.json"})
     EXPECT_EQ(content(root / name), "own") << name;
@@ -116,7 +113,7 @@ TEST_F(JoinedClusterTest, the_same_cluster_again_refreshes_the_keys_and_keeps_ce
   ASSERT_TRUE(write_node_certificate(state, "web1", {.certificate = "node", .private_key = Secret("key")}));
   JoinedCluster rotated = cluster_of('a');
   rotated.gossip_keys.insert(rotated.gossip_keys.begin(), Secret(std::string(32, 'n')));
-  ASSERT_TRUE(adopt_cluster(state, rotated, random));
+  ASSERT_TRUE(adopt_cluster(state, {}, rotated, random));
   EXPECT_EQ(read_gossip_keys(state)->size(), 2U);
   EXPECT_TRUE(read_node_certificate(state, "web1")->has_value());
   EXPECT_FALSE(fs::exists(root / "earlier"));
@@ -127,7 +124,7 @@ TEST_F(JoinedClusterTest, keys_do_not_change_while_a_node_runs) {
   const std::string seed = content(root / "jwt/ed25519.seed");
   auto running = RunningNode::enter(state);
   ASSERT_TRUE(running && running->set_port(8001));
-  const auto refused = adopt_cluster(state, cluster_of('b'), random);
+  const auto refused = adopt_cluster(state, {}, cluster_of('b'), random);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), Errc::conflict);
   EXPECT_NE(refused.error().message().find("the node at port 8001 (pid "), std::string::npos);
@@ -139,7 +136,7 @@ TEST_F(JoinedClusterTest, keys_do_not_change_while_a_node_runs) {
 TEST_F(JoinedClusterTest, the_machine_of_the_coordinator_does_not_join_its_own_cluster) {
   ASSERT_TRUE(adopt('a'));
   ASSERT_TRUE(write_ca(state, {.certificate = "certificate", .private_key = Secret("key")}));
-  const auto refused = adopt_cluster(state, cluster_of('a'), random);
+  const auto refused = adopt_cluster(state, {}, cluster_of('a'), random);
   ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().message().find("need no join token"), std::string::npos);
   EXPECT_TRUE(read_ca(state)->private_key);
@@ -155,7 +152,7 @@ TEST_F(JoinedClusterTest, what_is_no_key_is_refused) {
   for (int i = 0; i < 3; ++i) bad[3].gossip_keys.emplace_back(std::string(32, 'b'));
   bad[4].ca_certificate.clear();
   for (std::size_t i = 0; i < bad.size(); ++i) {
-    const auto refused = adopt_cluster(state, bad[i], random);
+    const auto refused = adopt_cluster(state, {}, bad[i], random);
     ASSERT_FALSE(refused) << i;
     EXPECT_EQ(refused.error().code(), Errc::invalid_params) << refused.error().message();
   }
@@ -167,14 +164,14 @@ TEST_F(JoinedClusterTest, it_keeps_its_own_cluster_when_any_file_cannot_be_writt
   ASSERT_TRUE(state.directory("tls"));
   {
     const Blocked file(root / "unfinished.json");
-    ASSERT_FALSE(adopt_cluster(state, cluster_of('1'), random));
+    ASSERT_FALSE(adopt_cluster(state, {}, cluster_of('1'), random));
   }
   EXPECT_EQ(found(), "own");
   for (const char* name :
        {"cluster.key", "gossip.keys", "jwt/ed25519.seed", "access.json", "cluster.json", "tls/ca.pem"}) {
     {
       const Blocked file(root / name);
-      ASSERT_FALSE(adopt_cluster(state, cluster_of('2'), random)) << name;
+      ASSERT_FALSE(adopt_cluster(state, {}, cluster_of('2'), random)) << name;
     }
     EXPECT_EQ(found(), "own") << name;
   }
@@ -185,7 +182,7 @@ TEST_F(JoinedClusterTest, it_keeps_its_own_cluster_when_any_file_cannot_be_writt
   SystemRandom random;
   for (std::size_t i = 0;; ++i) {
     const char digit = "0123456789abcdef"[i % 16];
-    if (!adopt_cluster(state, cluster_of(digit), random)) ::_exit(1);
+    if (!adopt_cluster(state, {}, cluster_of(digit), random)) ::_exit(1);
     if (::write(output, &digit, 1) != 1) ::_exit(2);
   }
 }

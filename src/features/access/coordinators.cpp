@@ -130,11 +130,12 @@ void Coordinators::ask(Peers& peers, const AccessTable::Coordinator& other, std:
 /// A failure does not delay the deletion of the CA's key.
 void Coordinators::hand_over_tables(Peers& peers, const AccessTable::Coordinator& other, std::size_t index,
                                     std::vector<std::string> failed, Job done) {
-  if (index == parting_tables.size()) {
+  if (index == parts_.node.cluster_files.size()) {
     retire(other.node_id, failed);
     return done();
   }
-  const Value message = parting_table(parts_.node.state, parting_tables.at(index));
+  const ClusterFile& file = parts_.node.cluster_files[index];
+  const Value message = file.is_handed_over ? parting_table(parts_.node.state, file.name) : Value::object();
   if (message["table"].is_null())
     return hand_over_tables(peers, other, index + 1, std::move(failed), std::move(done));
   peers.request_at(
@@ -142,14 +143,14 @@ void Coordinators::hand_over_tables(Peers& peers, const AccessTable::Coordinator
       {.body = {{"parting", message}}},
       [this, &peers, other, index, failed = std::move(failed),
        done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
-        if (!response || response->status != 200) failed.emplace_back(parting_tables.at(index));
+        if (!response || response->status != 200) failed.emplace_back(parts_.node.cluster_files[index].name);
         hand_over_tables(peers, other, index + 1, std::move(failed), std::move(done));
       });
 }
 
 void Coordinators::retire(const std::string& other, const std::vector<std::string>& lost_tables) {
   if (std::exchange(has_retired_, true)) return;
-  const Result<void> deleted = give_up_ca(parts_.node.state, parts_.node.random);
+  const Result<void> deleted = give_up_ca(parts_.node.state, parts_.node.cluster_files, parts_.node.random);
   std::string notes;
   if (!lost_tables.empty())
     notes = "Its tables " + names_text(lost_tables, all_names) +
@@ -169,7 +170,8 @@ Result<Value> Coordinators::exchange(const PeerCall& call) {
   if (parts_.node.facts.role != "coordinator") return fail(parts_.node.leadership.not_leader());
   if (const Value& parting = call.body["parting"];
       !parting.is_null() && call.from.amr == PeerIdentity::revoked_certificate) {
-    const Result<void> kept = keep_parting_table(parts_.node.state, call.from.subject, parting);
+    const Result<void> kept =
+        keep_parting_table(parts_.node.state, parts_.node.cluster_files, call.from.subject, parting);
     return kept ? Result<Value>(Value::object()) : fail(kept.error());
   }
   const Value& document = call.body["document"];

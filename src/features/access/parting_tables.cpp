@@ -27,10 +27,12 @@ Value parting_table(const StateDir& state, std::string_view name) {
   return {{"name", name}, {"table", json::parse(plain_text(document["table"]), limits, 1).value_or(Value())}};
 }
 
-Result<void> keep_parting_table(const StateDir& state, const std::string& sender, const Value& message) {
+Result<void> keep_parting_table(const StateDir& state, ClusterFiles declared, const std::string& sender,
+                                const Value& message) {
   const std::string name = plain_text(message["name"]);
   const Result<Lineage> sent = parting_lineage(message["table"]);
-  if (std::ranges::count(parting_tables, name) == 0 || !sent)
+  const auto known = std::ranges::find(declared, name, &ClusterFile::name);
+  if (known == declared.end() || !known->is_handed_over || !sent)
     return fail(Errc::invalid_request, "parting: expected the name and the content of a table");
   if (const auto own = parting_lineage(parting_table(state, name)["table"]); own && own->includes(*sent))
     return {};

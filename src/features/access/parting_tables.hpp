@@ -4,19 +4,15 @@
 // Threads: any. Both functions block.
 #pragma once
 
-#include <array>
-
+#include "state/cluster_file.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
 
-inline constexpr std::array<std::string_view, 5> parting_tables{"vars", "runbooks", "schedules", "notify",
-                                                                "deployments"};
-
 /// {"name", "table"}; the table is null if this node has none.
 [[nodiscard]] Value parting_table(const StateDir& state, std::string_view name);
 /// Keeps it if it has changes that this node's copy lacks: at most one file for each sender and table.
-[[nodiscard]] Result<void> keep_parting_table(const StateDir& state, const std::string& sender,
-                                              const Value& message);
+[[nodiscard]] Result<void> keep_parting_table(const StateDir& state, ClusterFiles declared,
+                                              const std::string& sender, const Value& message);
 
 }  // namespace p2p

@@ -9,6 +9,7 @@
 
 #include "base/digest.hpp"
 #include "base/pool_job.hpp"
+#include "deploy/cluster_files.hpp"
 #include "deploy/deployment_page.hpp"
 #include "deploy/deployment_plan.hpp"
 #include "deploy/deployment_rights.hpp"
@@ -66,7 +67,7 @@ Deployments::Deployments(DeployContext& node, ServiceKeeper& keeper, PackageCopi
       keeper_(keeper),
       copies_(copies),
       folder_(folder_mark(node.config.services_dir)),
-      store_(node.state, "deployments.json", deployments_spec.format, node.leadership.signer(),
+      store_(node.state, deployments_file.file_name(), deployments_spec.format, node.leadership.signer(),
              "the table of deployments is full; remove a deployment that you no longer need with p2p_admin "
              "deploy rm SERVICE"),
       table_(node.peers, node.leadership, node.log, deployments_spec, store_),
@@ -79,7 +80,7 @@ Deployments::Deployments(DeployContext& node, ServiceKeeper& keeper, PackageCopi
 }
 
 void Deployments::share_table() {
-  constexpr const char* name = "deployments";
+  const std::string name(deployments_file.name);
   constexpr std::uint64_t versions_to_skip = 1000;  // more than a writer that was cut off has made
   const auto read = [this] {
     refresh_table();

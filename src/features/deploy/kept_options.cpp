@@ -1,14 +1,13 @@
 #include "deploy/kept_options.hpp"
 
 #include "base/json.hpp"
+#include "deploy/cluster_files.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr const char* kept_options_file = "deployment-options.json";
-
 Result<Value> read_kept_options(const StateDir& state) {
-  const Result<Secret> text = state.read(kept_options_file);
+  const Result<Secret> text = state.read(deployment_options_file.file_name());
   if (!text && text.error().code() == Errc::not_found) return Value::object();
   return text ? json::parse(text->reveal()) : fail(text.error());
 }
@@ -23,14 +22,15 @@ Result<void> keep_options(const StateDir& state, const DeploymentTable& table) {
       options.set(deployment.service,
                   Value{{"replace_unhealthy_ms", deployment.copies->replace_unhealthy.count()}});
   if (read_kept_options(state).value_or(Value()) == options) return {};
-  return state.write(kept_options_file, json::dump(options));
+  return state.write(deployment_options_file.file_name(), json::dump(options));
 }
 
 Result<bool> restore_options(const StateDir& state, DeploymentTable& table) {
   if (!std::exchange(table.may_lack_options, false)) return false;
   const Result<Value> options = read_kept_options(state);
   if (!options)
-    return fail(options.error().code(), std::string(kept_options_file) + ": " + options.error().message());
+    return fail(options.error().code(),
+                deployment_options_file.file_name() + ": " + options.error().message());
   bool has_changed = false;
   for (Deployment& deployment : table.deployments) {
     const Value& time = (*options)[deployment.service]["replace_unhealthy_ms"];

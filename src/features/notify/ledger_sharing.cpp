@@ -6,11 +6,11 @@
 #include "feature/job_spec.hpp"
 #include "fleet/conditional_write.hpp"
 #include "model/value_text.hpp"
+#include "notify/cluster_files.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr const char* ledger_file = "notify-queue.json";
 constexpr PeerRoute ledger_route{.verb = "POST",
                                  .pattern = "/peer/notify/queue",
                                  .scope = "admin:nodes",
@@ -44,7 +44,7 @@ void LedgerSharing::flush(Job done) {
 }
 
 Result<void> LedgerSharing::load_file() {
-  const Result<Secret> file = node_.state.read(ledger_file);
+  const Result<Secret> file = node_.state.read(notify_queue_file.file_name());
   if (!file && file.error().code() != Errc::not_found) return fail(file.error());
   const std::string_view text = file ? file->reveal() : std::string_view();
   if (!text.empty() && text != file_text_)
@@ -76,7 +76,8 @@ void LedgerSharing::write_file() {
   }
   Secret expected(std::exchange(file_text_, text));
   queued_change_ = ledger_.changes();
-  writes_.push(write_if_unchanged(node_.state, ledger_file, std::move(expected), Secret(std::move(text))),
+  writes_.push(write_if_unchanged(node_.state, notify_queue_file.file_name(), std::move(expected),
+                                  Secret(std::move(text))),
                [this, change = queued_change_](const Result<void>& written) {
                  if (written) saved_change_ = change;
                  if (written || written.error().code() != Errc::conflict)

@@ -9,6 +9,7 @@
 #include "feature/job_spec.hpp"
 #include "feature/placements.hpp"
 #include "model/value_text.hpp"
+#include "notify/cluster_files.hpp"
 #include "notify/notify_feature.hpp"
 #include "service_layer/status/problem_routes.hpp"
 
@@ -20,9 +21,7 @@ using namespace std::chrono_literals;
 constexpr TableSpec notify_table_spec{
     .format = {.name = "receivers and mutes", .prefix = "notify\n", .max_bytes = NotifyTable::max_bytes},
     .path = "/peer/notify",
-    .tag = {},
-    .logger = "Notify",
-    .is_for_coordinators = true};
+    .logger = "Notify"};
 constexpr Backoff<std::chrono::seconds> delivery_retries{2s, 5min};
 
 }  // namespace
@@ -36,7 +35,7 @@ Providing<NotificationSink> install_notify(NotifyContext& node, Loop& loop) {
 Notifier::Notifier(NotifyContext& node, Loop& loop)
     : node_(node),
       loop_(loop),
-      table_(node.peers, node.leadership, node.log, node.state, notify_table_spec, "notify") {
+      table_(node.peers, node.leadership, node.log, node.state, notify_table_spec, notify_file) {
   node.add_routes(routes());
 }
 

@@ -4,6 +4,7 @@
 
 #include "model/value_text.hpp"
 #include "model/var_name.hpp"
+#include "vars/cluster_files.hpp"
 
 namespace p2p {
 namespace {
@@ -11,16 +12,14 @@ namespace {
 constexpr TableSpec var_table_spec{
     .format = {.name = "variables", .prefix = "variables\n", .max_bytes = VarTable::max_bytes},
     .path = "/peer/vars",
-    .tag = {},
-    .logger = "Vars",
-    .is_for_coordinators = true};
+    .logger = "Vars"};
 
 }  // namespace
 
 ClusterVars::ClusterVars(VarsContext& node, MachineVars& own)
     : node_(node),
       own_(own),
-      table_(node.peers, node.leadership, node.log, node.state, var_table_spec, "vars") {
+      table_(node.peers, node.leadership, node.log, node.state, var_table_spec, vars_file) {
   node.peers.handle(own_vars_route, [this](const PeerCall& call, NodeDone reply) {
     // In local mode no certificate proves a node's name, and every node reads the file.
     reply(node_.leadership.is_networked() ? serve(call.from.subject, call.body)

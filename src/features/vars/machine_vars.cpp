@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "model/var_name.hpp"
+#include "vars/cluster_files.hpp"
 
 namespace p2p {
 namespace {
@@ -20,7 +21,10 @@ Value var_labels_of(const ClusterMember& machine) {
 }
 
 MachineVars::MachineVars(NodeContext& node, Serve serve)
-    : node_(node), serve_(std::move(serve)), file_(node.home + "/own-vars.json"), services_(node) {
+    : node_(node),
+      serve_(std::move(serve)),
+      file_(node.home + '/' + own_vars_file.file_name()),
+      services_(node) {
   load();
   node.peers.handle(var_report_route,
                     [this](const PeerCall& call, NodeDone reply) { report(call.body, std::move(reply)); });

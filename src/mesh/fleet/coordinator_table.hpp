@@ -1,7 +1,7 @@
 // CoordinatorTable: a table that only the coordinators hold. It survives a failover, `recover` and a restore. `Table` is as
 // for TableFile. In local mode every node reads the file, which exists only after the first change.
 //
-//   CoordinatorTable<VarTable> vars(peers, leadership, log, state, spec, "vars");   // vars.json; call `tick` once a second
+//   CoordinatorTable<VarTable> vars(peers, leadership, log, state, spec, vars_file);   // call `tick` once a second
 //   vars.propose(edit, [](Result<Confirmations> coordinators) { ... });
 //
 // Threads: the main loop. Lifetime: as ReplicatedTable.
@@ -9,6 +9,7 @@
 
 #include "fleet/replicated_table.hpp"
 #include "fleet/table_file.hpp"
+#include "state/cluster_file.hpp"
 
 namespace p2p {
 
@@ -19,13 +20,14 @@ class CoordinatorTable {
   static constexpr int first_level = 10;  ///< of the protocol
 
   CoordinatorTable(Peers& peers, const Leadership& leadership, Log& log, const StateDir& state,
-                   const TableSpec& spec, const std::string& name)
+                   const TableSpec& spec, const ClusterFile& file)
       : peers_(peers),
         leadership_(leadership),
         name_(spec.format.name),
-        file_(state, name + ".json", spec.format, leadership.signer(),
+        file_(state, file.file_name(), spec.format, leadership.signer(),
               "the table of " + name_ + " is full; remove those that you no longer need"),
-        table_(peers, leadership, log, spec, file_) {
+        table_(peers, leadership, log, spec.for_coordinators(), file_) {
+    const std::string name(file.name);
     const auto apply = [this](std::string_view text) { return table_.adopt(text); };
     file_.writes().use(peers.loop());
     file_.share(leadership, peers.loop().clock(), name);

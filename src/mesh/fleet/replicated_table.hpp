@@ -34,7 +34,7 @@ struct TableSpec {
   TableFormat format;
   std::string_view path;  ///< GET returns the table; POST is the notice of a new version
   std::string_view
-      tag;  ///< its value is the version, a dot, and the beginning of the hash or the owner's suffix
+      tag{};  ///< its value is the version, a dot, and the beginning of the hash or the owner's suffix
   std::string_view logger = "Cluster";
   bool accepts_returning = false;  ///< as in PeerRoute
   /// False: the owner uses the POST route for a request of its own, and calls `commit` instead of `propose`.
@@ -43,6 +43,12 @@ struct TableSpec {
   /// Workers neither copy it nor may read it. It needs no tag: the coordinators compare their copies by notices.
   bool is_for_coordinators = false;
 
+  /// As CoordinatorTable uses it.
+  [[nodiscard]] constexpr TableSpec for_coordinators() const {
+    TableSpec restricted = *this;
+    restricted.is_for_coordinators = true;
+    return restricted;
+  }
   [[nodiscard]] constexpr PeerRoute read_route() const {
     return {.verb = "GET",
             .pattern = path,

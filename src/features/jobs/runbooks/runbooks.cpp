@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "jobs/cluster_files.hpp"
 #include "jobs/job_kind.hpp"
 #include "service_layer/lists/selection.hpp"
 
@@ -11,15 +12,13 @@ namespace {
 constexpr TableSpec runbook_table_spec{
     .format = {.name = "runbooks", .prefix = "runbooks\n", .max_bytes = 3 * RunbookTable::max_export},
     .path = "/peer/runbooks",
-    .tag = {},
-    .logger = "Jobs",
-    .is_for_coordinators = true};
+    .logger = "Jobs"};
 
 }  // namespace
 
 Runbooks::Runbooks(JobsContext& node, const Jobs& jobs, JobSubmitter& submitter)
     : node_(node),
-      table_(node.peers, node.leadership, node.log, node.state, runbook_table_spec, "runbooks"),
+      table_(node.peers, node.leadership, node.log, node.state, runbook_table_spec, runbooks_file),
       scheduler_(node, jobs, submitter, std::bind_front(&Runbooks::schedules, this)) {}
 
 void Runbooks::tick() {

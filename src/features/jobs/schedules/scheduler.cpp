@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/disk_wait.hpp"
+#include "jobs/cluster_files.hpp"
 #include "jobs/job_keepers.hpp"
 #include "jobs/job_output_rows.hpp"
 #include "jobs/schedules/cron.hpp"
@@ -15,9 +16,7 @@ namespace {
 constexpr TableSpec schedule_table_spec{
     .format = {.name = "schedules", .prefix = "schedules\n", .max_bytes = std::size_t{4} << 20},
     .path = "/peer/schedules",
-    .tag = {},
-    .logger = "Jobs",
-    .is_for_coordinators = true};
+    .logger = "Jobs"};
 constexpr std::string_view paused_by_restore = "a restore",
                            paused_by_recovery = "a recovery";  // no user has such a name
 constexpr std::size_t max_run_reason = 400;                    // bytes
@@ -50,7 +49,7 @@ Scheduler::Scheduler(JobsContext& node, const Jobs& jobs, JobSubmitter& submitte
       jobs_(jobs),
       submitter_(submitter),
       list_(std::move(list)),
-      table_(node.peers, node.leadership, node.log, node.state, schedule_table_spec, "schedules") {}
+      table_(node.peers, node.leadership, node.log, node.state, schedule_table_spec, schedules_file) {}
 
 /// Names the restore or recovery that wants the schedules paused. A recovery writes it while the node runs.
 std::string Scheduler::restore_mark() const {
@@ -114,7 +113,7 @@ void Scheduler::forget_restore() {
   if (leadership.store().has_majority()) return forget();
   if (leadership.store().is_shared() || !leadership.is_standby()) return;
   node_.peers.request(
-      schedule_table_spec.notice_route(),
+      schedule_table_spec.for_coordinators().notice_route(),
       {.node = leadership.coordinators().front(), .body = Value{{"version", 0}}, .purpose = "schedules"},
       [this, forget, alive = std::weak_ptr(alive_)](const Result<Value>& its) {
         if (!alive.expired() && its && unsigned_in((*its)["version"]) == table_.snapshot().version) forget();

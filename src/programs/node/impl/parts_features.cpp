@@ -14,6 +14,7 @@
 #include "leases/leases_feature.hpp"
 #include "model/machine_credential.hpp"
 #include "node/boot_warning.hpp"
+#include "node/cluster_files.hpp"
 #include "node/impl/parts.hpp"
 #include "node/problem_metrics.hpp"
 #include "node/reachability_feature.hpp"
@@ -121,6 +122,7 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
       .facts = facts,
       .state = *state,
       .home = node_folder(listen.port),
+      .cluster_files = all_cluster_files(),
       .peers = *peers,
       .leadership = *leadership,
       .channels = channels.emplace(loop, config.program),

@@ -5,6 +5,7 @@
 #include <ranges>
 #include <vector>
 
+#include "node/cluster_files.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p::backup {
@@ -29,9 +30,12 @@ Part part_of(std::string_view name) {
   const bool is_lock_or_temporary =
       std::ranges::any_of(parts, [](std::string_view part) { return part.starts_with('.'); }) ||
       (top == "packages" && (name.ends_with(".part") || name == "packages/lock"));
+  const auto is_excluded = [&](const ClusterFile& file) {
+    return !file.is_backed_up && file.file_name() == (file.is_per_node ? of_node : top);
+  };
   const bool is_left_out = is_lock_or_temporary || of_node == "run" || of_node == "commands" ||
                            top == "build" || top == "venv" || top == etcd_folder || top == "lost+found" ||
-                           top == replaced_folder || top == "notify-queue.json";  // it would be sent again
+                           top == replaced_folder || std::ranges::any_of(all_cluster_files(), is_excluded);
   return is_left_out ? Part::left_out : Part::state;
 }
 

@@ -12,6 +12,7 @@
 #include "config/dial_out.hpp"
 #include "fleet/control_store.hpp"
 #include "net/host_port.hpp"
+#include "node/cluster_files.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
 #include "pki/enrolment_token.hpp"
@@ -319,7 +320,8 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   const std::string certificate = string_or_empty(response->document["certificate"]);
   if (auto fits = check_key_matches(*key, certificate); !fits) return fail(fits.error());
   SystemRandom random;
-  if (auto adopted = adopt_cluster(state, *joined, random); !adopted) return not_saved(adopted.error());
+  if (auto adopted = adopt_cluster(state, all_cluster_files(), *joined, random); !adopted)
+    return not_saved(adopted.error());
   if (auto written = write_node_certificate(state, order.node_id, {certificate, std::move(*key)}); !written)
     return not_saved(written.error());
   cli.terminal.err(fmt::format("joined the cluster {} as {}{}\n", joined->cluster_id.substr(0, 4) + "…",

@@ -1,0 +1,13 @@
+// The files in which the feature `deploy` keeps data of the cluster.
+#pragma once
+
+#include "state/cluster_file.hpp"
+
+namespace p2p {
+
+inline constexpr ClusterFile deployments_file{
+    .name = "deployments", .holds_secrets = false, .is_handed_over = true};
+inline constexpr ClusterFile deployment_options_file{
+    .name = "deployment-options", .holds_secrets = false, .is_handed_over = false};
+
+}  // namespace p2p
