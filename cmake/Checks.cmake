@@ -12,6 +12,7 @@ endfunction()
 
 if(P2P_CHECKS)
   p2p_check(floorplan tools/check_floorplan.py)
+  p2p_check(check_floorplan tests/tools/check_floorplan_test.py)
   p2p_check(floorplan_tables tools/floorplan_tables.py --check)
   p2p_check(check_floorplan_tables tests/tools/floorplan_tables_test.py)
   p2p_check(names tools/check_names.py)

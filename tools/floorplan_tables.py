@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the table of folders into the README of each group of src/, from src/floorplan.json.
+"""Writes the tables of folders and interfaces into the README of each group of src/, from src/floorplan.json.
 
     tools/floorplan_tables.py            rewrite the tables that are outdated
     tools/floorplan_tables.py --check    change nothing; exit with status 1 if a table is outdated
@@ -20,6 +20,13 @@ def table(names: list[str], folders: dict[str, Any]) -> str:
         uses = ", ".join(f"`{used}`" for used in folders[name]["uses"]) or "no other folder"
         rows.append(f"| `{name}` | {folders[name]['job']} | {uses} |")
     return "\n".join(rows)
+
+
+def interface_table(names: list[str], interfaces: dict[str, Any]) -> str:
+    """Those that these folders provide; empty if there are none."""
+    rows = [f"| [`{name}`](../api/feature/{row['header']}) | `{row['provider']}` | `{'`, `'.join(row['needed_by'])}` |"
+            for name, row in interfaces.items() if row["provider"] in names]
+    return "\n".join(["\n", "| interface | provided by | needed by |", "| --- | --- | --- |", *rows]) if rows else ""
 
 
 def update_page(page: pathlib.Path, rows: str, check: bool) -> str | None:
@@ -43,7 +50,9 @@ def update(src: pathlib.Path, check: bool) -> list[str]:
     for name, group in plan["groups"].items():
         if unknown := [folder for folder in group["folders"] if folder not in plan["folders"]]:
             found.append(f'src/floorplan.json: no job for {", ".join(unknown)}; add it to "folders"')
-        elif fault := update_page(src / name / "README.md", table(group["folders"], plan["folders"]), check):
+            continue
+        rows = table(group["folders"], plan["folders"]) + interface_table(group["folders"], plan.get("interfaces", {}))
+        if fault := update_page(src / name / "README.md", rows, check):
             found.append(f"src/{name}/README.md: {fault}")
     return found
 
