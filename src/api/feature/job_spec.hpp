@@ -71,7 +71,7 @@ struct RunbookUse {
 /// What is left unset gets the default of the job's kind.
 struct JobSpec {
   std::variant<CommandJob, RebootJob, UnitJob, UpgradeJob, PatchJob, ConfigJob> work{};
-  Value select{};  ///< as in POST /jobs; null: all machines
+  Value select{};  ///< for `read_targets`; saved and returned as it was written. Null: all machines
   std::optional<Batch> batch{}, max_failures{};
   std::chrono::milliseconds batch_wait{};
   std::vector<std::string> first{};                           ///< these go one at a time, before the batches

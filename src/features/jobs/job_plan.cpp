@@ -40,12 +40,13 @@ Value planned_batches(const JobRecord& job) {
 }  // namespace
 
 Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const NodeRows& rows) {
-  Result<BroadcastOptions> options =
-      BroadcastOptions::read(Value{{"method", "job"}, {"select", spec.select}});
-  if (!options) return fail(options.error());
-  options->include_left = true;
-  if (options->select.empty()) options->include_self = true;
-  std::vector<std::string> ids = choose_nodes(*options, rows, {}).ids;
+  Result<NodeSelector> select = read_targets(spec.select);
+  if (!select) return fail(select.error());
+  BroadcastOptions options;
+  options.select = *std::move(select);
+  options.include_left = true;
+  if (options.select.empty()) options.include_self = true;
+  std::vector<std::string> ids = choose_nodes(options, rows, {}).ids;
   if (ids.empty()) return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
   return ids;
 }

@@ -6,7 +6,6 @@
 #include <p2p/detail/nearest.hpp>
 #include <system/command_environment.hpp>
 
-#include "fleet/broadcast_options.hpp"
 #include "jobs/job_kind.hpp"
 #include "jobs/runbooks/runbook.hpp"
 #include "model/value_text.hpp"
@@ -38,16 +37,19 @@ Result<const JobKind*> kind_of_request(const Value& body) {
   return chosen;
 }
 
+Result<void> read_job_batch(const Value& body, std::string_view member, std::optional<Batch>& to) {
+  if (body[member].is_null()) return {};
+  const Result<Batch> batch = Batch::read(body[member], member);
+  if (!batch) return fail(batch.error());
+  to = *batch;
+  return {};
+}
+
 Result<void> read_pace(const Value& body, JobSpec& spec) {
-  Value members{{"method", "job"}};
-  for (const char* name : {"batch", "batch_wait_ms", "max_failures", "dry_run"})
-    members.set(name, body[name]);
-  const Result<BroadcastOptions> options = BroadcastOptions::read(std::move(members));
-  if (!options) return fail(options.error());
-  if (!body["batch"].is_null()) spec.batch = options->batch;
-  spec.batch_wait = options->batch_wait;
-  spec.max_failures = options->max_failures;
-  spec.is_dry_run = options->dry_run;
+  if (auto read = read_job_batch(body, "batch", spec.batch); !read) return read;
+  if (auto read = read_job_batch(body, "max_failures", spec.max_failures); !read) return read;
+  if (auto read = read_job_flag(body, "dry_run", spec.is_dry_run); !read) return read;
+  spec.batch_wait = time_in(body["batch_wait_ms"]).value_or(spec.batch_wait);
   spec.timeout = time_in(body["timeout_ms"]);
   spec.wait_offline = time_in(body["wait_offline_ms"]);
   spec.time_to_return = time_in(body["time_to_return_ms"]);
@@ -81,10 +83,6 @@ Value spelled_out_members(const Value& body) {
         value == Value(false) || value == Value(0) || value == Value::array())
       members.set(name, value);
   return members;
-}
-
-Value amount_value(const Batch& amount) {
-  return amount.percent ? Value(std::to_string(amount.number) + '%') : Value(amount.number);
 }
 
 Result<JobSpec> read_runbook_request(const Value& body) {
@@ -146,8 +144,8 @@ Value saved_request(const JobSpec& spec) {
   kind_of(spec).write(spec, request);
   if (!spec.env.is_null()) request.set("env", env_without_values(spec));
   if (!spec.select.is_null()) request.set("select", spec.select);
-  if (spec.batch) request.set("batch", amount_value(*spec.batch));
-  if (spec.max_failures) request.set("max_failures", amount_value(*spec.max_failures));
+  if (spec.batch) request.set("batch", spec.batch->to_value());
+  if (spec.max_failures) request.set("max_failures", spec.max_failures->to_value());
   if (spec.batch_wait.count() > 0) request.set("batch_wait_ms", spec.batch_wait.count());
   if (!spec.first.empty()) request.set("first", string_array(spec.first));
   if (spec.timeout) request.set("timeout_ms", spec.timeout->count());

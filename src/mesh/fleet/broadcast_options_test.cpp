@@ -15,6 +15,12 @@ std::string error_of(const std::string& member) {
   return options ? "" : std::string(errc_name(options.error().code())) + " " + options.error().message();
 }
 
+TEST(BroadcastOptions, a_selector_that_selects_nothing_never_becomes_one_for_all_nodes) {
+  EXPECT_EQ(read_targets({{"nodes", Value::array()}}).error().code(), Errc::node_not_found);
+  const Value none{{"among", Value::array()}};
+  EXPECT_EQ(MemberCodec<NodeSelector>::write(read_targets(none).value()), none);
+}
+
 TEST(BroadcastOptions, only_the_method_is_required) {
   const auto options = read(R"({"method":"system/ping","select":null,"first":null})");
   ASSERT_TRUE(options);

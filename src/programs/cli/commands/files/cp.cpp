@@ -15,6 +15,7 @@
 #include "cli/output/lists.hpp"
 #include "files/file_names.hpp"
 #include "fleet/broadcast.hpp"
+#include "model/batch.hpp"
 
 namespace p2p {
 namespace {
@@ -93,11 +94,10 @@ Result<void> check_copy_rules(NodeSession& session, CopyRequest request, const s
 
 Result<std::size_t> copy_batch_size(const Invocation& args, std::size_t nodes) {
   if (!args.has("batch")) return 0;
-  const auto options =
-      BroadcastOptions::read({{"method", "system/ping"}, {"batch", parse_amount(args.text("batch"))}});
-  if (!options || options->batch.number == 0)
+  const Result<Batch> batch = Batch::read(parse_amount(args.text("batch")));
+  if (!batch || batch->number == 0)
     return fail(Errc::invalid_params, "--batch: expected at least 1, or a percentage such as 25%");
-  return options->batch.resolve(nodes, 1);
+  return batch->resolve(nodes, 1);
 }
 
 Result<int> run_cp(const Invocation& args, CliContext& cli) {
