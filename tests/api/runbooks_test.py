@@ -138,7 +138,7 @@ class TwoNodes(ClusterCase):
         node.stop()
         table = json.loads(file.read_text())
         later = table["runbooks"][0]["definition"]
-        later["approval"] = True
+        later.update(approval=True, min_level=999)
         file.write_text(json.dumps(table))
         node.start()
         apply(node, book())
@@ -147,6 +147,22 @@ class TwoNodes(ClusterCase):
             self.assertIn("runbook later: this release cannot read it", str(answer.json))
         self.assertEqual(json.loads(file.read_text())["runbooks"][0]["definition"], later)
         self.assertTrue(node.get("/runbooks/later").json["schedule"]["paused"])
+
+    def test_a_schedule_whose_state_is_of_a_later_release_waits_until_it_is_resumed(self):
+        node, file = self.coordinator(), self.folders.state / "schedules.json"
+        apply(node, book("later", schedule={"cron": "0 0 29 2 *"}))
+        node.stop()
+        table = json.loads(file.read_text())
+        table["schedules"]["later"]["min_level"] = 999
+        file.write_text(json.dumps(table))
+        node.start()
+        apply(node, book(schedule={"cron": "0 0 29 2 *"}))
+        self.assertIsNone(node.post("/runbooks/note/pause", {}).json["problem"])
+        self.assertEqual(json.loads(file.read_text())["schedules"]["later"], table["schedules"]["later"])
+        self.assertIn("the schedule of later: this release cannot read", str(node.get("/cluster/problems").json))
+        self.assertEqual(node.get("/runbooks/later").json["schedule"]["next"], [])
+        self.assertEqual(len(node.post("/runbooks/later/resume", {}).json["next"]), 3)
+        self.assertNotIn("min_level", file.read_text())
 
     def test_a_message_is_delivered_when_one_machine_sends_it(self):
         first = self.coordinator()

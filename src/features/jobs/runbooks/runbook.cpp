@@ -9,25 +9,44 @@
 #include "base/json.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "jobs/job_request.hpp"
+#include "model/documents/fields.hpp"
 #include "model/rule.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
 
-Result<Runbook::Param> read_runbook_param(const Value& row) {
-  constexpr std::array<std::string_view, 3> members{"name", "pattern", "default"};
-  if (auto known = check_known_members(row, members); !known)
-    return invalid_job("params: " + known.error().message());
-  Runbook::Param param{text_in(row["name"]), text_in(row["pattern"]), row["default"]};
-  if (param.name.empty() || param.name.size() > Runbook::max_param_name ||
-      param.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") != std::string::npos)
-    return invalid_job("params: expected names of 1 to 64 characters of a-z, 0-9 and '_'");
-  if (param.pattern.empty() || param.pattern.size() > Runbook::max_text)
-    return invalid_job("parameter " + param.name +
-                       ": expected a pattern of 1 to 1,024 bytes, such as [a-z]+");
-  return param;
+bool is_runbook_param_name(std::string_view name) {
+  return !name.empty() && name.size() <= Runbook::max_param_name &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string_view::npos;
 }
+
+constexpr std::array runbook_param_fields{
+    field<&Runbook::Param::name>("name", "The command gets `table` as $P2P_PARAM_TABLE")
+        .required()
+        .matching(&is_runbook_param_name, "1 to 64 characters of a-z, 0-9 and '_'"),
+    field<&Runbook::Param::pattern>("pattern",
+                                    "A regular expression in RE2's syntax, which the whole value must match")
+        .required()
+        .length(1, Runbook::max_text)
+        .expected("a pattern of 1 to 1,024 bytes, such as [a-z]+"),
+    field<&Runbook::Param::preset>("default", "Without it, the parameter is required")
+        .omit_empty()
+        .schema(R"({"type": ["string", "null"]})")};
+
+constexpr std::array runbook_fields{
+    field<&Runbook::name>("name").required().matching(
+        &is_runbook_name, "1 to 56 characters of a-z, 0-9, '_' and '-', beginning with a letter"),
+    field<&Runbook::description>("description")
+        .length(0, Runbook::max_text)
+        .expected("a string of at most 1,024 bytes"),
+    field<&Runbook::job>("job"),
+    field<&Runbook::params>("params")
+        .items(0, Runbook::max_params)
+        .expected("a list of at most 16 parameters; in TOML, one [[NAME.params]] for each"),
+    field<&Runbook::schedule>("schedule").omit_empty()};
+
+Value default_of_param(const Runbook::Param& param) { return param.preset ? Value(*param.preset) : Value(); }
 
 /// With a null value it checks only the pattern.
 Result<void> check_runbook_param(const Runbook::Param& param, const Value& value, const std::string& what) {
@@ -57,7 +76,7 @@ Result<Value> runbook_values(const std::vector<Runbook::Param>& params, const Va
                            "; it takes " + (names.empty() ? "none" : names_text(names, Runbook::max_params)));
   Value values = Value::object();
   for (const Runbook::Param& param : params) {
-    const Value& value = given[param.name].is_null() ? param.preset : given[param.name];
+    const Value value = given[param.name].is_null() ? default_of_param(param) : given[param.name];
     if (value.is_null())
       return invalid_job("parameter " + param.name + ": has no default, and needs a value that matches " +
                          param.pattern);
@@ -70,8 +89,8 @@ Result<Value> runbook_values(const std::vector<Runbook::Param>& params, const Va
 /// Only the feature `facts` can check the conditions of `where`.
 Result<void> check_runbook_selection(Value select) {
   if (!std::as_const(select)["where"].is_null()) select.set("where", nullptr);
-  const auto options = BroadcastOptions::read(Value{{"method", "job"}, {"select", std::move(select)}});
-  return options ? Result<void>() : invalid_job("select: " + options.error().message());
+  const Result<NodeSelector> read = read_targets(std::move(select));
+  return read ? Result<void>() : invalid_job("select: " + read.error().message());
 }
 
 }  // namespace
@@ -86,42 +105,16 @@ std::string param_variable(std::string name) {
   return "P2P_PARAM_" + name;
 }
 
-Result<Runbook> Runbook::read(const Value& definition) {
-  constexpr std::array<std::string_view, 5> members{"name", "description", "job", "params", "schedule"};
-  if (auto known = check_known_members(definition, members); !known) return fail(known.error());
-  const Value &about = definition["description"], &rows = definition["params"];
-  Runbook runbook{text_in(definition["name"]), text_in(about), definition["job"]};
-  if (!is_runbook_name(runbook.name))
-    return invalid_job("name: expected 1 to 56 characters of a-z, 0-9, '_' and '-', beginning with a letter");
-  if ((!about.is_null() && !about.is_string()) || runbook.description.size() > max_text)
-    return invalid_job("description: expected a string of at most 1,024 bytes");
-  if (!runbook.job.is_object()) return invalid_job("job: expected an object, as for POST /jobs");
-  if (!rows.is_null() && (!rows.is_array() || rows.size() > max_params))
-    return invalid_job(
-        "params: expected a list of at most 16 parameters; in TOML, one [[NAME.params]] for each");
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    const Result<Param> param = read_runbook_param(rows[i]);
-    if (!param) return fail(param.error());
-    if (std::ranges::count(runbook.params, param->name, &Param::name) > 0)
-      return invalid_job("parameter " + param->name + ": is declared twice");
-    runbook.params.push_back(*param);
-  }
-  if (definition["schedule"].is_null()) return runbook;
-  const Result<ScheduleSpec> times = ScheduleSpec::read(definition["schedule"]);
-  if (!times) return fail(times.error());
-  runbook.schedule = *times;
-  return runbook;
-}
+constinit const DocumentType Runbook::Param::document = document_type<Param>(runbook_param_fields);
+constinit const DocumentType Runbook::document =
+    document_type<Runbook>(runbook_fields, {.rules = request_rules});
 
-Value Runbook::definition() const {
-  Array rows;
-  for (const Param& param : params) {
-    rows.push_back(Value{{"name", param.name}, {"pattern", param.pattern}});
-    if (!param.preset.is_null()) rows.back().set("default", param.preset);
-  }
-  Value document{{"name", name}, {"description", description}, {"job", job}, {"params", std::move(rows)}};
-  if (schedule) document.set("schedule", schedule->write());
-  return document;
+Result<void> Runbook::validate() const {
+  if (!job.is_object()) return invalid_job("job: expected an object, as for POST /jobs");
+  for (const Param& param : params)
+    if (std::ranges::count(params, param.name, &Param::name) > 1)
+      return invalid_job("parameter " + param.name + ": is declared twice");
+  return {};
 }
 
 Result<void> Runbook::check() const {
@@ -137,8 +130,8 @@ Result<void> Runbook::check() const {
     return invalid_job(
         "params (--param): only commands and scripts take parameters; a unit action or a check does not");
   for (const Param& param : params) {
-    if (auto valid = check_runbook_param(param, param.preset, "the default"); !valid) return valid;
-    if (schedule && param.preset.is_null())
+    if (auto valid = check_runbook_param(param, default_of_param(param), "the default"); !valid) return valid;
+    if (schedule && !param.preset)
       return invalid_job("parameter " + param.name + ": needs a default, because the runbook has a schedule");
     spec->runbook.params.set(param.name, "");
   }
@@ -148,7 +141,7 @@ Result<void> Runbook::check() const {
 
 Result<JobSpec> Runbook::expand(const JobSpec& request) const {
   constexpr std::chrono::minutes time_for_event{5};  // the receiver's later messages wait for this job
-  if (!unreadable.is_null()) return fail(Errc::conflict, description);
+  if (is_skipped) return fail(Errc::conflict, description);
   std::string text;
   json::write_normalised(job, text);
   const std::string digest = hex(as_text(sha256(text)));

@@ -19,7 +19,8 @@ namespace p2p {
 namespace {
 
 /// A text is shown from its first line that differs.
-void add_differences(const std::string& path, const Value& before, const Value& after, Array& lines) {
+void add_differences(const std::string& path, const Value& before, const Value& after,
+                     std::vector<std::string>& lines) {
   constexpr std::size_t max_shown = 200;
   if (before == after) return;
   if (before.is_object() && after.is_object()) {
@@ -100,41 +101,39 @@ std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& 
 
 }  // namespace
 
-Value Runbooks::review(const RunbookTable& next, const Value& outcome) const {
+void Runbooks::review(const RunbookTable& next, RunbookOutcome& outcome) const {
   const NodeRows rows = node_.view.known_nodes();
-  Array warnings = rule_warnings(outcome);
-  Value differences = Value::object();
-  for (const std::string what : {"added", "changed", "removed"})
-    for (const std::string& name : outcome[what].get<std::vector<std::string>>()) {
-      const Runbook runbook = what == "removed" ? Runbook() : next.runbooks.at(name);
+  outcome.warnings = rule_warnings(outcome);
+  for (const auto* names : {&outcome.added, &outcome.changed, &outcome.removed})
+    for (const std::string& name : *names) {
+      const StoredRunbook *const old = table_.snapshot().find(name), *const row = next.find(name);
+      const Runbook runbook = row == nullptr ? Runbook() : row->definition;
       std::vector<std::string> doubts;
-      if (what != "removed") doubts = runbook_doubts(node_, runbook, rows);
-      if (what == "changed") {
-        const Runbook& old = table_.snapshot().runbooks.at(name);
-        Array lines;
-        add_differences({}, old.definition(), runbook.definition(), lines);
-        differences.set(name, std::move(lines));
-        if (old.schedule && !runbook.schedule) doubts.emplace_back("it loses its schedule");
+      if (row != nullptr) doubts = runbook_doubts(node_, runbook, rows);
+      if (row != nullptr && old != nullptr) {
+        add_differences({}, to_response(old->definition), to_response(runbook), outcome.differences[name]);
+        if (old->definition.schedule && !runbook.schedule) doubts.emplace_back("it loses its schedule");
+        if (to_stored(*old) != to_response(*old))
+          doubts.emplace_back("it loses the members that a later release has added");
       }
       for (const std::string& receiver : node_.notifications->receivers_of(name))
         if (!runbook.expand({.env = Value::object()}))
           doubts.push_back("the receiver " + receiver + " uses it, and would get no messages");
       for (const std::string& doubt : doubts)
-        warnings.emplace_back(fmt::format("runbook {}: {}", name, doubt));
+        outcome.warnings.push_back(fmt::format("runbook {}: {}", name, doubt));
     }
-  return Value(outcome).set("warnings", std::move(warnings)).set("differences", std::move(differences));
 }
 
 /// A rule outlasts its runbook, and applies to the next one of that name.
-Array Runbooks::rule_warnings(const Value& outcome) const {
-  Array warnings;
+std::vector<std::string> Runbooks::rule_warnings(const RunbookOutcome& outcome) const {
+  std::vector<std::string> warnings;
   for (const auto& [user, holder] : node_.peers.rights().holders())
     for (const Rule& rule : holder.rules) {
       if (rule.kind() != Action::runbook) continue;
       const std::string name = rule.action.substr(rule.action.find(':') + 1);
-      if (std::ranges::count(outcome["added"].as_array(), Value(name)) > 0)
+      if (std::ranges::count(outcome.added, name) > 0)
         warnings.emplace_back(fmt::format("rule {} already lets {} run {}", rule.id, user, name));
-      if (std::ranges::count(outcome["removed"].as_array(), Value(name)) > 0)
+      if (std::ranges::count(outcome.removed, name) > 0)
         warnings.emplace_back(fmt::format(
             "rule {0} would let {1} run a new runbook named {2}; remove it with `p2p_admin allow rm {0}`",
             rule.id, user, name));

@@ -1,11 +1,57 @@
 // The routes of /runbooks. Running one is a request to POST /jobs.
+#include "jobs/job_kind.hpp"
 #include "jobs/runbooks/runbooks.hpp"
+#include "model/documents/fields.hpp"
 #include "model/rights.hpp"
-#include "model/value_text.hpp"
-#include "service_layer/audit_start.hpp"
+#include "service_layer/change_route.hpp"
 
 namespace p2p {
 namespace {
+
+struct RunbookRow {
+  StoredRunbook stored{};
+  std::optional<ScheduleStatus> schedule{};
+  bool shows_job = false;
+
+  [[nodiscard]] std::string_view kind() const {
+    return kind_of(read_job_spec(stored.definition.job).value_or(JobSpec())).name();
+  }
+  [[nodiscard]] Value select() const { return stored.definition.job["select"]; }
+  static const DocumentType document;
+};
+
+template <auto member>
+constexpr DocumentField definition_field(const char* name) {
+  return field<&RunbookRow::stored, &StoredRunbook::definition, member>(name);
+}
+
+constexpr std::array runbook_row_fields{
+    definition_field<&Runbook::name>("name").required(),
+    definition_field<&Runbook::description>("description"),
+    definition_field<&Runbook::job>("job").schema("JobRequest").when<&RunbookRow::shows_job>(),
+    definition_field<&Runbook::params>("params"),
+    field<&RunbookRow::schedule>("schedule"),
+    computed<&RunbookRow::kind>("kind").one_of("command|unit|reboot|patch"),
+    computed<&RunbookRow::select>("select", "The selectors of `job`")
+        .schema(R"({"anyOf": [{"$ref": "#/components/schemas/Selector"}, {"type": "null"}]})"),
+    field<&RunbookRow::stored, &StoredRunbook::updated_by>("updated_by").read_only(),
+    field<&RunbookRow::stored, &StoredRunbook::updated_at>("updated_at")
+        .read_only()
+        .schema(R"({"type": "string", "format": "date-time"})")};
+constinit const DocumentType RunbookRow::document = document_type<RunbookRow>(
+    runbook_row_fields,
+    {.response_name = "Runbook",
+     .request_name = "Runbook",
+     .description = "A saved job. `job` is required in a request, and only administrators can read it"});
+
+struct RunbookList {
+  std::vector<RunbookRow> runbooks{};
+
+  static const DocumentType document;
+};
+constexpr std::array runbook_list_fields{field<&RunbookList::runbooks>("runbooks")};
+constinit const DocumentType RunbookList::document =
+    document_type<RunbookList>(runbook_list_fields, {.response_name = "RunbookList"});
 
 /// A schedule runs commands, so a token that may not run them may not write runbooks either.
 constexpr RoutePolicy runbook_policy(Actions rules) {
@@ -18,12 +64,19 @@ std::string runbook_in_path(const Request& request) {
   return std::string(request.path_params[0].substr(0, 64));
 }
 
+RunbookRow describe_runbook(Runbooks& runbooks, const StoredRunbook& stored, const Caller& reader) {
+  RunbookRow row{.stored = stored, .shows_job = reader.role == Role::admin};
+  if (const auto& schedule = row.stored.definition.schedule)
+    row.schedule = runbooks.scheduler().describe(row.stored.name(), *schedule);
+  return row;
+}
+
 Result<Value> runbook_row(Runbooks& runbooks, const ApiContext& api, const CallerPtr& by,
                           const std::string& name) {
   const auto admitted = api.runner.rights().admit(by, {.action = Action::runbook, .object = name}, {});
-  const Result<const Runbook*> runbook = admitted ? runbooks.find(name) : fail(admitted.error());
+  const Result<const StoredRunbook*> runbook = admitted ? runbooks.find(name) : fail(admitted.error());
   if (!runbook) return fail(runbook.error());
-  return runbooks.describe(**runbook, *by);
+  return to_response(describe_runbook(runbooks, **runbook, *by));
 }
 
 Result<Value> runbook_list(Runbooks& runbooks, const ApiContext& api, const CallerPtr& by, bool is_export) {
@@ -31,12 +84,12 @@ Result<Value> runbook_list(Runbooks& runbooks, const ApiContext& api, const Call
     return fail(allowed.error());
   const Result<const RunbookTable*> table = runbooks.table();
   if (!table) return fail(table.error());
-  if (is_export) return (*table)->exported();
-  Array rows;
-  for (const auto& [name, runbook] : (*table)->runbooks)
-    if (api.runner.rights().admit(by, {.action = Action::runbook, .object = name}, {}))
-      rows.push_back(runbooks.describe(runbook, *by));
-  return Value{{"runbooks", std::move(rows)}};
+  if (is_export) return to_response((*table)->exported());
+  RunbookList list;
+  for (const StoredRunbook* row : (*table)->all())
+    if (api.runner.rights().admit(by, {.action = Action::runbook, .object = row->name()}, {}))
+      list.runbooks.push_back(describe_runbook(runbooks, *row, *by));
+  return to_response(list);
 }
 
 void list_runbooks(Runbooks& runbooks, ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -49,77 +102,61 @@ void show_runbook(Runbooks& runbooks, ApiContext& api, const Request& request, H
   responder(api, request, exchange)(runbook_row(runbooks, api, request.caller, runbook_in_path(request)));
 }
 
-/// Responds when the outcome is in the audit log. Null until the start is, as for is_start_recorded.
-NodeDone recorded_runbook_response(ApiContext& api, const Request& request, HttpExchange& exchange,
-                                   const char* action, const std::string& object, Value definitions = {}) {
-  if (!is_start_recorded(api, request, exchange, action, object)) return nullptr;
-  return [&api, event = make_audit_event(request, action, object), definitions = std::move(definitions),
-          respond = responder(api, request, exchange)](const Result<Value>& change) mutable {
-    if (change && !definitions.is_null())
-      event.params = Value{{"added", (*change)["added"]},
-                           {"changed", (*change)["changed"]},
-                           {"removed", (*change)["removed"]},
-                           {"runbooks", definitions}};
-    api.node.audit().record_outcome(event, change, respond);
-  };
+void apply_runbooks(Runbooks* runbooks, const RouteChange<RunbookChange, RunbookOutcome>& change) {
+  runbooks->change(change.body(), change.call().request.caller,
+                   [change](const Result<RunbookOutcome>& outcome) {
+                     if (outcome)
+                       change.call().event.params = Value{{"added", string_array(outcome->added)},
+                                                          {"changed", string_array(outcome->changed)},
+                                                          {"removed", string_array(outcome->removed)},
+                                                          {"runbooks", change.body().set.as_sent}};
+                     change.done(outcome);
+                   });
 }
 
-void apply_runbooks(Runbooks& runbooks, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const Result<Value> body = read_body(api, request);
-  const Result<RunbookChange> change = body ? RunbookChange::read(*body) : fail(body.error());
-  if (!change) return respond_error(api, request, exchange, change.error());
-  if (change->is_dry_run) return runbooks.change(*change, request.caller, responder(api, request, exchange));
-  std::vector<std::string> names;
-  for (const auto& [name, runbook] : change->set) names.push_back(name);
-  if (auto done = recorded_runbook_response(api, request, exchange, "runbook.set", names_text(names),
-                                            (*body)["runbooks"]))
-    runbooks.change(*change, request.caller, std::move(done));
+void remove_runbook(Runbooks* runbooks, const RouteChange<NoBody, RunbookOutcome>& change) {
+  runbooks->change({.remove = change.name()}, change.call().request.caller, change);
 }
 
-void remove_runbook(Runbooks& runbooks, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const std::string name = runbook_in_path(request);
-  if (auto done = recorded_runbook_response(api, request, exchange, "runbook.remove", name))
-    runbooks.change({.remove = name}, request.caller, std::move(done));
-}
-
-template <bool Pauses>
-void pause_runbook(Runbooks& runbooks, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const std::string name = runbook_in_path(request);
-  if (auto done = recorded_runbook_response(api, request, exchange,
-                                            Pauses ? "runbook.pause" : "runbook.resume", name))
-    runbooks.scheduler().set_paused(name, Pauses, request.caller->subject, std::move(done));
+void pause_runbook(Runbooks* runbooks, bool pauses, const RouteChange<NoBody, ScheduleStatus>& change) {
+  runbooks->scheduler().set_paused(change.name(), pauses, change.user(), change);
 }
 
 }  // namespace
 
 std::vector<Route> runbook_routes(Runbooks& runbooks) {
   constexpr RoutePolicy reading = runbook_policy(actions_of(Action::runbook)), writing = runbook_policy(0);
-  const std::vector errors{Errc::not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable};
+  const std::vector errors{Errc::not_found, Errc::conflict, Errc::unavailable};
   // clang-format off
   return {
       {.verb = "GET", .pattern = "/runbooks", .handler = bound(&list_runbooks, runbooks), .policy = reading, .query = {"export"},
        .doc = {.id = "listRunbooks", .tag = "Administration", .summary = "List or export the runbooks that the caller may run",
-               .response = "RunbookList", .errors = {Errc::unavailable}}},
-      {.verb = "POST", .pattern = "/runbooks", .handler = bound(&apply_runbooks, runbooks), .policy = writing, .needs_writer = true,
-       .doc = {.id = "applyRunbooks", .tag = "Administration", .summary = "Add or replace runbooks, all or none",
-               .body = "RunbookRequest", .example = R"({"runbooks": [{"name": "uptime", "job": {"command": "uptime"}}]})",
-               .response = "RunbookChange",
-               .errors = {Errc::invalid_params, Errc::conflict, Errc::too_large, Errc::unavailable, Errc::audit_unavailable}}},
+               .response_type = &RunbookList::document, .errors = {Errc::unavailable}}},
+      change_route<RunbookChange, RunbookOutcome>(
+          {.verb = "POST", .pattern = "/runbooks", .policy = writing, .needs_writer = true,
+           .doc = {.id = "applyRunbooks", .tag = "Administration", .summary = "Add or replace runbooks, all or none",
+                   .example = R"({"runbooks": [{"name": "uptime", "job": {"command": "uptime"}}]})",
+                   .errors = {Errc::conflict, Errc::too_large, Errc::unavailable}}},
+          "runbook.set", std::bind_front(&apply_runbooks, &runbooks)),
       {.verb = "GET", .pattern = "/runbooks/{name}", .handler = bound(&show_runbook, runbooks), .policy = reading,
        .doc = {.id = "getRunbook", .tag = "Administration", .summary = "Get a runbook and the state of its schedule",
-               .parameters = {{"name", "runbook_name"}}, .response = "Runbook", .errors = {Errc::not_found, Errc::unavailable}}},
-      {.verb = "DELETE", .pattern = "/runbooks/{name}", .handler = bound(&remove_runbook, runbooks),
-       .policy = writing, .needs_writer = true,
-       .doc = {.id = "removeRunbook", .tag = "Administration", .summary = "Remove a runbook and its schedule",
-               .parameters = {{"name", "runbook_name"}}, .response = "RunbookChange", .errors = errors}},
-      {.verb = "POST", .pattern = "/runbooks/{name}/pause", .handler = bound(&pause_runbook<true>, runbooks),
-       .policy = writing, .needs_writer = true,
-       .doc = {.id = "pauseRunbook", .tag = "Administration", .summary = "Pause a runbook's schedule",
-               .parameters = {{"name", "runbook_name"}}, .response = "Schedule", .errors = errors}},
-      {.verb = "POST", .pattern = "/runbooks/{name}/resume", .handler = bound(&pause_runbook<false>, runbooks),
-       .policy = writing, .needs_writer = true,
-       .doc = {.id = "resumeRunbook", .tag = "Administration", .summary = "Resume a runbook's schedule",
-               .parameters = {{"name", "runbook_name"}}, .response = "Schedule", .errors = errors}},
+               .parameters = {{"name", "runbook_name"}}, .response_type = &RunbookRow::document,
+               .errors = {Errc::not_found, Errc::unavailable}}},
+      change_route<NoBody, RunbookOutcome>(
+          {.verb = "DELETE", .pattern = "/runbooks/{name}", .policy = writing, .needs_writer = true,
+           .doc = {.id = "removeRunbook", .tag = "Administration", .summary = "Remove a runbook and its schedule",
+                   .parameters = {{"name", "runbook_name"}}, .errors = errors}},
+          "runbook.remove", std::bind_front(&remove_runbook, &runbooks)),
+      change_route<NoBody, ScheduleStatus>(
+          {.verb = "POST", .pattern = "/runbooks/{name}/pause", .policy = writing, .needs_writer = true,
+           .doc = {.id = "pauseRunbook", .tag = "Administration", .summary = "Pause a runbook's schedule",
+                   .parameters = {{"name", "runbook_name"}}, .errors = errors}},
+          "runbook.pause", std::bind_front(&pause_runbook, &runbooks, true)),
+      change_route<NoBody, ScheduleStatus>(
+          {.verb = "POST", .pattern = "/runbooks/{name}/resume", .policy = writing, .needs_writer = true,
+           .doc = {.id = "resumeRunbook", .tag = "Administration", .summary = "Resume a runbook's schedule",
+                   .parameters = {{"name", "runbook_name"}}, .errors = errors}},
+          "runbook.resume", std::bind_front(&pause_runbook, &runbooks, false)),
   };
   // clang-format on
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "jobs/cluster_files.hpp"
-#include "jobs/job_kind.hpp"
 #include "service_layer/lists/selection.hpp"
 
 namespace p2p {
@@ -33,52 +32,41 @@ std::vector<FeatureProblem> Runbooks::problems() const {
   return all;
 }
 
-Result<const Runbook*> Runbooks::find(const std::string& name) {
+Result<const StoredRunbook*> Runbooks::find(const std::string& name) {
   if (auto readable = table(); !readable) return fail(readable.error());
-  if (const auto& all = table_.snapshot().runbooks; all.contains(name)) return &all.at(name);
+  if (const StoredRunbook* const row = table_.snapshot().find(name)) return row;
   return fail(Errc::not_found, "no runbook " + name.substr(0, 64), Value{{"hint", "p2p_admin runbook ls"}});
 }
 
 Result<JobSpec> Runbooks::expand(const JobSpec& request) {
   const std::string& name = request.runbook.name;
-  const Result<const Runbook*> runbook = find(name);
+  const Result<const StoredRunbook*> runbook = find(name);
   // For a retry, not_found would mean that another coordinator keeps the job.
   if (!runbook && runbook.error().code() == Errc::not_found && !request.retry_of.empty())
     return runbook_error(name, {Errc::conflict, "it has been removed, so the job cannot be retried"});
   if (!runbook) return fail(runbook.error());
-  Result<JobSpec> spec = (*runbook)->expand(request);
+  Result<JobSpec> spec = (*runbook)->definition.expand(request);
   return spec ? spec : runbook_error(name, spec.error());
 }
 
 Result<Scheduler::Schedules> Runbooks::schedules() {
   if (auto readable = table(); !readable) return fail(readable.error());
   Scheduler::Schedules all;
-  for (const auto& entry : table_.snapshot().runbooks)
-    if (const auto& schedule = entry.second.schedule) all.emplace(entry.first, *schedule);
+  for (const StoredRunbook* row : table_.snapshot().all())
+    if (const auto& schedule = row->definition.schedule) all.emplace(row->name(), *schedule);
   return all;
 }
 
 std::vector<std::string> Runbooks::schedules_of(const std::string& user) const {
   std::vector<std::string> names;
-  for (const auto& [name, runbook] : table_.snapshot().runbooks)
-    if (runbook.schedule && runbook.updated_by == user) names.push_back(name);
+  for (const StoredRunbook* row : table_.snapshot().all())
+    if (row->definition.schedule && row->updated_by == user) names.push_back(row->name());
   return names;
-}
-
-Value Runbooks::describe(const Runbook& runbook, const Caller& reader) {
-  Value row = runbook.definition();
-  if (reader.role != Role::admin)
-    std::erase_if(row.make_object(), [](const Member& each) { return each.first == "job"; });
-  return row.set("kind", kind_of(read_job_spec(runbook.job).value_or(JobSpec())).name())
-      .set("select", runbook.job["select"])
-      .set("updated_by", runbook.updated_by)
-      .set("updated_at", runbook.updated_at)
-      .set("schedule", runbook.schedule ? scheduler_.describe(runbook.name, *runbook.schedule) : Value());
 }
 
 // ---------------------------------------------------------------- changes
 
-void Runbooks::change(RunbookChange change, CallerPtr by, NodeDone done) {
+void Runbooks::change(RunbookChange change, CallerPtr by, Done done) {
   if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
   std::vector<Runbook> by_facts;
   for (const auto& [name, runbook] : std::as_const(change.set))
@@ -103,40 +91,40 @@ void Runbooks::check_conditions(std::vector<Runbook> left, CallerPtr by,
                     });
 }
 
-Result<Value> Runbooks::plan(const RunbookChange& change) {
+Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   if (auto readable = table(); !readable) return fail(readable.error());
   if (auto known = find(change.remove); !known && !change.remove.empty()) return fail(known.error());
-  Value next = Value::object();
+  std::map<std::string, std::vector<std::string>> next;
   for (const auto& entry : change.set)
     if (const auto& schedule = entry.second.schedule) {
-      const Result<Value> times = schedule->next_times(node_.clock.wall());
+      const auto times = schedule->next_times(node_.clock.wall());
       if (!times) return runbook_error(entry.first, times.error());
-      next.set(entry.first, *times);
+      next.emplace(entry.first, *times);
     }
   RunbookTable trial = table_.snapshot();
-  Result<Value> outcome = change.apply(trial, {}, {});
+  Result<RunbookOutcome> outcome = change.apply(trial, {}, {});
   if (!outcome) return outcome;
   // It must always be possible to stop a schedule.
-  const Value& names = *outcome;
-  const bool only_removes =
-      names["removed"].size() > 0 && names["added"].size() + names["changed"].size() == 0;
+  const bool only_removes = !outcome->removed.empty() && outcome->added.empty() && outcome->changed.empty();
   if (auto kept = table_.check_coordinators(); !kept && !only_removes) return fail(kept.error());
-  return review(trial, names).set("next", std::move(next)).set("dry_run", change.is_dry_run);
+  review(trial, *outcome);
+  outcome->next = std::move(next);
+  outcome->is_dry_run = change.is_dry_run;
+  return outcome;
 }
 
-void Runbooks::commit(const RunbookChange& change, const std::string& user, NodeDone done) {
-  Result<Value> outcome = plan(change);
-  if (!outcome || change.is_dry_run) return done(std::move(outcome));
+void Runbooks::commit(const RunbookChange& change, const std::string& user, Done done) {
+  Result<RunbookOutcome> outcome = plan(change);
+  if (!outcome || change.is_dry_run) return done(outcome);
   table_.propose(
       [&](RunbookTable& next) {
-        const Result<Value> applied = change.apply(next, user, node_.clock.wall());
+        const Result<RunbookOutcome> applied = change.apply(next, user, node_.clock.wall());
         return applied ? Result<void>() : fail(applied.error());
       },
       [result = *outcome, done = std::move(done)](const Result<Confirmations>& others) mutable {
         if (!others) return done(fail(others.error()));
-        if (!others->slow.empty()) result.set("slow", Array(others->slow.begin(), others->slow.end()));
-        done(
-            result.set("confirmed", others->confirmed).set("unreachable", string_array(others->unreachable)));
+        result.copies = CoordinatorCopies::of(*others);
+        done(result);
       },
       /*is_urgent=*/true);  // `plan` has checked the coordinators
   scheduler_.changed();

@@ -5,25 +5,25 @@
 #pragma once
 
 #include "jobs/jobs_context.hpp"
-#include "jobs/runbooks/runbook.hpp"
+#include "jobs/runbooks/runbook_change.hpp"
 #include "jobs/schedules/scheduler.hpp"
 
 namespace p2p {
 
 class Runbooks {
  public:
+  using Done = std::move_only_function<void(const Result<RunbookOutcome>&)>;
+
   Runbooks(JobsContext& node, const Jobs& jobs, JobSubmitter& submitter);
 
   [[nodiscard]] Result<const RunbookTable*> table() { return table_.read(); }
   /// Valid until the table changes.
-  [[nodiscard]] Result<const Runbook*> find(const std::string& name);
+  [[nodiscard]] Result<const StoredRunbook*> find(const std::string& name);
   /// Runbook::expand. It does not check rights.
   [[nodiscard]] Result<JobSpec> expand(const JobSpec& request);
-  /// A row of GET /runbooks.
-  [[nodiscard]] Value describe(const Runbook& runbook, const Caller& reader);
   [[nodiscard]] std::vector<std::string> schedules_of(const std::string& user) const;
   /// `done` runs when the other coordinators have the change, or were found out of reach.
-  void change(RunbookChange change, CallerPtr by, NodeDone done);
+  void change(RunbookChange change, CallerPtr by, Done done);
   [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
 
   /// Call it once a second.
@@ -34,11 +34,11 @@ class Runbooks {
   [[nodiscard]] Result<Scheduler::Schedules> schedules();
   void check_conditions(std::vector<Runbook> left, CallerPtr by,
                         std::move_only_function<void(Result<void>)> done);
-  [[nodiscard]] Result<Value> plan(const RunbookChange& change);
+  [[nodiscard]] Result<RunbookOutcome> plan(const RunbookChange& change);
   /// Adds `warnings` and `differences` to the result of RunbookChange::apply.
-  [[nodiscard]] Value review(const RunbookTable& next, const Value& outcome) const;
-  [[nodiscard]] Array rule_warnings(const Value& outcome) const;
-  void commit(const RunbookChange& change, const std::string& user, NodeDone done);
+  void review(const RunbookTable& next, RunbookOutcome& outcome) const;
+  [[nodiscard]] std::vector<std::string> rule_warnings(const RunbookOutcome& outcome) const;
+  void commit(const RunbookChange& change, const std::string& user, Done done);
 
   JobsContext& node_;
   CoordinatorTable<RunbookTable> table_;

@@ -3,9 +3,10 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 #include "base/clock.hpp"
-#include "base/result.hpp"
+#include "model/documents/document.hpp"
 
 namespace p2p {
 
@@ -14,14 +15,15 @@ struct ScheduleSpec {
 
   std::string cron{}, zone = "UTC";
   std::chrono::milliseconds late = std::chrono::minutes(5);  ///< a run that cannot start by then is missed
+  UnknownMembers unknown{};
 
-  /// Does not load the zone, so that a coordinator that lacks it can still read its tables. Errors name the member.
-  [[nodiscard]] static Result<ScheduleSpec> read(const Value& object);
-  [[nodiscard]] Value write() const { return {{"cron", cron}, {"zone", zone}, {"late_ms", late.count()}}; }
+  /// Does not load the zone, so that a coordinator that lacks it can still read its tables.
+  [[nodiscard]] Result<void> validate() const;
   /// The next three due times in RFC 3339, with the zone's offset. invalid_params if this machine lacks the zone.
-  [[nodiscard]] Result<Value> next_times(WallTime now) const;
+  [[nodiscard]] Result<std::vector<std::string>> next_times(WallTime now) const;
 
   bool operator==(const ScheduleSpec&) const = default;
+  static const DocumentType document;
 };
 
 }  // namespace p2p

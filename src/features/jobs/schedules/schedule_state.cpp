@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
 #include "jobs/schedules/cron.hpp"
 
 namespace p2p {
@@ -73,7 +72,7 @@ void ScheduleState::pass_over(std::int64_t now) {
 
 void ScheduleState::add_runs_of(const ScheduleState& copy) {
   for (const auto& interval : copy.claims)
-    if (std::ranges::count(claims, interval) == 0) claim(interval.first, interval.second);
+    if (std::ranges::count(claims, interval) == 0) claim(interval.first, interval.last);
   for (const ScheduledRun& run : copy.runs)
     if (std::ranges::count(runs, run.due, &ScheduledRun::due) == 0)
       runs.insert(std::ranges::find_if(runs, [&](const ScheduledRun& own) { return own.due < run.due; }),
@@ -83,81 +82,20 @@ void ScheduleState::add_runs_of(const ScheduleState& copy) {
 
 /// Beyond the limit, the two closest of the earlier intervals become one. So the gap that a wrong clock has left stays open.
 void ScheduleState::claim(std::int64_t first, std::int64_t last) {
-  claims.emplace(std::ranges::upper_bound(claims, std::pair(first, last)), first, last);
+  const ScheduleClaim added{first, last};
+  claims.insert(std::ranges::upper_bound(claims, added), added);
   if (claims.size() <= max_claims) return;
-  const auto gap_after = [](auto at) { return (at + 1)->first - at->second; };
+  const auto gap_after = [](auto at) { return (at + 1)->first - at->last; };
   auto closest = claims.begin();
   for (auto at = closest; at != claims.begin() + max_claims / 2; ++at)
     if (gap_after(at) < gap_after(closest)) closest = at;
-  closest->second = std::max(closest->second, (closest + 1)->second);
+  closest->last = std::max(closest->last, (closest + 1)->last);
   claims.erase(closest + 1);
 }
 
 void ScheduleState::record(ScheduledRun run) {
   runs.insert(runs.begin(), std::move(run));
   if (runs.size() > max_runs) runs.erase(runs.end() - (runs.back().is_open() ? 2 : 1));
-}
-
-std::vector<TableRows> ScheduleTable::rows() {
-  const auto intent = [](const Value& row) -> std::string {
-    return row["paused_by"] == Value("") ? "runs" : "paused";
-  };
-  return {{.member = "schedules", .noun = "schedule", .intent = intent}};
-}
-
-void ScheduleTable::reconcile(const ScheduleTable& copy) {
-  for (auto& [name, state] : schedules)
-    if (copy.schedules.contains(name)) state.add_runs_of(copy.schedules.at(name));
-}
-
-std::string ScheduleTable::serialise() const {
-  Value all = Value::object();
-  for (const auto& [name, state] : schedules) {
-    Array claims, runs;
-    for (const auto& [first, last] : state.claims) claims.push_back(Value::array({first, last}));
-    for (const ScheduledRun& run : state.runs)
-      runs.push_back(Value{{"due", run.due},
-                           {"decided", run.decided},
-                           {"result", run.result},
-                           {"reason", run.reason},
-                           {"job", run.job},
-                           {"dismissed", run.is_dismissed},
-                           {"warning", run.warning},
-                           {"reported", run.is_reported}});
-    all.set(name, Value{{"cron", state.expression},
-                        {"zone", state.zone},
-                        {"writer", state.writer},
-                        {"paused_by", state.paused_by},
-                        {"cursor", state.cursor},
-                        {"claims", std::move(claims)},
-                        {"runs", std::move(runs)}});
-  }
-  return json::dump(Value{{"version", version},
-                          {"schedules", std::move(all)},
-                          {"restores", Array(restores.begin(), restores.end())}});
-}
-
-Result<ScheduleTable> ScheduleTable::parse(std::string_view text) try {
-  const Value document = json::parse(text).value_or(Value());
-  const auto time = [](const Value& value) {
-    return std::clamp<std::int64_t>(value.as_int(), 0, INT64_C(1) << 36);
-  };
-  ScheduleTable table{static_cast<std::uint64_t>(document["version"].as_int())};
-  for (const Value& restore : document["restores"].as_array()) table.restores.push_back(restore.as_string());
-  for (const auto& [name, saved] : document["schedules"].as_object()) {
-    ScheduleState& state = table.schedules[name] = {saved["cron"].as_string(), saved["zone"].as_string(),
-                                                    saved["writer"].as_string(),
-                                                    saved["paused_by"].as_string(), time(saved["cursor"])};
-    for (const Value& claim : saved["claims"].as_array())
-      state.claims.emplace_back(time(claim[0]), time(claim[1]));
-    for (const Value& run : saved["runs"].as_array())
-      state.runs.push_back({time(run["due"]), time(run["decided"]), run["result"].as_string(),
-                            run["reason"].as_string(), run["job"].as_string(), run["reported"] == Value(true),
-                            run["warning"].get<std::string>(), run["dismissed"] == Value(true)});
-  }
-  return table;
-} catch (const Error&) {
-  return fail(Errc::parse_error, "the table of schedules is damaged");
 }
 
 }  // namespace p2p

@@ -2,13 +2,13 @@
 // Times are seconds since 1970. No I/O. Threads: any.
 #pragma once
 
+#include <compare>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
-#include "base/result.hpp"
 #include "fleet/table_rows.hpp"
+#include "model/documents/document.hpp"
 
 namespace p2p {
 
@@ -22,10 +22,19 @@ struct ScheduledRun {
   bool is_reported = false;
   std::string warning{};      ///< from the start of its job, such as the machines that were left out
   bool is_dismissed = false;  ///< `status` no longer lists it
+  UnknownMembers unknown{};
 
   [[nodiscard]] bool is_open() const { return result == "starting" || result == "running"; }
   [[nodiscard]] bool needs_report() const { return !reason.empty() && !is_reported; }
   bool operator==(const ScheduledRun&) const = default;
+  static const DocumentType document;
+};
+
+/// A closed interval of due times.
+struct ScheduleClaim {
+  std::int64_t first = 0, last = 0;
+
+  std::strong_ordering operator<=>(const ScheduleClaim&) const = default;
 };
 
 struct ScheduleState {
@@ -46,8 +55,9 @@ struct ScheduleState {
   std::int64_t cursor = 0;  ///< due times up to this one are dealt with; it follows a clock that is set back
   /// Sorted, closed intervals that cover every due time ever claimed. One latest time would not do: a clock that was
   /// years ahead for a moment would stop the schedule for years.
-  std::vector<std::pair<std::int64_t, std::int64_t>> claims{};
+  std::vector<ScheduleClaim> claims{};
   std::vector<ScheduledRun> runs{};  ///< the newest first
+  UnknownMembers unknown{};
 
   /// The first due time after `time` that has not been claimed.
   [[nodiscard]] std::int64_t next_due(const Cron& cron, std::int64_t time) const;
@@ -59,7 +69,10 @@ struct ScheduleState {
   void pass_over(std::int64_t now);
   /// Adds the claims and results of another copy.
   void add_runs_of(const ScheduleState& copy);
+  /// Moves stored times into the range that Cron can handle.
+  [[nodiscard]] Result<void> validate();
   bool operator==(const ScheduleState&) const = default;
+  static const DocumentType document;
 
  private:
   void claim(std::int64_t first, std::int64_t last);
@@ -68,16 +81,18 @@ struct ScheduleState {
 
 struct ScheduleTable {
   std::uint64_t version = 0;
-  std::map<std::string, ScheduleState> schedules{};
+  RowMap<ScheduleState> schedules{};
   std::vector<std::string> restores{};  ///< those for which the schedules have been paused
   std::vector<std::string> written{};   ///< see TableCopy
+  UnknownMembers unknown{};
 
-  [[nodiscard]] std::string serialise() const;
-  [[nodiscard]] static Result<ScheduleTable> parse(std::string_view text);
+  /// Null unless this release cannot read the state of that schedule. Its claims are then unknown, so it must not run.
+  [[nodiscard]] const KeptValue* skipped(std::string_view name) const;
   [[nodiscard]] static std::vector<TableRows> rows();
   /// After a merge, no due time that either copy has claimed runs again.
   void reconcile(const ScheduleTable& copy);
   bool operator==(const ScheduleTable&) const = default;
+  static const DocumentType document;
 };
 
 }  // namespace p2p

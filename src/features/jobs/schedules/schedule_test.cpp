@@ -79,13 +79,14 @@ TEST(ScheduleState, no_due_time_starts_twice_whatever_happens_to_the_clock_and_t
   for (unsigned seed = 0; seed < 20; ++seed) {
     std::mt19937 chance(seed);
     const auto below = [&](unsigned limit) { return static_cast<std::int64_t>(chance() % limit); };
-    ScheduleTable table{.schedules = {{"a", {.cursor = year_2027}}}};
+    ScheduleTable table;
+    table.schedules["a"].cursor = year_2027;
     std::set<std::int64_t> started;
     for (std::int64_t real = year_2027, offset = 0; real < year_2027 + 20'000; real += below(50)) {
       if (below(40) == 0)
         offset =
             std::array<std::int64_t, 5>{0, below(60), -below(3000), 900 * one_day, -one_day}[chance() % 5];
-      if (below(40) == 0) table = ScheduleTable::parse(table.serialise()).value();
+      if (below(40) == 0) table = from_stored<ScheduleTable>(to_stored(table)).value();
       ScheduleState& state = table.schedules["a"];
       const ScheduleState::Moment moment{real + offset, 300, below(50) == 0, below(9) == 0 ? "job" : "",
                                          below(5) == 0};
@@ -134,6 +135,18 @@ TEST(ScheduleState, an_edit_keeps_or_reports_the_due_times_that_are_open) {
   EXPECT_EQ(results("UTC", "0 * * * *", 3700), "starting");
   EXPECT_EQ(results("UTC", "1 * * * *", 3700), "missed");
   EXPECT_EQ(results("Mars/Base", "@hourly", 9000), "missed");
+}
+
+TEST(ScheduleTable, it_is_written_back_with_the_members_and_rows_of_a_later_release) {
+  const std::string text =
+      R"({"version":2,"schedules":{"b":{"min_level":999},"c":{"cron":"0 0 29 2 *","zone":"UTC","new":1,)"
+      R"("writer":"local mode","paused_by":"","cursor":60,"claims":[[1,60]],"runs":[{"due":60,"decided":61,)"
+      R"("result":"done","reason":"","job":"j","dismissed":false,"warning":"","reported":false,"new":2}]}},)"
+      R"("restores":[],"new":3})";
+  const ScheduleTable table = from_stored<ScheduleTable>(Value::from_json(text)).value();
+  EXPECT_EQ(to_stored(table).to_json(), text);
+  EXPECT_NE(table.skipped("b"), nullptr);
+  EXPECT_EQ(table.schedules.at("c").runs.at(0).job, "j");
 }
 
 }  // namespace

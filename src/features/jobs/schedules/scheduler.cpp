@@ -33,13 +33,17 @@ std::string schedule_save_problem(const auto& saved) {
   return saved ? "" : "the schedules cannot be saved, so nothing starts: " + saved.error().message();
 }
 
+std::optional<std::string> text_unless_empty(const std::string& text) {
+  return text.empty() ? std::nullopt : std::optional(text);
+}
+
 /// Without the zone, the time is shown with the offset of UTC.
-Value describe_run(const ScheduleState& state, const ScheduledRun& run) {
-  return {{"due", Cron::parse("@daily", state.zone).value_or(Cron()).time_text(run.due)},
-          {"result", run.result},
-          {"job_id", run.job.empty() ? Value() : Value(run.job)},
-          {"reason", run.reason.empty() ? Value() : Value(run.reason)},
-          {"warning", run.warning.empty() ? Value() : Value(run.warning)}};
+RecentRun describe_run(const ScheduleState& state, const ScheduledRun& run) {
+  return {.due = Cron::parse("@daily", state.zone).value_or(Cron()).time_text(run.due),
+          .result = run.result,
+          .job = text_unless_empty(run.job),
+          .reason = text_unless_empty(run.reason),
+          .warning = text_unless_empty(run.warning)};
 }
 
 }  // namespace
@@ -136,10 +140,12 @@ void Scheduler::changed() {
 /// pause may not have arrived.
 void Scheduler::pause_returned(ScheduleTable& table, const Schedules& schedules) const {
   if (node_.leadership.store().is_shared() || node_.leadership.other_coordinators().empty()) return;
-  for (const auto& [name, spec] : schedules)
+  for (const auto& [name, spec] : schedules) {
+    if (table.skipped(name) != nullptr) continue;
     if (ScheduleState& state = table.schedules[name];
         state.expression.empty() && read_generation(node_.state).value_or(0) > 0)
       state.paused_by = paused_by_restore;
+  }
 }
 
 /// The claims of a removed schedule stay while there is room, since it may be set again.
@@ -148,6 +154,7 @@ void Scheduler::adopt(ScheduleTable& table, const Schedules& schedules) const {
   const bool is_restored = awaits_pause(table, mark);
   if (is_restored) table.restores.push_back(mark);
   for (const auto& [name, spec] : schedules) {
+    if (table.skipped(name) != nullptr) continue;
     ScheduleState& state = table.schedules[name];
     if (is_restored && state.paused_by.empty())
       state.paused_by = mark.starts_with(recovery_mark_prefix) ? paused_by_recovery : paused_by_restore;
@@ -312,26 +319,27 @@ void Scheduler::ask_for_job(const RunKey& key, const std::string& job) {
 }
 
 void Scheduler::report(const std::string& name, const ScheduleState& state, ScheduledRun& run) const {
-  const Value details = describe_run(state, run).set("runbook", name);
+  const RecentRun shown = describe_run(state, run);
+  const Value details = to_response(shown).set("runbook", name);
   const std::string what = run.result == "unknown"       ? "has an unknown outcome"
                            : run.result == "not_started" ? "could not start"
                                                          : "was " + run.result;
-  const FailedWork work{
-      fmt::format("schedule:{}:{}:{}", name, run.due, run.result),
-      fmt::format("the run of {} due at {} {}: {}", name, text_in(details["due"]), what, run.reason),
-      details};
+  const FailedWork work{fmt::format("schedule:{}:{}:{}", name, run.due, run.result),
+                        fmt::format("the run of {} due at {} {}: {}", name, shown.due, what, run.reason),
+                        details};
   run.is_reported = node_.notifications->report(work).has_value();
   if (run.is_reported) node_.log.warn("Jobs", "{}", work.text);
 }
 
 // ---------------------------------------------------------------- requests of users
 
-void Scheduler::set_paused(const std::string& name, bool is_paused, const std::string& user, NodeDone done) {
+void Scheduler::set_paused(const std::string& name, bool is_paused, const std::string& user, Done done) {
   const Result<Schedules> schedules = list_();
   if (!schedules) return done(fail(schedules.error()));
   if (!schedules->contains(name))
     return done(fail(Errc::not_found, "no runbook named " + shortened(name, 64) + " has a schedule"));
   const auto edit = [&](ScheduleTable& table) {
+    remove_skipped(table, "schedule " + name);
     adopt(table, *schedules);
     ScheduleState& state = table.schedules[name];
     table.written.push_back("schedule " + name);
@@ -347,10 +355,9 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
       [this, name, spec = schedules->at(name),
        done = std::move(done)](const Result<Confirmations>& copies) mutable {
         if (!copies) return done(fail(copies.error()));
-        Value result = describe(name, spec);
-        if (!copies->slow.empty()) result.set("slow", Array(copies->slow.begin(), copies->slow.end()));
-        done(
-            result.set("confirmed", copies->confirmed).set("unreachable", string_array(copies->unreachable)));
+        ScheduleStatus status = describe(name, spec);
+        status.copies = CoordinatorCopies::of(*copies);
+        done(status);
       },
       /*is_urgent=*/is_paused);
 }
@@ -360,25 +367,20 @@ ScheduleState Scheduler::state_of(const std::string& name) const {
   return all.contains(name) ? all.at(name) : ScheduleState();
 }
 
-Value Scheduler::describe(const std::string& name, const ScheduleSpec& spec) {
+ScheduleStatus Scheduler::describe(const std::string& name, const ScheduleSpec& spec) {
   const auto readable = table_.read();
   if (node_.leadership.is_leader() && awaits_pause(table_.snapshot(), restore_mark())) changed();
   const ScheduleState state = state_of(name);
   const Result<Cron> cron = Cron::parse(spec.cron, spec.zone);
-  const bool is_paused = !state.paused_by.empty();
+  const bool runs = cron && state.paused_by.empty() && table_.snapshot().skipped(name) == nullptr;
   const std::string problem = !readable          ? readable.error().message()
                               : stalled_.empty() ? problem_of(name, spec)
                                                  : stalled_;
-  Array next, recent;
-  for (std::int64_t at = now(); cron && !is_paused && next.size() < 3;)
-    next.emplace_back(cron->time_text(at = state.next_due(*cron, at)));
-  for (const ScheduledRun& run : state.runs) recent.push_back(describe_run(state, run));
-  return spec.write()
-      .set("paused", is_paused)
-      .set("paused_by", is_paused ? Value(state.paused_by) : Value())
-      .set("problem", problem.empty() ? Value() : Value(problem))
-      .set("next", std::move(next))
-      .set("recent", std::move(recent));
+  ScheduleStatus status{spec, text_unless_empty(state.paused_by), text_unless_empty(problem)};
+  for (std::int64_t at = now(); runs && status.next.size() < 3;)
+    status.next.push_back(cron->time_text(at = state.next_due(*cron, at)));
+  for (const ScheduledRun& run : state.runs) status.recent.push_back(describe_run(state, run));
+  return status;
 }
 
 std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& spec) const {
@@ -386,6 +388,11 @@ std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& s
   if (!cron && !Cron::parse(spec.cron)) return "this release cannot read its expression; upgrade this node";
   if (!cron)
     return "this node cannot run it without the time zone " + spec.zone + "; install or update tzdata";
+  if (const KeptValue* const row = table_.snapshot().skipped(name))
+    return fmt::format(
+        "this release cannot read its state ({}), so it does not run; upgrade this node, or reset it with "
+        "`p2p_admin runbook resume {}`",
+        row->reason, name);
   const ScheduleState state = state_of(name);
   if (state.paused_by == paused_by_restore || state.paused_by == paused_by_recovery)
     return "paused by " + state.paused_by + "; check the runbook, and then run `p2p_admin runbook resume " +
@@ -397,6 +404,8 @@ std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& s
 
 std::vector<FeatureProblem> Scheduler::problems() const {
   std::vector<FeatureProblem> all = table_.problems("schedule");
+  // `problem_of` reports these, with the remedy that a schedule needs.
+  std::erase_if(all, [](const FeatureProblem& each) { return each.id.is(ProblemCode::row_skipped); });
   if (!stalled_.empty()) all.push_back(make_problem(ProblemCode::schedules_not_saved, {stalled_}));
   for (const auto& [name, spec] : list_().value_or(Schedules()))
     if (const std::string text = problem_of(name, spec); !text.empty())

@@ -10,8 +10,8 @@
 
 #include "fleet/coordinator_table.hpp"
 #include "jobs/jobs_context.hpp"
-#include "jobs/schedules/schedule_spec.hpp"
 #include "jobs/schedules/schedule_state.hpp"
+#include "jobs/schedules/schedule_status.hpp"
 
 namespace p2p {
 
@@ -24,6 +24,7 @@ class Scheduler {
   using Schedules = std::map<std::string, ScheduleSpec>;
   /// By the runbook's name. While it fails, nothing is started or forgotten.
   using List = std::function<Result<Schedules>()>;
+  using Done = std::move_only_function<void(const Result<ScheduleStatus>&)>;
 
   Scheduler(JobsContext& node, const Jobs& jobs, JobSubmitter& submitter, List list);
 
@@ -31,10 +32,9 @@ class Scheduler {
   void tick();
   /// Call it after each change of the runbooks: a new schedule counts from this moment.
   void changed();
-  /// `done` gets the description, with `confirmed` and `unreachable`. not_found without such a schedule.
-  void set_paused(const std::string& name, bool is_paused, const std::string& user, NodeDone done);
-  /// The members of `spec`, and paused, paused_by, problem, next and recent (docs/reference/schedules.md).
-  [[nodiscard]] Value describe(const std::string& name, const ScheduleSpec& spec);
+  /// not_found without such a schedule. A state that this release cannot read is replaced.
+  void set_paused(const std::string& name, bool is_paused, const std::string& user, Done done);
+  [[nodiscard]] ScheduleStatus describe(const std::string& name, const ScheduleSpec& spec);
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
 
  private:

@@ -224,6 +224,10 @@ Result<int> apply_runbooks(const Invocation& args, CliContext& cli, NodeSession&
 Result<int> export_runbooks(const Invocation&, CliContext& cli, NodeSession& session) {
   const Result<Value> all = session.client().get("/runbooks?export=1");
   if (!all) return fail(all.error());
+  for (const Value& each : (*all)["runbooks"].as_array())
+    if (each["job"] == Value::object())
+      cli.terminal.err("warning: runbook " + cell_text(each["name"]) +
+                       " is exported without its job: " + cell_text(each["description"]) + '\n');
   is_machine_readable(cli.output) ? print_document(cli.terminal, cli.output, *all)
                                   : cli.terminal.out(runbook_file_text((*all)["runbooks"].as_array()));
   return 0;

@@ -1,0 +1,37 @@
+// RunbookChange: the body of POST /runbooks, or the removal of one runbook. No I/O. Threads: any.
+#pragma once
+
+#include <map>
+
+#include "jobs/runbooks/runbook_table.hpp"
+#include "jobs/schedules/schedule_status.hpp"
+
+namespace p2p {
+
+/// By name. They have passed `Runbook::check`.
+struct GivenRunbooks : std::map<std::string, Runbook> {
+  Value as_sent{};  ///< for the audit log
+};
+
+struct RunbookOutcome {
+  std::vector<std::string> added{}, changed{}, unchanged{}, removed{}, warnings{};
+  std::map<std::string, std::vector<std::string>> differences{}, next{};
+  bool is_dry_run = false;
+  CoordinatorCopies copies{};
+
+  static const DocumentType document;
+};
+
+struct RunbookChange {
+  GivenRunbooks set{};
+  std::string remove{};
+  bool prunes = false, is_dry_run = false;
+
+  /// Returns only the four lists of names. After an error, discard `table`.
+  [[nodiscard]] Result<RunbookOutcome> apply(RunbookTable& table, const std::string& user,
+                                             WallTime now) const;
+  [[nodiscard]] std::string audit_object() const;
+  static const DocumentType document;
+};
+
+}  // namespace p2p
