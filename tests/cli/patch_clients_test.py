@@ -97,6 +97,12 @@ class Patch(unittest.TestCase):
         tool = {"name": "list_job_packages", "arguments": {"id": job.id, "limit": 2}}
         page = self.web.post("/mcp", {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": tool}).json["result"]
         self.assertRegex(page["content"][0]["text"], "More rows remain")
+        pages: list[Any] = []
+        while not pages or pages[-1]["next_cursor"]:
+            tool["arguments"] = {"id": job.id, "limit": 1000, "cursor": pages[-1]["next_cursor"] if pages else None}
+            message = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": tool}
+            pages.append(self.web.post("/mcp", message).json["result"]["structuredContent"])
+        self.assertEqual([row["package"] for page in pages for row in page["packages"]], names)
         for query, status in (("limit=0", 400), ("limit=1001", 400), ("cursor=1x", 400), ("node=ctl", 404)):
             self.assertEqual(self.web.get(f"/jobs/{job.id}/packages?{query}").status, status)
         self.assertRaises(p2p.InvalidParams, cluster.job_packages, cluster.start(p2p.Command("true"), node="ctl").id)

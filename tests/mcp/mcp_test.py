@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -15,6 +16,7 @@ from node import PROGRAM, Node, environment, write  # noqa: E402
 from wire import free_ports, read_line, until  # noqa: E402
 
 NO_REDIS = {"REDIS_URL": ""}
+LONG_LINE = "".join(f'\x01"\\я€😀{number}' for number in range(5000))
 BENCH = """
 from service_framework import BaseService, progress, service_method
 
@@ -116,7 +118,17 @@ class Assistant:
         return answer["result"]
 
     def use(self, name, /, **arguments):
-        return self.call("callTool", name=name, arguments=arguments)
+        result = self.call("callTool", name=name, arguments=arguments)
+        assert len(result["content"][0]["text"].encode()) <= 48 * 1024, name
+        return result
+
+    def full_text(self, result):
+        """Of a truncated result."""
+        [name] = re.findall(r"read_result with the id (\w+)", result["content"][0]["text"])
+        parts = [{"next": 0, "text": ""}]
+        while parts[-1]["next"] is not None:
+            parts.append(self.use("read_result", id=name, offset=parts[-1]["next"])["structuredContent"])
+        return "".join(part["text"] for part in parts)
 
     def close(self):
         self.process.kill()
@@ -213,6 +225,21 @@ class OneNode(unittest.TestCase):
         unknown = assistant.try_call("callTool", name="bench-ad")["error"]
         self.assertEqual(unknown["code"], -32602)
         self.assertIn("bench-ad", unknown["message"])
+
+    def test_a_truncated_result_can_be_read_whole(self):
+        assistant = self.assistant("operator")
+        self.assertEqual(assistant.full_text(assistant.use("bench-greet", name=LONG_LINE)), f"Hello, {LONG_LINE}")
+        result = assistant.use("broadcast", tool="bench-greet", arguments={"name": LONG_LINE})
+        short = result["structuredContent"]
+        self.assertEqual((short["truncated"]["members"], short["success_count"]), (["results"], 1))
+        self.assertEqual(json.loads(assistant.full_text(result))["results"][0]["result"], f"Hello, {LONG_LINE}")
+        as_viewer = self.send("tools/call", {"name": "read_result", "arguments": {"id": short["truncated"]["id"]}})
+        self.assertTrue(as_viewer.json["result"]["isError"])
+
+    def test_input_schemas_are_complete_without_references(self):
+        schemas = {tool["name"]: tool["inputSchema"] for tool in self.list("admin")}
+        self.assertNotIn("$ref", json.dumps(schemas))
+        self.assertIn("array", schemas["start_job"]["properties"]["select"]["properties"]["nodes"]["type"])
 
     def test_progress_is_sent_to_a_client_that_wants_it(self):
         assistant = self.assistant()
@@ -537,6 +564,14 @@ class Jobs(ClusterCase):
             pages.append(self.works("follow_job", id=pages[0]["job_id"], after=pages[-1]["next"]))
         self.assertEqual([int(row["text"]) for page in pages for row in page["output"]], list(range(1, 1501)))
         self.assertLess(max(len(json.dumps(page)) for page in pages), 40000)
+
+        self.mark.write_text(f"first\n{LONG_LINE}\nlast\n")
+        pages = [self.works("start_job", command=f"cat {self.mark}")]
+        while pages[-1]["more_output"]:
+            pages.append(self.works("follow_job", id=pages[0]["job_id"], after=pages[-1]["next"]))
+        self.assertEqual("".join(row["text"] + "\n" * ("continues" not in row) for page in pages for row in page["output"]),
+                         self.mark.read_text())
+        self.fails("after", "follow_job", id=pages[0]["job_id"], after="1:x")
 
     def test_roles_and_scopes_are_those_of_the_routes(self):
         names = self.READING | self.CHANGING

@@ -3,6 +3,7 @@
 #include "base/empty_buffer.hpp"
 #include "model/error_table.hpp"
 #include "service_layer/http/gzip.hpp"
+#include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/openapi/openapi_documents.hpp"
 #include "service_layer/problem.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
@@ -24,6 +25,7 @@ ApiContext::ApiContext(ApiSettings api_settings, RPCMethods& rpc_methods, CallRu
       streams(runner.executor(), runner.revocations()),
       broadcasts(std::make_unique<Broadcasts>(*this)),
       openapi(std::make_unique<OpenApiDocuments>()),
+      mcp_results(std::make_unique<mcp::KeptResults>(runner.executor())),
       ran_here_headers("X-P2P-Node: " + settings.self.node_id + "\r\nX-P2P-Path: local\r\n"),
       run_id(rfc3339(clock.wall())),
       idempotency(clock) {}

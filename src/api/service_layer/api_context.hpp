@@ -87,6 +87,9 @@ class Broadcasts;
 class McpReply;
 class OpenApiDocuments;
 class RpcExchanges;
+namespace mcp {
+class KeptResults;
+}
 
 struct ApiContext {
   ApiContext(ApiSettings settings, RPCMethods& rpc_methods, CallRunner& call_runner, Authenticator& auth,
@@ -106,6 +109,7 @@ struct ApiContext {
   AuditReaders audit_readers;
   std::unique_ptr<Broadcasts> broadcasts;
   std::unique_ptr<OpenApiDocuments> openapi;
+  std::unique_ptr<mcp::KeptResults> mcp_results;
   std::span<const Route> routes;       ///< all of the API
   const std::string ran_here_headers;  ///< response headers that say: ran on this node
   const std::string run_id;            ///< start time of the node, to detect cursors of an earlier run

@@ -365,7 +365,7 @@ TEST(Policy, a_refusal_names_the_role_that_is_needed) {
 }
 
 TEST(OpenApi, each_route_for_users_is_described) {
-  const ApiTexts texts = ApiTexts::read();
+  const ApiTexts texts = ApiTexts::read(node_routes().all());
   for (const Route& route : node_routes().all()) {
     SCOPED_TRACE(std::string(route.verb) + ' ' + std::string(route.pattern));
     const bool is_page = route.pattern.starts_with("/ui") || route.pattern == "/docs";

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "service_layer/mcp/output_page.hpp"
 #include "service_layer/mcp/route_tools.hpp"
 
 namespace p2p::mcp {
@@ -12,8 +13,6 @@ namespace {
 /// Many clients give up on a tool after a minute.
 constexpr std::chrono::milliseconds usual_job_wait{20'000}, longest_job_wait{50'000};
 constexpr std::chrono::milliseconds first_job_poll{25}, slowest_job_poll{1000};
-/// Bytes of JSON in one result, which an assistant has to read. A single longer row is returned whole.
-constexpr std::size_t max_job_output = 32 * 1024;
 
 bool is_job_running(const Value& job) { return job["status"] == Value("running"); }
 bool is_machine_off(const Value& row) {
@@ -121,7 +120,7 @@ class JobWatch : public std::enable_shared_from_this<JobWatch> {
         judge_(judge),
         wait_(arguments["wait_ms"]),
         node_(arguments["node"]),
-        position_(arguments["after"]) {}
+        output_(arguments["after"]) {}
 
   /// `operation` responds with the job.
   void begin(std::string_view operation, Value arguments) {
@@ -155,17 +154,11 @@ class JobWatch : public std::enable_shared_from_this<JobWatch> {
   }
 
   void read_output() {
-    read("getJobOutput", Value{{"after", position_}, {"node", node_}}, &JobWatch::on_output);
+    read("getJobOutput", Value{{"after", output_.after()}, {"node", node_}}, &JobWatch::on_output);
   }
 
   void on_output(const Value& page) {
-    for (const Value& row : items_of(page["output"])) {
-      output_bytes_ += json::dump(row).size();
-      if (output_bytes_ > max_job_output && !output_.empty()) return finish(judge_(job_), true);
-      output_.push_back(row);
-      position_ = row["position"];
-    }
-    position_ = page["next"];
+    if (!output_.add(page)) return finish(judge_(job_), true);
     if (page["output"].size() == 0) return finish(judge_(job_), false);
     // A job that keeps writing must not prolong the wait.
     is_job_running(job_) && now() >= deadline_ + slowest_job_poll ? finish(judge_(job_), true)
@@ -181,19 +174,17 @@ class JobWatch : public std::enable_shared_from_this<JobWatch> {
   }
 
   void finish(Verdict verdict, bool has_more) {
-    if (position_.is_null()) position_ = 0;
     if (has_more) verdict.summary += " For the remaining output, call follow_job with `next` as `after`.";
-    job_.set("output", std::move(output_)).set("more_output", has_more).set("next", position_);
+    job_.set("output", output_.rows()).set("more_output", has_more).set("next", output_.next());
     call_->finish(verdict, std::move(job_));
   }
 
   const RouteCallPtr call_;
   const Judge judge_;
-  Value wait_, node_, position_, job_ = Value::object();
+  Value wait_, node_, job_ = Value::object();
   Instant deadline_{};
   std::chrono::milliseconds pause_ = first_job_poll;
-  Array output_;
-  std::size_t output_bytes_ = 0;
+  OutputPage output_;
 };
 
 template <JobWatch::Judge judge>
@@ -229,9 +220,10 @@ std::vector<RouteTool> job_tools() {
                           {"description", "How long to wait for the job to end; it continues afterwards"}}};
   const Member select{
       "select",
-      Value{{"type", "object"},
-            {"description", R"(The machines; default: ALL. Each given selector must match: {"nodes": )"
+      Value{{"description", R"(The machines; default: ALL. Each given selector must match: {"nodes": )"
                             R"(["web-*", "!web-3"], "labels": ["env=prod"], "where": ["os.id=debian"]})"}}};
+  const Member after{"after", Value{{"type", Value::array({"integer", "string"})},
+                                    {"description", "`next` of the previous result, unchanged"}}};
   // `stdin` and `attached` need a connection that lasts as long as the job.
   return {
       {.name = "plan_job",
@@ -267,7 +259,7 @@ std::vector<RouteTool> job_tools() {
            "`more_output` is true, call it again with `next` as `after`",
        .only_reads = true,
        .without = {"follow", "format", "reader"},
-       .arguments = {wait},
+       .arguments = {wait, after},
        .run = &only_watch},
       {.name = "list_job_packages",
        .operation = "getJobPackages",
@@ -276,6 +268,7 @@ std::vector<RouteTool> job_tools() {
            "result. "
            "To see what a patch would install, use start_job with {\"patch\": {\"preview\": true}}",
        .only_reads = true,
+       .paged_rows = "packages",
        .judge = &judge_packages},
       {.name = "cancel_job",
        .operation = "cancelJob",

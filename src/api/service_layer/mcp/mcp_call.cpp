@@ -9,6 +9,7 @@
 
 #include "service_layer/lists/read_nodes.hpp"
 #include "service_layer/lists/where.hpp"
+#include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/mcp/mcp_reply.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
 #include "service_layer/mcp/route_tools.hpp"
@@ -76,7 +77,7 @@ class ToolCall final : public RpcCall,
     append_ran_on_headers(api_, *this, headers);
     if (wants_items) return reply_.send_tool_result(Content::text, items_ += ']', headers);
     if (result->is_string()) return reply_.send_tool_result(Content::text, result->as_string(), headers);
-    reply_.send_tool_result(result->is_object() ? Content::object : Content::text, json::dump(*result),
+    reply_.send_tool_result(result->is_object() ? Content::method_object : Content::text, json::dump(*result),
                             headers, reported_failure);
   }
 
@@ -298,6 +299,11 @@ void call_tool(ApiContext& api, const Request& request, McpReply reply, Value pa
   Value arguments = given->is_null() ? Value::object() : *std::move(given);
   if (!arguments.is_object())
     return reply.send_protocol_error(Error(Errc::invalid_params, "arguments: expected an object"));
+  if (name == Value(mcp::read_result_tool)) {
+    const Result<Value> part = api.mcp_results->read(*request.caller, arguments);
+    if (!part) return reply.send_tool_failure(part.error());
+    return reply.send_tool_result(Content::object, json::dump(*part));
+  }
   if (name == Value(mcp::list_nodes_tool))
     return run_route(api, request, std::move(reply), policies::read_cluster,
                      [&](const Request& plain, HttpExchange& route) {

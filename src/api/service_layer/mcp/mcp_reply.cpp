@@ -2,6 +2,8 @@
 
 #include "base/empty_buffer.hpp"
 #include "service_layer/http/gzip.hpp"
+#include "service_layer/mcp/kept_results.hpp"
+#include "service_layer/mcp/result_size.hpp"
 #include "service_layer/problem.hpp"
 #include "service_layer/rpc/response_format.hpp"
 
@@ -35,6 +37,7 @@ McpReply::McpReply(ApiContext& api, const Request& request, HttpExchange& exchan
     : api_(api),
       exchange_(exchange),
       route_(request.route),
+      caller_(request.caller),
       trace_(request.trace),
       started_(request.started),
       gzip_(accepts_gzip(request.headers.accept_encoding)),
@@ -74,8 +77,21 @@ void McpReply::send_tool_result(Content kind, std::string_view text, std::string
     return send_tool_failure("the result is larger than " +
                              std::to_string(api_.settings.result_limit / (1024 * 1024)) + " MiB");
   }
-  std::string result = "{" + text_content(text);
-  if (kind == Content::object) result.append(R"(,"structuredContent":)").append(text);
+  send_content(kind, text, headers, is_failure);
+}
+
+void McpReply::send_content(Content kind, std::string_view text, std::string_view headers, bool is_failure) {
+  std::string shortened;
+  const std::size_t room =
+      kind == Content::text ? mcp::fitting_prefix(text, mcp::max_result_bytes).size() : mcp::max_result_bytes;
+  if (text.size() > room) {
+    const std::string id = api_.mcp_results->keep(*caller_, text);
+    shortened = kind == Content::object ? mcp::shortened_object(text, id) : mcp::shortened_text(text, id);
+  }
+  const std::string_view shown = shortened.empty() ? text : shortened;
+  std::string result = "{" + text_content(shown);
+  if (kind != Content::text)
+    result.append(R"(,"structuredContent":)").append(kind == Content::object ? shown : text);
   if (is_failure) result += R"(,"isError":true)";
   send("result", result += '}', 200, headers);
 }
@@ -88,9 +104,7 @@ void McpReply::send_tool_failure(const Error& error) {
   send_tool_failure(text);
 }
 
-void McpReply::send_tool_failure(std::string_view message) {
-  send("result", "{" + text_content(message) + R"(,"isError":true})", 200, {});
-}
+void McpReply::send_tool_failure(std::string_view message) { send_content(Content::text, message, {}, true); }
 
 void McpReply::notify(std::string_view method, const Value& params, std::string_view headers) {
   std::string piece;

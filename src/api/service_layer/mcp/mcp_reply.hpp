@@ -32,7 +32,8 @@ class McpReply {
   /// The same with an error that MCP defines, and the status 400.
   void send_refusal(const Value& error_object);
   /// What a tool returned: the JSON of an object, which the client may also get as structured content, or any text.
-  enum class Content { object, text };
+  /// A long result is truncated (result_size.hpp), except for a method's structured content, which must match its schema.
+  enum class Content { object, method_object, text };
   void send_tool_result(Content kind, std::string_view text, std::string_view headers = {},
                         bool is_failure = false);
   /// Why a tool failed, in words that help an assistant to correct its call.
@@ -47,11 +48,13 @@ class McpReply {
   [[nodiscard]] HttpExchange& exchange() const noexcept { return exchange_; }
 
  private:
+  void send_content(Content kind, std::string_view text, std::string_view headers, bool is_failure);
   void send(std::string_view member, std::string_view json, int status, std::string_view headers);
 
   ApiContext& api_;
   HttpExchange& exchange_;
   const Route* route_;
+  CallerPtr caller_;
   TraceId trace_;
   Instant started_;
   bool gzip_, is_stateless_, begun_ = false;

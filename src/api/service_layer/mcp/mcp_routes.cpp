@@ -6,6 +6,7 @@
 
 #include "base/random.hpp"
 #include "service_layer/api_context.hpp"
+#include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/mcp/mcp_call.hpp"
 #include "service_layer/mcp/mcp_reply.hpp"
 #include "service_layer/mcp/mcp_revision.hpp"
@@ -83,9 +84,11 @@ Result<Value> list_tools(const ApiContext& api, const Request& request, const Va
   const Value& cursor = params["cursor"];
   if (!cursor.is_null() && !cursor.is_string())
     return fail(Errc::invalid_params, "cursor: expected a string");
+  Array tools = mcp::describe_route_tools(api, *request.caller);
+  tools.push_back(mcp::describe_read_result());
   return mcp::list_tools(*api.node.catalogue(), api.runner.rights(), request.caller,
                          cursor.is_string() ? std::string_view(cursor.as_string()) : std::string_view(),
-                         mcp::describe_route_tools(api, *request.caller));
+                         tools);
 }
 
 void send_tools(ApiContext& api, const Request& request, McpReply reply, const Value& params,

@@ -7,6 +7,7 @@
 #include "fleet/broadcast.hpp"
 #include "model/value_text.hpp"
 #include "service_layer/mcp/mcp_tools.hpp"
+#include "service_layer/mcp/result_size.hpp"
 #include "service_layer/openapi/openapi_route.hpp"
 
 namespace p2p::mcp {
@@ -32,6 +33,7 @@ std::vector<RouteTool> make_route_tools() {
        .description = "Lists facts about machines, such as their operating system, hardware and packages. "
                       "Example: {\"keys\": \"os.*\", \"node\": [\"web-*\"]}",
        .only_reads = true,
+       .paged_rows = "machines",
        .judge = &judge_facts},
       {.name = "list_fact_keys",
        .operation = "listFactKeys",
@@ -54,20 +56,22 @@ Value closed_object(Value properties, Value required) {
 }
 
 /// The members of the route's body and its parameters, as one object.
-Value arguments_schema(const RouteTool& tool, const Route& route) {
-  static const ApiTexts texts = ApiTexts::read();
+Value arguments_schema(const ApiContext& api, const RouteTool& tool, const Route& route) {
+  static const ApiTexts texts = ApiTexts::read(api.routes);
   const Value operation = describe_route(route, texts, false).value_or(Value());
-  const Value body = json::parse(route.doc.body).value_or(texts.schemas[route.doc.body]);
+  const Value body = texts.inlined(operation["requestBody"]["content"][route.doc.body_media]["schema"]);
   Value properties = body["properties"].is_object() ? body["properties"] : Value::object();
   Value required = body["required"].is_array() ? body["required"] : Value::array();
   for (const Value& parameter : items_of(operation["parameters"])) {
     if (!parameter["name"].is_string()) continue;  // a reference to a header
     properties.set(
         parameter["name"].as_string(),
-        Value(parameter["schema"]).set("description", parameter["description"].get<std::string>()));
+        texts.inlined(parameter["schema"]).set("description", parameter["description"].get<std::string>()));
     if (parameter["required"] == Value(true)) required.push_back(parameter["name"]);
   }
-  for (const auto& [name, schema] : tool.arguments) properties.set(name, schema);
+  for (const auto& [name, schema] : tool.arguments)
+    for (const auto& [keyword, value] : schema.as_object())
+      properties.set(name, Value(properties[name]).set(keyword, value));
   std::erase_if(properties.make_object(),
                 [&](const Member& member) { return std::ranges::count(tool.without, member.first) > 0; });
   return closed_object(std::move(properties), std::move(required));
@@ -104,12 +108,12 @@ Value runbook_schema(const ApiContext& api, const Value& params) {
       schema.set("default", param["default"]);
     properties.set(param["name"].as_string(), std::move(schema));
   }
+  static const Value of_job =
+      arguments_schema(api, *find_route_tool(api, "start_job"), *route_of_operation(api, "startJob"));
   Value arguments{
       {"params", closed_object(std::move(properties), required)},
-      {"select",
-       Value{{"type", "object"}, {"description", R"(Narrows the runbook's machines: {"nodes": ["db-1"]})"}}}};
-  static const Value of_job =
-      arguments_schema(*find_route_tool(api, "start_job"), *route_of_operation(api, "startJob"));
+      {"select", Value(of_job["properties"]["select"])
+                     .set("description", R"(Narrows the runbook's machines: {"nodes": ["db-1"]})")}};
   for (const char* name : {"dry_run", "key", "wait_ms"}) arguments.set(name, of_job["properties"][name]);
   return closed_object(std::move(arguments), required.size() > 0 ? Value::array({"params"}) : required);
 }
@@ -122,6 +126,18 @@ Value tool_definition(std::string_view name, std::string_view description, Value
                {"annotations", Value{{"readOnlyHint", only_reads}, {"destructiveHint", !only_reads}}}};
 }
 
+/// Truncating a page would make its cursor skip rows.
+void request_fitting_page(const RouteCallPtr& call, const RouteTool& tool, const Value& arguments) {
+  call->request(tool.operation, arguments, [call, &tool, arguments](const Value& response) {
+    const std::size_t rows = response[tool.paged_rows].size(), bytes = json::dump(response).size();
+    if (rows > 1 && bytes > max_page_bytes && !call->should_stop()) {
+      const std::size_t fewer = std::max<std::size_t>(1, rows * max_page_bytes / bytes * 9 / 10);
+      return request_fitting_page(call, tool, Value(arguments).set("limit", fewer));
+    }
+    call->finish(tool.judge == nullptr ? Verdict() : tool.judge(response), response);
+  });
+}
+
 }  // namespace
 
 Array describe_route_tools(const ApiContext& api, const Caller& caller) {
@@ -130,7 +146,7 @@ Array describe_route_tools(const ApiContext& api, const Caller& caller) {
     const Route* const route = route_of_operation(api, tool.operation);
     if (route == nullptr || !check_policy(api, route->policy, caller)) continue;
     tools.push_back(
-        tool_definition(tool.name, tool.description, arguments_schema(tool, *route), tool.only_reads));
+        tool_definition(tool.name, tool.description, arguments_schema(api, tool, *route), tool.only_reads));
   }
   return tools;
 }
@@ -144,13 +160,11 @@ const RouteTool* find_route_tool(const ApiContext& api, std::string_view name) {
 void call_route_tool(ApiContext& api, const Request& request, McpReply reply, const RouteTool& tool,
                      const Value& arguments) {
   const Route& route = *route_of_operation(api, tool.operation);
-  if (const auto valid = check_tool_arguments(arguments, arguments_schema(tool, route), route); !valid)
+  if (const auto valid = check_tool_arguments(arguments, arguments_schema(api, tool, route), route); !valid)
     return reply.send_tool_failure(valid.error());
   const auto call = std::make_shared<RouteCall>(api, request, std::move(reply));
   if (tool.run != nullptr) return tool.run(call, tool.operation, arguments);
-  call->request(tool.operation, arguments, [call, judge = tool.judge](const Value& response) {
-    call->finish(judge == nullptr ? Verdict() : judge(response), response);
-  });
+  request_fitting_page(call, tool, arguments);
 }
 
 void send_with_runbook_tools(ApiContext& api, const Request& request, McpReply reply, Value page) {

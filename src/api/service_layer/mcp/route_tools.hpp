@@ -18,7 +18,9 @@ struct RouteTool {
   std::string_view description;
   bool only_reads = false;
   std::vector<std::string_view> without{};  ///< arguments of the route that the tool refuses
-  Object arguments{};  ///< schemas of further arguments, or ones that replace the route's
+  Object arguments{};  ///< schemas of further arguments, or keywords that replace the route's
+  /// The list that `limit` and `cursor` page. A page that is too large is requested again with fewer rows.
+  std::string_view paged_rows{};
   /// Judges the route's response. Without it, every response but a problem document is a success.
   Verdict (*judge)(const Value& response) = nullptr;
   /// For a tool that is more than one request with its arguments.

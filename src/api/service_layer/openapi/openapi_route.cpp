@@ -1,5 +1,6 @@
 #include "service_layer/openapi/openapi_route.hpp"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -11,6 +12,32 @@
 namespace p2p {
 
 extern const char* const openapi_files[][2];  // made by cmake/EmbedText.cmake
+
+namespace {
+
+/// `open` has the names of the schemas around `part`.
+Value without_references(const Value& part, const Value& schemas, std::vector<std::string_view> open) {
+  if (part.is_array()) {
+    Array items;
+    for (const Value& item : part.as_array()) items.push_back(without_references(item, schemas, open));
+    return items;
+  }
+  if (!part.is_object()) return part;
+  Value result = Value::object();
+  if (part["$ref"].is_string()) {
+    const std::string_view target = part["$ref"].as_string();
+    const std::string_view name = open.emplace_back(target.substr(target.rfind('/') + 1));
+    if (std::ranges::count(open, name) == 1) result = without_references(schemas[name], schemas, open);
+    open.pop_back();
+  }
+  for (const auto& [key, value] : part.as_object())
+    if (key != "$ref") result.set(key, without_references(value, schemas, open));
+  return result;
+}
+
+}  // namespace
+
+Value ApiTexts::inlined(const Value& schema) const { return without_references(schema, schemas, {}); }
 
 ApiTexts ApiTexts::read(std::span<const Route> routes) {
   std::map<std::string_view, Value> files;

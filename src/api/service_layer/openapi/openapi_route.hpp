@@ -17,7 +17,9 @@ struct ApiTexts {
   Value tags, parameters, schemas;
 
   /// `schemas` also has those of the routes' documents.
-  [[nodiscard]] static ApiTexts read(std::span<const Route> routes = {});
+  [[nodiscard]] static ApiTexts read(std::span<const Route> routes);
+  /// `schema` with each reference replaced by its target. Where a schema contains itself, any value is allowed.
+  [[nodiscard]] Value inlined(const Value& schema) const;
 };
 
 /// The operation of a route; not_found names what the texts lack. `is_loopback`: as needs_no_token().
