@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "base/json.hpp"
+#include "fleet/table_document.hpp"
 #include "notify/notify_table.hpp"
 #include "notify/outbox.hpp"
 #include "notify/webhook.hpp"
@@ -15,7 +16,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       hook && (hook->server.host + hook->target).find_first_of(" \r\n") != std::string::npos)
     std::abort();
   if (inert_chat_text(text).find_first_of("<`") != std::string::npos) std::abort();
-  (void)NotifyTable::parse(text);
+  if (const auto table = parse_table<NotifyTable>(text))
+    (void)entries_of_table(serialise_table(*table), NotifyTable::rows());
   const SystemClock clock;
   NotifyLedger ledger(clock);
   (void)ledger.merge(json::parse(text).value_or(Value()));

@@ -41,8 +41,8 @@ Notifier::Notifier(NotifyContext& node, Loop& loop)
 
 std::vector<std::string> Notifier::receivers_of(const std::string& runbook) const {
   std::vector<std::string> names;
-  for (const auto& [name, to] : table_.snapshot().receivers)
-    if (to.runbook == runbook) names.push_back(name);
+  for (const NotifyReceiver& to : table_.snapshot().receivers)
+    if (to.runbook == runbook) names.push_back(to.name);
   return names;
 }
 
@@ -53,10 +53,9 @@ void Notifier::tick() {
   if (!held_.empty() && table_.read())
     for (const auto& [id, work] : std::exchange(held_, {}))
       (void)report(work);  // `sharing_` retries the write
-  const auto& receivers = table_.snapshot().receivers;
-  std::erase_if(lanes_, [&](const auto& lane) { return !receivers.contains(lane.first); });
-  for (const auto& [name, to] : receivers) {
-    std::shared_ptr<Lane>& lane = lanes_[name];
+  std::erase_if(lanes_, [this](const auto& lane) { return table_.snapshot().find(lane.first) == nullptr; });
+  for (const NotifyReceiver& to : table_.snapshot().receivers) {
+    std::shared_ptr<Lane>& lane = lanes_[to.name];
     if (lane == nullptr || (lane->to != to && lane->next_at != Instant::max()))
       lane = std::make_shared<Lane>(Lane{to});
     if (sharing_.is_sender())
@@ -81,9 +80,9 @@ Result<void> Notifier::report(const FailedWork& work) {
       std::ranges::all_of(nodes.as_array(), [&](const Value& id) { return muted.contains(plain_text(id)); }))
     return {};
   const std::uint64_t before = ledger_.changes();
-  for (const auto& [name, to] : table_.snapshot().receivers)
-    if (to.wants_failures)
-      NotifyOutbox{ledger_, name}.add(work.id, "failed", work.text, work.details, node_.clock.wall());
+  for (const NotifyReceiver& to : table_.snapshot().receivers)
+    if (to.wants(NotifyReceiver::Event::failed))
+      NotifyOutbox{ledger_, to.name}.add(work.id, "failed", work.text, work.details, node_.clock.wall());
   if (ledger_.changes() != before) {
     reported_change_ = ledger_.changes();
     sharing_.flush();
@@ -104,7 +103,7 @@ std::set<std::string> Notifier::muted_by(const std::vector<NotifyMute>& mutes) c
 void Notifier::look_for_problems() {
   const auto is_due = [this](const auto& lane) {
     const NotifyReceiver& to = lane.second->to;
-    return to.wants_problems && looked_at_ <= node_.clock.now() - to.after / 6;
+    return to.wants(NotifyReceiver::Event::problem) && looked_at_ <= node_.clock.now() - to.after / 6;
   };
   if (std::ranges::none_of(lanes_, is_due)) return;
   looked_at_ = Instant::max();
@@ -114,7 +113,7 @@ void Notifier::look_for_problems() {
     if (node_.is_stopping || !sharing_.is_sender()) return;
     const ProblemSurvey found = survey(std::move(document));
     for (const auto& [name, lane] : lanes_)
-      if (lane->to.wants_problems && table_.snapshot().receivers.contains(name))
+      if (lane->to.wants(NotifyReceiver::Event::problem) && table_.snapshot().find(name) != nullptr)
         lane->watch.observe(found, lane->to.after, {ledger_, name});
   });
 }
@@ -182,8 +181,8 @@ void Notifier::send_next(const std::shared_ptr<Lane>& lane) {
 void Notifier::conclude(const std::shared_ptr<Lane>& lane, const Value& message,
                         const Result<void>& outcome) {
   lane->next_at = {};
-  const auto& receivers = table_.snapshot().receivers;
-  if (!receivers.contains(lane->to.name) || (!outcome && receivers.at(lane->to.name) != lane->to)) return;
+  const NotifyReceiver* const current = table_.snapshot().find(lane->to.name);
+  if (current == nullptr || (!outcome && *current != lane->to)) return;
   std::chrono::milliseconds pause = lane->to.heartbeat;
   if (!outcome) {
     if (lane->failures == 0)
@@ -242,10 +241,10 @@ std::vector<FeatureProblem> Notifier::problems() const {
   all = table_.problems("notify");
   if (!sharing_.saved())
     all.push_back(make_problem(ProblemCode::notifications_not_saved, {sharing_.saved().error().message()}));
-  for (const auto& [name, to] : table_.snapshot().receivers)
+  for (const NotifyReceiver& to : table_.snapshot().receivers)
     if (const auto [waiting, dropped, error] = backlog(to); dropped > 0 || !error.empty())
       all.push_back(
-          make_problem(ProblemCode::receiver_failing, {name, error.empty() ? "its queue was full" : error,
+          make_problem(ProblemCode::receiver_failing, {to.name, error.empty() ? "its queue was full" : error,
                                                        std::to_string(waiting), std::to_string(dropped)}));
   return all;
 }

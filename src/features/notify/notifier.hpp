@@ -8,9 +8,10 @@
 #include "fleet/coordinator_table.hpp"
 #include "notify/ledger_sharing.hpp"
 #include "notify/notify_context.hpp"
-#include "notify/notify_table.hpp"
+#include "notify/notify_documents.hpp"
 #include "notify/problem_watch.hpp"
 #include "notify/webhook.hpp"
+#include "service_layer/change_route.hpp"
 
 namespace p2p {
 
@@ -47,21 +48,19 @@ class Notifier final : public Feature, public NotificationSink {
   [[nodiscard]] NotifyOutbox::Backlog backlog(const NotifyReceiver& to) const;
 
   // In notify_routes.cpp.
-  struct Change {
-    Value body;
-    std::string name, user;
-    Responder done;
-  };
   [[nodiscard]] std::vector<Route> routes();
-  [[nodiscard]] RouteHandler recorded(const char* action, Result<void> (Notifier::*start)(const Change&));
-  [[nodiscard]] Result<Value> list();
-  [[nodiscard]] Result<void> set(const Change& change);
-  [[nodiscard]] Result<void> remove(const Change& change);
-  [[nodiscard]] Result<void> test(const Change& change);
-  [[nodiscard]] Result<void> mute(const Change& change);
-  [[nodiscard]] Result<void> unmute(const Change& change);
-  void propose(const std::function<Result<Value>(NotifyTable&)>& edit, const Responder& done,
-               bool is_urgent = true);
+  template <class In, class Out>
+  [[nodiscard]] Route audited(const char* action, void (Notifier::*handler)(const RouteChange<In, Out>&),
+                              Route route);
+  [[nodiscard]] Result<NotifyListing> list();
+  void set(const RouteChange<NotifyReceiver, ReceiverRow>& change);
+  void remove(const RouteChange<NoBody, RemovedReceiver>& change);
+  void test(const RouteChange<NoBody, TestedReceiver>& change);
+  void mute(const RouteChange<MuteRequest, MuteRow>& change);
+  void unmute(const RouteChange<UnmuteRequest, EndedMutes>& change);
+  /// `edit` changes the table, and returns the response.
+  template <class In, class Out>
+  void propose(const RouteChange<In, Out>& change, const auto& edit);
 
   NotifyContext& node_;
   Loop& loop_;

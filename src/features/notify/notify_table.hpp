@@ -3,36 +3,44 @@
 // Pure. Threads: any.
 #pragma once
 
-#include <chrono>
-#include <map>
+#include <optional>
 
+#include "base/clock.hpp"
 #include "fleet/table_rows.hpp"
-#include "model/rule.hpp"
+#include "model/selection.hpp"
 
 namespace p2p {
 
-struct NotifyReceiver {
-  std::string name{};
-  std::string url{}, runbook{};  ///< one of them. Never show the URL
-  bool wants_failures = false, wants_problems = false;
-  std::chrono::milliseconds after{};      ///< how long a problem, or its absence, must last
-  std::chrono::milliseconds heartbeat{};  ///< the interval; zero: it gets events instead
+inline constexpr RequestRules notify_request_rules{
+    .unknown_member = Errc::invalid_params,
+    .unknown_text = "{0:.32}: unknown field or wrong type; expected fields of {{{1}}}",
+    .null_is_absent = true};
 
-  /// The body of POST /notify/receivers. invalid_params.
-  [[nodiscard]] static Result<NotifyReceiver> read(const Value& body);
-  /// The same members, without the URL.
-  [[nodiscard]] Value describe() const;
+struct NotifyReceiver {
+  enum class Event { failed, problem };
+
+  std::string name{};
+  std::string url{}, runbook{};            ///< one of them. Never show the URL
+  std::optional<std::vector<Event>> on{};  ///< `validate` sets the default
+  std::chrono::milliseconds after{60'000}, heartbeat{};
+  UnknownMembers unknown{};
+
+  [[nodiscard]] bool wants(Event event) const;
+  [[nodiscard]] Result<void> validate();
+  [[nodiscard]] std::string audit_object() const { return name; }
   bool operator==(const NotifyReceiver&) const = default;
+  static const DocumentType document;
 };
 
 struct NotifyMute {
-  Rule selection{};  ///< only its sorted `nodes` and `labels`
+  Selection selection{};  ///< sorted
   WallTime until{};
   std::string by{};
+  UnknownMembers unknown{};
 
-  /// Reads the members `nodes` and `labels`. invalid_params.
-  [[nodiscard]] static Result<Rule> read_selection(const Value& body);
-  [[nodiscard]] Value describe() const;
+  [[nodiscard]] std::string name() const { return selection.text(); }
+  [[nodiscard]] Result<void> validate() const { return selection.check(); }
+  static const DocumentType document;
 };
 
 struct NotifyTable {
@@ -40,16 +48,16 @@ struct NotifyTable {
   static constexpr std::size_t max_receivers = 16;  ///< each has its own queue and list of open problems
 
   std::uint64_t version = 0;
-  std::map<std::string, NotifyReceiver> receivers{};
-  std::vector<NotifyMute> mutes{};
+  RowList<NotifyReceiver> receivers{};  ///< sorted by name
+  RowList<NotifyMute> mutes{};
+  UnknownMembers unknown{};
   std::vector<std::string> written{};  ///< see TableCopy
 
-  [[nodiscard]] std::string serialise() const;
-  [[nodiscard]] static Result<NotifyTable> parse(std::string_view text);
+  [[nodiscard]] const NotifyReceiver* find(std::string_view name) const;
+  /// Adds or replaces a receiver. conflict.
+  [[nodiscard]] Result<void> set(const NotifyReceiver& to);
   [[nodiscard]] static std::vector<TableRows> rows();
+  static const DocumentType document;
 };
-
-/// invalid_params unless each member of `body` is in `example`, and is null or has the same type.
-[[nodiscard]] Result<void> check_members_like(const Value& body, const Value& example);
 
 }  // namespace p2p
