@@ -72,12 +72,13 @@ Result<Value> ClusterVars::serve(const std::string& machine, const Value& reques
   if (is_trial && request["instance"] !=
                       Value(std::ranges::find(change->machines, machine, &VarChange::Machine::id)->instance))
     return fail(Errc::conflict, "the value that is being tried may have crashed the machine's node");
-  return Value{
-      {"version", table.version},
-      {"change_id", table.changes.empty() ? 0 : table.changes.back().id},
-      {"trial", is_trial},
-      {"changing", change != nullptr && change->phase == VarChange::Phase::trying},
-      {"vars", stored_vars(vars_for_services(table.entries_on({machine, member->labels}), machine))}};
+  return to_stored(
+      OwnVars{.table_version = static_cast<std::int64_t>(table.version),
+              .change = table.changes.empty() ? 0 : table.changes.back().id,
+              .is_trial = is_trial,
+              .is_changing = change != nullptr && change->phase == VarChange::Phase::trying,
+              .entries = {vars_for_services(table.entries_on({machine, member->labels}), machine)},
+              .skipped = table.skipped_on(machine)});
 }
 
 void ClusterVars::note_lost(const std::string& machine, const Value& stamps) {
@@ -109,6 +110,7 @@ Result<ResolvedVar> ClusterVars::resolve(const std::string& machine, const std::
   const Result<const VarTable*> table = table_.read();
   if (!table)
     return fail(table.error().code(), "the variable " + name + " cannot be read: " + table.error().message());
+  if (is_var_skipped(skipped_var_names((*table)->entries), name)) return fail(skipped_var_error(name));
   const ClusterViewPtr view = node_.peers.machines();
   const ClusterMember* const member = view->find(machine);
   VarEntries own;  // without those on trial, since a job cannot be undone
@@ -141,7 +143,8 @@ std::vector<std::string> ClusterVars::secrets_of(const RuleMachine& machine) con
   const bool has_all = machine.id == node_.facts.node_id ||
                        std::ranges::count(node_.leadership.coordinators(), machine.id) > 0;
   std::set<std::string> names;
-  VarEntries entries = table_.snapshot().entries;
+  VarEntries entries = table_.snapshot().skipped_vars();
+  std::ranges::copy(table_.snapshot().entries, std::back_inserter(entries));
   if (const VarChange* const change = table_.snapshot().running())
     entries.insert(entries.end(), change->entries.begin(), change->entries.end());
   for (const VarEntry& entry : entries) {
@@ -180,7 +183,7 @@ void ClusterVars::ask(std::vector<std::string> ids, const Value& request, Report
       });
 }
 
-void ClusterVars::list(const std::string& machine, const std::string& service, NodeDone done) {
+void ClusterVars::list(const std::string& machine, const std::string& service, Listed done) {
   if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
   std::vector<RuleMachine> chosen = machines();
   std::erase_if(chosen, [&](const RuleMachine& other) { return !machine.empty() && other.id != machine; });
@@ -195,11 +198,11 @@ void ClusterVars::list(const std::string& machine, const std::string& service, N
       });
 }
 
-void ClusterVars::change(const VarRequest& request, const CallerPtr& by, NodeDone done) {
+void ClusterVars::change(const VarRequest& request, const CallerPtr& by, Shown done) {
   if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
   std::vector<std::string> ids;
   for (const RuleMachine& machine : machines())
-    if (!machine.is_older && request.entries.front().selection.selects(machine)) ids.push_back(machine.id);
+    if (!machine.is_older && request.selection.selects(machine)) ids.push_back(machine.id);
   ask(std::move(ids), Value::object(),
       [this, request, by, done = std::move(done)](VarReports reports) mutable {
         if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
@@ -211,44 +214,44 @@ void ClusterVars::change(const VarRequest& request, const CallerPtr& by, NodeDon
       });
 }
 
-void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cluster, NodeDone done) {
+void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cluster, Shown done) {
   if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
-  const auto page = std::make_shared<Value>();
+  const auto page = std::make_shared<VarChangePage>();
   const auto edit = [&](VarTable& table) -> Result<void> {
     const auto warnings = request.plan(table, cluster);
     if (!warnings) return fail(warnings.error());
-    *page = table.changes.back().describe().set("warnings", Array(warnings->begin(), warnings->end()));
+    *page = {table.changes.back(), *warnings};
+    page->change.is_only_planned = request.is_dry_run;
     return {};
   };
   if (request.is_dry_run) {
     VarTable copy = table_.snapshot();
     const Result<void> planned = edit(copy);
-    return done(planned ? Result<Value>(page->set("status", "planned")) : fail(planned.error()));
+    return done(planned ? Result<VarChangePage>(*page) : fail(planned.error()));
   }
   const std::uint64_t before = table_.snapshot().version;
   table_.propose(edit, [this, page, done = std::move(done)](const Result<Confirmations>& copies) mutable {
     if (!copies) return done(fail(copies.error()));
     if (!copies->unreachable.empty() && !node_.leadership.store().is_shared())
-      page->set("warnings", Value((*page)["warnings"])
-                                .push_back("the standby " + names_text(copies->unreachable) +
-                                           " does not have this change yet"));
+      page->warnings->push_back("the standby " + names_text(copies->unreachable) +
+                                " does not have this change yet");
     done(*page);
   });
   if (table_.snapshot().version != before) record_end(table_.snapshot().changes.back());
   drive();
 }
 
-void ClusterVars::show(const std::string& id, NodeDone done) {
+void ClusterVars::show(const std::string& id, Shown done) {
   node_.leadership.store().catch_up([this, id, done = std::move(done)](bool is_current) mutable {
     if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
     const std::string waits = is_current ? stalled_ : "this node reaches no majority of the coordinators";
     for (const VarChange& change : table_.snapshot().changes)
-      if (std::to_string(change.id) == id) return done(change.describe().set("stalled", waits));
+      if (std::to_string(change.id) == id) return done(VarChangePage{.change = change, .stalled = waits});
     done(fail(Errc::not_found, "the change " + id + " is unknown or no longer kept; see `p2p_admin var ls`"));
   });
 }
 
-void ClusterVars::cancel(const std::string& id, const std::string& user, NodeDone done) {
+void ClusterVars::cancel(const std::string& id, const std::string& user, Shown done) {
   const Result<void> saved = table_.commit([&](VarTable& table) -> Result<void> {
     const VarChange* const change = table.running();
     if (change == nullptr || std::to_string(change->id) != id || change->phase != VarChange::Phase::trying)

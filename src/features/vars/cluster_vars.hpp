@@ -9,6 +9,7 @@
 #include "feature/variables.hpp"
 #include "fleet/coordinator_table.hpp"
 #include "vars/machine_vars.hpp"
+#include "vars/var_listing.hpp"
 #include "vars/var_request.hpp"
 #include "vars/vars_context.hpp"
 
@@ -25,10 +26,12 @@ class ClusterVars final : public Variables {
   [[nodiscard]] Result<Value> serve(const std::string& machine, const Value& request);
 
   // The routes of /vars.
-  void list(const std::string& machine, const std::string& service, NodeDone done);
-  void change(const VarRequest& request, const CallerPtr& by, NodeDone done);
-  void show(const std::string& id, NodeDone done);
-  void cancel(const std::string& id, const std::string& user, NodeDone done);
+  using Listed = std::move_only_function<void(const Result<VarListing>&)>;
+  using Shown = std::move_only_function<void(const Result<VarChangePage>&)>;
+  void list(const std::string& machine, const std::string& service, Listed done);
+  void change(const VarRequest& request, const CallerPtr& by, Shown done);
+  void show(const std::string& id, Shown done);
+  void cancel(const std::string& id, const std::string& user, Shown done);
 
   [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name) override;
   [[nodiscard]] std::size_t count_missing(const std::string& machine,
@@ -45,7 +48,7 @@ class ClusterVars final : public Variables {
                              const VarEntries& own) const;
   /// Asks those of `ids` that are on.
   void ask(std::vector<std::string> ids, const Value& request, Reported done);
-  void start(const VarRequest& request, const VarRequest::Cluster& cluster, NodeDone done);
+  void start(const VarRequest& request, const VarRequest::Cluster& cluster, Shown done);
   void drive();
   void advance(const VarReports& reports);
   [[nodiscard]] VarProgress progress_of(const VarReports& reports, const std::string& id) const;
@@ -62,9 +65,6 @@ class ClusterVars final : public Variables {
   bool is_asking_ = false;
 };
 
-/// The document of GET /vars. `machines` has one member if `explains`.
-[[nodiscard]] Value var_listing(const VarTable& table, const std::vector<RuleMachine>& machines,
-                                const VarReports& reports, const std::string& service, bool explains);
 [[nodiscard]] std::vector<Route> var_routes(ClusterVars& vars);
 
 }  // namespace p2p

@@ -54,8 +54,9 @@ VarProgress ClusterVars::progress_of(const VarReports& reports, const std::strin
   if (!found->second) return {Kind::busy, found->second.error().message(), instance};
   const VarReport& report = *found->second;
   const VarTable& table = table_.snapshot();
-  return {std::cmp_equal(report.table_version, table.version) ? report.progress.kind : Kind::busy,
-          report.progress.note, instance, report.may_read(table.changes.back().entries)};
+  const Kind kind = report.has_failed ? Kind::failed : report.is_busy ? Kind::busy : Kind::fine;
+  return {std::cmp_equal(report.table_version, table.version) ? kind : Kind::busy, report.note, instance,
+          report.may_read(table.changes.back().entries)};
 }
 
 void ClusterVars::advance(const VarReports& reports) {
@@ -90,7 +91,7 @@ void ClusterVars::advance(const VarReports& reports) {
 
 void ClusterVars::record_end(const VarChange& change) const {
   if (change.phase != VarChange::Phase::ended) return;
-  const std::string status = change.describe()["status"].as_string();
+  const std::string status(change.status());
   node_.log.info("Vars", "{}: {}{}{}", change.title(), status, change.error.empty() ? "" : "; ",
                  change.error);
   node_.audit.record_own("var.end", change.title(), status == "done" ? "ok" : status);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "model/documents/fields.hpp"
 #include "model/var_name.hpp"
 #include "vars/cluster_files.hpp"
 
@@ -12,7 +13,20 @@ namespace {
 
 constexpr std::chrono::seconds var_retry_pause{3}, var_poll_interval{60};
 
+constexpr std::array own_vars_fields{
+    field<&OwnVars::table_version>("version"),   field<&OwnVars::change>("change_id"),
+    field<&OwnVars::is_trial>("trial"),          field<&OwnVars::is_changing>("changing"),
+    field<&OwnVars::entries>("vars").required(), field<&OwnVars::skipped>("skipped").omit_empty()};
+
 }  // namespace
+
+constinit const DocumentType OwnVars::document = document_type<OwnVars>(own_vars_fields);
+
+Result<void> OwnVars::validate() {
+  std::ranges::move(skipped_var_names(entries), std::back_inserter(skipped));
+  std::erase_if(entries, [this](const VarEntry& entry) { return is_var_skipped(skipped, entry.name); });
+  return {};
+}
 
 Value var_labels_of(const ClusterMember& machine) {
   Value labels = Value::object();
@@ -38,15 +52,17 @@ void MachineVars::erase() {
   services_.use({}, 0);
 }
 
-void MachineVars::load() try {
+void MachineVars::load() {
   const Result<Secret> text = node_.state.read(file_);
   if (!text && text.error().code() == Errc::not_found) return;
   saved_ = text ? text->reveal() : "";
-  settled_ = read_stored_vars(json::parse(saved_).value_or(Value()));
+  const auto own = from_stored<OwnVars>(Value::object().set("vars", json::parse(saved_).value_or(Value())));
+  if (!own)
+    return node_.log.error(
+        "Vars", "{} cannot be read; services that use variables start when the coordinator responds", file_);
+  skipped_ = skipped_entries(*own);
+  settled_.assign(own->entries.begin(), own->entries.end());
   services_.use(settled_, 0);
-} catch (const Error&) {
-  node_.log.error(
-      "Vars", "{} cannot be read; services that use variables start when the coordinator responds", file_);
 }
 
 void MachineVars::save() {
@@ -99,34 +115,36 @@ void MachineVars::fetch(Job done) {
   node_.leadership.forward_to_leader(own_vars_route, {.body = request}, finish);
 }
 
-Result<void> MachineVars::take(const Value& response, const RuleMachine& self) try {
-  VarEntries entries = read_stored_vars(response["vars"]);
-  const std::int64_t change = response["change_id"].as_int();
-  const bool is_trial = response["trial"].as_bool();
-  table_version_ = response["version"].as_int();
-  keep_newer(entries, self);
-  if (!is_trial) {
+Result<void> MachineVars::take(const Value& response, const RuleMachine& self) {
+  const Result<OwnVars> own = from_stored<OwnVars>(response);
+  if (!own) return fail(Errc::parse_error, "the response is malformed");
+  VarEntries entries(own->entries.begin(), own->entries.end());
+  table_version_ = own->table_version;
+  skipped_ = skipped_entries(*own);
+  is_change_skipped_ = std::ranges::any_of(
+      own->entries.skipped, [&](const KeptValue& row) { return row.value["version"] == Value(own->change); });
+  keep_newer(entries, own->skipped, self);
+  if (!own->is_trial) {
     settled_ = entries;
     save();
   }
   const bool has_readers =
       std::ranges::any_of(entries, [](const VarEntry& entry) { return !entry.services.empty(); });
-  if (response["changing"] != Value(true) && newer_.empty())
+  if (!own->is_changing && newer_.empty())
     fetch_at_ = node_.clock.now() + var_poll_interval * (has_readers ? 1 : 10);
-  services_.use(std::move(entries), change, is_trial);
+  services_.use(std::move(entries), own->change, own->is_trial);
   return {};
-} catch (const Error&) {
-  return fail(Errc::parse_error, "the response is malformed");
 }
 
 /// A writer that has lost a removal also withholds the value that applies in its place, so that is kept too.
-void MachineVars::keep_newer(VarEntries& entries, const RuleMachine& self) {
+void MachineVars::keep_newer(VarEntries& entries, const std::vector<std::string>& skipped,
+                             const RuleMachine& self) {
   std::set<std::string> names;
   newer_.clear();
   for (const VarEntry& own : settled_) {
     const VarEntry* const sent = find_var(entries, own);
     if (!own.selection.selects(self) || (sent != nullptr && sent->stamp >= own.stamp)) continue;
-    newer_.insert(own.key());
+    if (!is_var_skipped(skipped, own.name)) newer_.insert(own.key());
     names.insert(own.name);
     put_var(entries, own);
   }
@@ -138,11 +156,13 @@ void MachineVars::keep_newer(VarEntries& entries, const RuleMachine& self) {
 
 Value MachineVars::report_with(VarProgress progress) const {
   VarReport report{.table_version = table_version_,
-                   .progress = std::move(progress),
+                   .is_busy = progress.kind == VarProgress::Kind::busy,
+                   .has_failed = progress.kind == VarProgress::Kind::failed,
+                   .note = std::move(progress.note),
                    .uses = services_.uses(),
                    .newer = {newer_.begin(), newer_.end()}};
   for (const VarEntry& entry : settled_) report.newest_stamp = std::max(report.newest_stamp, entry.stamp);
-  return report.to_value();
+  return to_response(report);
 }
 
 void MachineVars::report(const Value& request, NodeDone done) {
@@ -160,6 +180,8 @@ void MachineVars::judge(NodeDone done) {
     if (!fetch_error_.empty()) return (*reply)(report_with({Kind::busy, fetch_error_}));
     if (!ended) return (*reply)(report_with({Kind::busy, ended.error().message()}));
     if (!save_error_.empty()) return (*reply)(report_with({Kind::failed, save_error_}));
+    if (is_change_skipped_)
+      return (*reply)(report_with({Kind::failed, "its release cannot read the new entry"}));
     services_.judge([this, reply, version](const VarProgress& progress) {
       (*reply)(report_with(version == table_version_ ? progress : VarProgress()));
     });
@@ -169,6 +191,7 @@ void MachineVars::judge(NodeDone done) {
 std::vector<FeatureProblem> MachineVars::problems() const {
   std::vector<FeatureProblem> all;
   if (!save_error_.empty()) all.push_back(make_problem(ProblemCode::variables_not_saved, {save_error_}));
+  for (const SkippedEntry& entry : skipped_) all.push_back(entry.problem("variable"));
   for (const std::string& key : newer_) all.push_back(make_problem(ProblemCode::variable_change_lost, {key}));
   for (const VarReport::Use& use : services_.uses())
     if (use.version != 0 && !use.problem.empty())

@@ -16,6 +16,20 @@ inline constexpr PeerRoute own_vars_route{
 inline constexpr PeerRoute var_report_route{
     .verb = "POST", .pattern = "/peer/vars/report", .scope = "admin:nodes", .keeps_connection = true};
 
+/// The response of `own_vars_route`. It has secrets, so it travels in the stored form.
+struct OwnVars {
+  std::int64_t table_version = 0, change = 0;
+  bool is_trial = false, is_changing = false;
+  RowList<VarEntry> entries{};
+  std::vector<std::string> skipped{};  ///< names of which no entries are sent; the machine keeps its own
+  UnknownMembers unknown{};
+
+  /// Treats the rows that this machine skips like those that the writer does.
+  [[nodiscard]] Result<void> validate();
+  [[nodiscard]] static std::vector<TableRows> rows() { return VarTable::rows(); }
+  static const DocumentType document;
+};
+
 /// The machine's labels, by which it and the writer check that they agree.
 [[nodiscard]] Value var_labels_of(const ClusterMember& machine);
 
@@ -37,7 +51,7 @@ class MachineVars {
   void load();
   void fetch(Job done);
   [[nodiscard]] Result<void> take(const Value& response, const RuleMachine& self);
-  void keep_newer(VarEntries& entries, const RuleMachine& self);
+  void keep_newer(VarEntries& entries, const std::vector<std::string>& skipped, const RuleMachine& self);
   void judge(NodeDone done);
   void save();
   [[nodiscard]] Value report_with(VarProgress progress) const;
@@ -48,8 +62,10 @@ class MachineVars {
   ServiceVars services_;
   VarEntries settled_;  // without those on trial
   std::string saved_ = "[]", save_error_, fetch_error_;
-  std::set<std::string> newer_;  // the keys of entries that the writer has lost
-  std::string situation_;        // differs when this machine may have missed a change
+  std::set<std::string> newer_;        // the keys of entries that the writer has lost
+  std::vector<SkippedEntry> skipped_;  // that only the writer can read
+  bool is_change_skipped_ = false;     // the latest change has set one of them
+  std::string situation_;              // differs when this machine may have missed a change
   std::int64_t table_version_ = 0;
   Instant fetch_at_{};
   std::vector<Job> waiting_;  // for the running fetch

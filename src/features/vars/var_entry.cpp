@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <p2p/convert.hpp>
+
+#include "model/documents/fields.hpp"
+#include "model/var_name.hpp"
 
 namespace p2p {
 namespace {
@@ -13,7 +15,45 @@ auto vars_named(const VarEntries& entries, const std::string& name) {
   return std::ranges::equal_range(entries, name, {}, &VarEntry::name);
 }
 
+std::string var_selection_text(const VarEntry& entry) { return entry.selection.text(); }
+WallTime var_set_at(const VarEntry& entry) { return WallTime(std::chrono::milliseconds(entry.stamp)); }
+std::optional<std::string> shown_var_value(const VarEntry& entry) {
+  if (entry.is_secret || entry.is_removed || entry.is_withheld) return std::nullopt;
+  return entry.value;
+}
+
+constexpr std::array var_entry_fields{
+    field<&VarEntry::name>("name").required(),
+    embedded<&VarEntry::selection>(),
+    computed<&var_selection_text>("selection", "The selectors as command-line options"),
+    field<&VarEntry::services>("for").null_is_absent(),
+    field<&VarEntry::is_secret>("secret").required(),
+    field<&VarEntry::value>("value").required().secret(),
+    computed<&shown_var_value>("value", "Null for a secret, and in a change").only_in_responses(),
+    field<&VarEntry::is_removed>("removed").required(),
+    field<&VarEntry::version>("version", "`change_id` of the change that set it").required(),
+    field<&VarEntry::set_by>("set_by").required(),
+    computed<&var_set_at>("set_at"),
+    field<&VarEntry::stamp>("stamp").required().only_in_storage(),
+    field<&VarEntry::is_withheld>("withheld").required().only_in_storage()};
+
+constexpr std::array var_reader_fields{field<&VarRow::Reader::service>("service"),
+                                       field<&VarRow::Reader::applies>("applies"),
+                                       field<&VarRow::Reader::reason>("reason")};
+
+constexpr std::array var_row_fields{
+    embedded<&VarRow::entry>(),
+    field<&VarRow::machines>("machines", "How many machines it selects").omit_empty(),
+    field<&VarRow::readers>("readers", "With `node`: whether it applies to each service, and to jobs (null)")
+        .omit_empty()};
+
 }  // namespace
+
+constinit const DocumentType VarEntry::document = document_type<VarEntry>(var_entry_fields);
+constinit const DocumentType VarRow::Reader::document = document_type<Reader>(var_reader_fields);
+constinit const DocumentType VarRow::document = document_type<VarRow>(
+    var_row_fields,
+    {.response_name = "Variable", .description = "One entry, identified by its name and its selectors"});
 
 bool VarEntry::is_for(std::string_view service) const {
   return !is_removed && (service.empty() || std::ranges::count(services, service) > 0);
@@ -24,45 +64,29 @@ int VarEntry::rank_on(const std::string& machine) const {
   return selection.labels.empty() && std::ranges::count(selection.nodes, "*") > 0 ? 1 : 2;
 }
 
-Value VarEntry::describe() const {
-  return {{"name", name},
-          {"nodes", Array(selection.nodes.begin(), selection.nodes.end())},
-          {"labels", Array(selection.labels.begin(), selection.labels.end())},
-          {"selection", selection.selection_text()},
-          {"for", Array(services.begin(), services.end())},
-          {"secret", is_secret},
-          {"value", is_secret || is_removed ? Value() : Value(value)},
-          {"removed", is_removed},
-          {"version", version},
-          {"set_by", set_by},
-          {"set_at", rfc3339(WallTime(std::chrono::milliseconds(stamp)))}};
-}
-
 Value stored_vars(const VarEntries& entries) {
   Value all = Value::array();
-  for (const VarEntry& entry : entries)
-    all.push_back(entry.describe()
-                      .set("value", entry.value)
-                      .set("stamp", entry.stamp)
-                      .set("withheld", entry.is_withheld));
+  for (const VarEntry& entry : entries) all.push_back(to_stored(entry));
   return all;
 }
 
-VarEntries read_stored_vars(const Value& stored) {
-  using Texts = std::vector<std::string>;
-  VarEntries all;
-  for (const Value& row : stored.as_array())
-    all.push_back({.name = row["name"].as_string(),
-                   .selection = {.nodes = row["nodes"].get<Texts>(), .labels = row["labels"].get<Texts>()},
-                   .services = row["for"].get<Texts>(),
-                   .value = row["value"].as_string(),
-                   .is_secret = row["secret"].as_bool(),
-                   .is_removed = row["removed"].as_bool(),
-                   .version = row["version"].as_int(),
-                   .stamp = row["stamp"].as_int(),
-                   .set_by = row["set_by"].as_string(),
-                   .is_withheld = row["withheld"].as_bool()});
-  return all;
+std::vector<std::string> skipped_var_names(const RowList<VarEntry>& rows) {
+  std::vector<std::string> names;
+  for (const KeptValue& row : rows.skipped) {
+    const Value& name = row.value["name"];
+    names.push_back(name.is_string() && is_var_name(name.as_string()) ? name.as_string() : "*");
+  }
+  return names;
+}
+
+bool is_var_skipped(const std::vector<std::string>& names, const std::string& name) {
+  return std::ranges::any_of(names, [&](const std::string& each) { return each == name || each == "*"; });
+}
+
+Error skipped_var_error(const std::string& name) {
+  return {Errc::conflict,
+          "the variable " + name +
+              " may have an entry that this release cannot read; `p2p_admin status` names it"};
 }
 
 std::string var_names_text(const VarEntries& entries) {
@@ -73,7 +97,7 @@ std::string var_names_text(const VarEntries& entries) {
 
 const VarEntry* find_var(const VarEntries& entries, const VarEntry& like) {
   for (const VarEntry& entry : vars_named(entries, like.name))
-    if (entry.selection.is_like(like.selection)) return &entry;
+    if (entry.selection == like.selection) return &entry;
   return nullptr;
 }
 
@@ -106,8 +130,7 @@ Result<const VarEntry*> choose_var(const VarEntries& entries, const std::string&
   if (rival != nullptr)
     return fail(Errc::conflict, fmt::format("the variable {0} is ambiguous on {1}: it is set with {2} and "
                                             "with {3}; remove one, or set it with --node {1}",
-                                            name, machine, best->selection.selection_text(),
-                                            rival->selection.selection_text()));
+                                            name, machine, best->selection.text(), rival->selection.text()));
   return best;
 }
 
@@ -120,6 +143,8 @@ VarEntries vars_for_services(const VarEntries& entries, const std::string& machi
     sent.push_back(entry);
     sent.back().is_withheld = !is_read;
     if (!is_read) sent.back().value.clear();
+    // They may be secrets that are not meant for the machine.
+    std::erase_if(sent.back().unknown, [](const KeptValue& member) { return member.key != "min_level"; });
   }
   return sent;
 }

@@ -3,10 +3,11 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "model/rule.hpp"
+#include "model/selection.hpp"
 
 namespace p2p {
 
@@ -14,7 +15,7 @@ struct VarEntry {
   static constexpr std::size_t max_value = std::size_t{64} << 10;
 
   std::string name{};
-  Rule selection{};                     ///< only its sorted `nodes` and `labels`
+  Selection selection{};                ///< sorted
   std::vector<std::string> services{};  ///< that may read it; jobs may read any entry
   std::string value{};
   bool is_secret = false;
@@ -25,22 +26,42 @@ struct VarEntry {
   std::int64_t stamp = 0;
   std::string set_by{};
   bool is_withheld = false;  ///< a machine has it without its value, which no service there reads
+  UnknownMembers unknown{};
 
   /// Identifies the entry: "DB_HOST --label env=prod".
-  [[nodiscard]] std::string key() const { return name + ' ' + selection.selection_text(); }
+  [[nodiscard]] std::string key() const { return name + ' ' + selection.text(); }
   /// An empty name stands for jobs.
   [[nodiscard]] bool is_for(std::string_view service) const;
   /// On a machine that it selects: 3 by its exact name, 2 by labels or globs, 1 by `*`.
   [[nodiscard]] int rank_on(const std::string& machine) const;
 
-  /// For users: without the value of a secret.
-  [[nodiscard]] Value describe() const;
+  static const DocumentType document;
 };
 using VarEntries = std::vector<VarEntry>;
 
-/// With all values, for files and other nodes. Reading throws Error for other documents.
+/// An entry as users see it: without its value if that is secret or withheld.
+struct VarRow {
+  struct Reader {
+    std::optional<std::string> service{};
+    bool applies = false;
+    std::string reason{};
+    static const DocumentType document;
+  };
+
+  VarEntry entry{};
+  std::optional<std::int64_t> machines{};
+  std::vector<Reader> readers{};
+  static const DocumentType document;
+};
+
+/// With all values, for a machine's file.
 [[nodiscard]] Value stored_vars(const VarEntries& entries);
-[[nodiscard]] VarEntries read_stored_vars(const Value& stored);
+
+/// The names of the skipped rows; "*" for a row without one. No entry of such a name may be chosen, since the skipped row may take
+/// precedence on any machine.
+[[nodiscard]] std::vector<std::string> skipped_var_names(const RowList<VarEntry>& rows);
+[[nodiscard]] bool is_var_skipped(const std::vector<std::string>& names, const std::string& name);
+[[nodiscard]] Error skipped_var_error(const std::string& name);
 
 /// For entries with one selection: "DB_HOST,DB_USER --label env=prod".
 [[nodiscard]] std::string var_names_text(const VarEntries& entries);

@@ -121,6 +121,52 @@ std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable&
   return warnings;
 }
 
+/// Removes the skipped row that `entry` replaces, and returns whether there was one. With `by_name`, a removal takes all those of
+/// its name, since this release may be unable to express their selectors. conflict for a change that no machine would receive.
+Result<bool> replace_skipped_var(VarTable& table, const VarEntry& entry, bool by_name,
+                                 std::vector<std::string>& warnings) {
+  bool is_replaced = remove_skipped(table, "variable " + entry.key());
+  if (!is_replaced && by_name && entry.is_removed)
+    for (const SkippedEntry& row : skipped_entries(table)) {
+      if (!(row.name + ' ').starts_with(entry.name + ' ') || !remove_skipped(table, row.title())) continue;
+      warnings.push_back("this removes the unreadable " + row.title());
+      is_replaced = true;
+    }
+  if (!is_var_skipped(skipped_var_names(table.entries), entry.name)) return is_replaced;
+  if (!is_replaced) return fail(skipped_var_error(entry.name));
+  warnings.push_back("machines keep their value, because " + skipped_var_error(entry.name).message());
+  return true;
+}
+
+/// The entries that a request may replace. Skipped ones also pass on their services, and stay secrets.
+VarEntries replaceable_vars(const VarTable& table) {
+  VarEntries all(table.entries.begin(), table.entries.end());
+  for (const VarEntry& entry : table.skipped_vars()) put_var(all, entry);
+  return all;
+}
+
+std::int64_t last_var_change_id(const VarTable& table, const VarEntries& entries) {
+  std::int64_t last = table.changes.empty() ? 0 : table.changes.back().id;
+  for (const VarEntry& entry : entries) last = std::max(last, entry.version);  // higher after a merge
+  for (const KeptValue& row : table.changes.skipped)
+    if (const Value& id = row.value["change_id"]; id.kind() == Value::Kind::integer)
+      last = std::max(last, id.as_int());
+  return last;
+}
+
+/// Drops the oldest changes, and skipped ones, which no later release may resume after this change.
+void append_var_change(VarTable& table, VarChange change) {
+  table.changes.skipped.clear();
+  if (table.changes.size() >= VarTable::kept_changes) table.changes.erase(table.changes.begin());
+  table.changes.push_back(std::move(change));
+  // Each change lists its machines, and the table must stay within its size.
+  constexpr std::size_t max_listed = 25'000;
+  std::size_t listed = 0;
+  for (const VarChange& each : table.changes) listed += each.machines.size();
+  for (; listed > max_listed && table.changes.size() > 1; table.changes.erase(table.changes.begin()))
+    listed -= table.changes.front().machines.size();
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster& cluster) const {
@@ -129,24 +175,28 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
                 fmt::format("{} is still changing {}; wait for that, or undo it with `p2p_admin var cancel`",
                             other->by, other->title()),
                 Value{{"change_id", other->id}});
-  std::int64_t last_id = table.changes.empty() ? 0 : table.changes.back().id;
-  for (const VarEntry& entry : table.entries)
-    last_id = std::max(last_id, entry.version);  // higher after a merge
-  VarChange change{
-      .id = last_id + 1, .by = cluster.user, .credential = cluster.credential, .healthy_for = healthy_for};
+  const VarEntries known = replaceable_vars(table);
+  VarChange change{.id = last_var_change_id(table, known) + 1,
+                   .by = cluster.user,
+                   .credential = cluster.credential,
+                   .healthy_for = healthy_for};
   std::int64_t stamp = cluster.now_ms;
   for (const auto& [id, report] : cluster.reports)
     stamp = std::max(stamp, report ? report->newest_stamp + 1 : 0);
   VarTable after{.entries = table.entries};
+  std::vector<std::string> warnings;
   bool is_for_services = false;
   for (VarEntry entry : entries) {
-    const VarEntry* const found = find_var(table.entries, entry);
+    const VarEntry* const found = find_var(known, entry);
     const VarEntry old = found == nullptr ? VarEntry() : *found;
-    const bool is_lost = is_lost_var(entry, cluster.reports);
-    if (auto valid = check_var_replacement(entry, table.entries, is_lost); !valid) return fail(valid.error());
+    const Result<bool> was_skipped =
+        replace_skipped_var(after, entry, is_forced && (found == nullptr || old.is_removed), warnings);
+    if (!was_skipped) return fail(was_skipped.error());
+    const bool is_lost = *was_skipped || is_lost_var(entry, cluster.reports);
+    if (auto valid = check_var_replacement(entry, known, is_lost); !valid) return fail(valid.error());
     if (auto valid = entry.is_secret ? check_secret_names(entry, cluster.machines) : Result<void>(); !valid)
       return fail(valid.error());
-    if (keeps_services && !old.is_removed) entry.services = old.services;
+    if (!services && !old.is_removed) entry.services = old.services;
     if (auto valid = check_var_services(entry, old); !valid && !is_forced) return fail(valid.error());
     is_for_services =
         is_for_services || is_lost || !entry.services.empty() || (!old.is_removed && !old.services.empty());
@@ -165,15 +215,11 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
       change.machines.push_back({machine.id, may_read_vars(machine.id, entries, cluster.reports)});
   const auto readers = std::ranges::count(change.machines, true, &VarChange::Machine::is_reader);
   change.batch = batch.resolve(static_cast<std::size_t>(readers), 1);
-  std::vector<std::string> warnings = var_warnings(change.entries, after, cluster);
-  if (table.changes.size() >= VarTable::kept_changes) table.changes.erase(table.changes.begin());
-  table.changes.push_back(std::move(change));
-  // Each change lists its machines, and the table must stay within its size.
-  constexpr std::size_t max_listed = 25'000;
-  std::size_t listed = 0;
-  for (const VarChange& each : table.changes) listed += each.machines.size();
-  for (; listed > max_listed && table.changes.size() > 1; table.changes.erase(table.changes.begin()))
-    listed -= table.changes.front().machines.size();
+  std::ranges::move(var_warnings(change.entries, after, cluster), std::back_inserter(warnings));
+  if (!table.changes.skipped.empty())
+    warnings.emplace_back("this drops the record of an earlier change that this release cannot read");
+  append_var_change(table, std::move(change));
+  if (is_forced) table.entries.skipped = after.entries.skipped;
   if (is_forced || !is_for_services) table.decide({});
   return warnings;
 }

@@ -2,46 +2,39 @@
 
 #include <algorithm>
 
+#include "model/documents/fields.hpp"
+
 namespace p2p {
 
 bool VarReport::may_read(const VarEntries& entries) const {
-  return progress.kind == VarProgress::Kind::busy || std::ranges::any_of(uses, [&](const Use& use) {
+  return is_busy || std::ranges::any_of(uses, [&](const Use& use) {
            return std::ranges::count(entries, use.name, &VarEntry::name) > 0;
          });
 }
 
-Value VarReport::to_value() const {
-  Array rows;
-  for (const Use& use : uses)
-    rows.push_back(
-        {{"service", use.service}, {"name", use.name}, {"version", use.version}, {"problem", use.problem}});
-  return {{"version", table_version},
-          {"stamp", newest_stamp},
-          {"busy", progress.kind == VarProgress::Kind::busy},
-          {"failed", progress.kind == VarProgress::Kind::failed},
-          {"note", progress.note},
-          {"newer", Array(newer.begin(), newer.end())},
-          {"uses", std::move(rows)}};
-}
+constexpr std::array reported_var_use_fields{field<&VarReport::Use::service>("service").required(),
+                                             field<&VarReport::Use::name>("name").required(),
+                                             field<&VarReport::Use::version>("version").required(),
+                                             field<&VarReport::Use::problem>("problem").required()};
+constinit const DocumentType VarReport::Use::document = document_type<Use>(reported_var_use_fields);
 
-Result<VarReport> VarReport::read(const Value& document) try {
-  using Kind = VarProgress::Kind;
+constexpr std::array var_report_fields{field<&VarReport::table_version>("version").required(),
+                                       field<&VarReport::newest_stamp>("stamp").required(),
+                                       field<&VarReport::is_busy>("busy").required(),
+                                       field<&VarReport::has_failed>("failed").required(),
+                                       field<&VarReport::note>("note").required(),
+                                       field<&VarReport::newer>("newer").required(),
+                                       field<&VarReport::uses>("uses").required()};
+constinit const DocumentType VarReport::document = document_type<VarReport>(var_report_fields);
+
+Result<VarReport> VarReport::read(const Value& received) {
   constexpr std::size_t max_note = 400;
   constexpr std::int64_t max_stamp = std::int64_t{1} << 42;  // in the year 2109
-  const std::string& note = document["note"].as_string();
-  VarReport report{document["version"].as_int(),
-                   std::min(document["stamp"].as_int(), max_stamp),
-                   {document["failed"].as_bool() ? Kind::failed
-                    : document["busy"].as_bool() ? Kind::busy
-                                                 : Kind::fine,
-                    note.size() > max_note ? note.substr(0, max_note) + "..." : note}};
-  for (const Value& use : document["uses"].as_array())
-    report.uses.push_back({use["service"].as_string(), use["name"].as_string(), use["version"].as_int(),
-                           use["problem"].as_string()});
-  for (const Value& key : document["newer"].as_array()) report.newer.push_back(key.as_string());
+  Result<VarReport> report = from_response<VarReport>(received);
+  if (!report) return fail(Errc::parse_error, "its report on variables is malformed");
+  report->newest_stamp = std::min(report->newest_stamp, max_stamp);
+  if (report->note.size() > max_note) report->note.replace(max_note, std::string::npos, "...");
   return report;
-} catch (const Error&) {
-  return fail(Errc::parse_error, "its report on variables is malformed");
 }
 
 }  // namespace p2p

@@ -12,21 +12,24 @@ namespace p2p {
 struct VarReport {
   /// One variable of one service.
   struct Use {
-    std::string service, name;
+    std::string service{}, name{};
     std::int64_t version = 0;  ///< with which the service runs; 0: none
     std::string problem{};     ///< why that is not the current one
+    static const DocumentType document;
   };
 
   std::int64_t table_version = 0;  ///< that the machine has last fetched
   std::int64_t newest_stamp = 0;
-  VarProgress progress{};  ///< with the latest change
+  bool is_busy = true, has_failed = false;  ///< with the latest change
+  std::string note{};
   std::vector<Use> uses{};
   std::vector<std::string> newer{};  ///< the keys of its entries that the writer has lost
 
   /// The variables of a service that is still loading are unknown.
   [[nodiscard]] bool may_read(const VarEntries& entries) const;
-  [[nodiscard]] Value to_value() const;
-  [[nodiscard]] static Result<VarReport> read(const Value& document);
+  /// Also limits its note and its stamp.
+  [[nodiscard]] static Result<VarReport> read(const Value& received);
+  static const DocumentType document;
 };
 using VarReports = std::map<std::string, Result<VarReport>>;  ///< by machine
 

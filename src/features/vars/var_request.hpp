@@ -3,21 +3,31 @@
 // Pure. Threads: any.
 #pragma once
 
-#include "fleet/fan_out.hpp"
+#include "model/batch.hpp"
 #include "vars/var_report.hpp"
 
 namespace p2p {
 
 struct VarRequest {
-  static constexpr std::size_t max_entries = 500, max_services = 64;
+  static constexpr std::size_t max_entries = 500;
+  struct Setting {
+    std::string name{}, value{};
+    bool is_secret = true;
+    static const DocumentType document;
+  };
 
-  VarEntries entries{};  ///< at least one, all with the same selection
-  bool keeps_services = true;
+  std::vector<Setting> set{};
+  std::vector<std::string> remove{};
+  Selection selection{};
+  std::optional<std::vector<std::string>> services{};
   Batch batch{.number = 25, .percent = true};
   std::chrono::milliseconds healthy_for{5'000};
   bool is_forced = false, is_dry_run = false;
+  VarEntries entries{};  ///< `validate` makes at least one
 
-  [[nodiscard]] static Result<VarRequest> read(const Value& body);
+  [[nodiscard]] Result<void> validate();
+  [[nodiscard]] std::string audit_object() const { return var_names_text(entries); }
+  static const DocumentType document;
 
   struct Cluster {
     std::vector<RuleMachine> machines{};

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "vars/machine_vars.hpp"
 #include "vars/var_request.hpp"
 
 namespace p2p {
@@ -22,7 +23,7 @@ struct VarWorld {
   }
   Result<std::vector<std::string>> set(const std::string& value, const char* options,
                                        bool is_secret = false) {
-    const auto request = VarRequest::read(Value::from_json(options).set(
+    const auto request = from_request<VarRequest>(Value::from_json(options).set(
         "set", Value::array({{{"name", "KEY"}, {"value", value}, {"secret", is_secret}}})));
     ++table.version;
     return request ? request->plan(table, cluster) : fail(request.error());
@@ -64,7 +65,7 @@ TEST(Vars, a_secret_needs_text_and_known_names_and_stays_a_secret) {
        {R"({"nodes": ["web-*"]})", R"({"nodes": ["web-9"]})", "{}", R"({"tags": ["a=b"]})"})
     EXPECT_FALSE(world.set("hunter3", selection, true));
   EXPECT_EQ(world.value_on(world.cluster.machines[0]), "hunter2");
-  EXPECT_FALSE((world.table.entries[0].describe().to_json() + world.table.changes[0].describe().to_json())
+  EXPECT_FALSE((to_response(world.table.entries[0]).to_json() + to_response(world.table.changes[0]).to_json())
                    .contains("hunter"));
 }
 
@@ -91,14 +92,56 @@ TEST(Vars, a_service_that_lacks_or_would_lose_a_value_is_explained) {
                   .error()
                   .message()
                   .contains("add shop to --for"));
-  const auto removal = VarRequest::read(Value::from_json(R"({"nodes": ["*"], "remove": ["KEY"]})"));
+  const auto removal = from_request<VarRequest>(Value::from_json(R"({"nodes": ["*"], "remove": ["KEY"]})"));
   EXPECT_TRUE(removal->plan(world.table, world.cluster)->at(0).contains("still needs KEY"));
 }
 
 /// A step by a writer that knows only the stored table.
 bool advance_as_new_writer(VarTable& table, const VarProgress& progress) {
-  table = *VarTable::parse(table.serialise());
+  table = *parse_table<VarTable>(serialise_table(table));
   return VarRollout().advance(table, [&](const std::string&) { return progress; }, {});
+}
+
+/// KEY has the value "all" for every machine, and a row for web-0 that gets `members`.
+VarWorld world_with_skipped_var(const char* members) {
+  VarWorld world(0);
+  EXPECT_TRUE(world.set("all", R"({"nodes": ["*"], "for": ["shop"], "force": true})"));
+  EXPECT_TRUE(world.set("own", R"({"nodes": ["web-0"], "for": ["shop"], "force": true})"));
+  Value stored = to_stored(world.table), row = stored["vars"][1];
+  const Value changed = Value::from_json(members);
+  for (const auto& [key, value] : changed.as_object()) row.set(key, value);
+  world.table = from_stored<VarTable>(stored.set("vars", Value::array({stored["vars"][0], row}))).value();
+  world.cluster = VarWorld(1).cluster;
+  return world;
+}
+
+TEST(Vars, no_less_specific_value_takes_the_place_of_a_skipped_entry_until_that_is_removed) {
+  for (const char* members : {R"({"min_level": 999})", R"({"value": 1})", R"({"name": 1})",
+                              R"({"nodes": 1, "selection": "--rack 7"})"}) {
+    SCOPED_TRACE(members);
+    VarWorld world = world_with_skipped_var(members);
+    EXPECT_EQ(world.value_on({"web-0"}), "not_found");
+    EXPECT_TRUE(from_stored<OwnVars>(to_stored(OwnVars{.entries = world.table.entries}))->entries.empty());
+    EXPECT_EQ(world.set("unseen", R"({"nodes": ["*"]})").error().code(), Errc::conflict);
+    const std::string key = skipped_entries(world.table).at(0).name;
+    VarRequest removal{
+        .remove = {key.substr(0, key.find(' '))}, .selection = {.nodes = {"web-0"}}, .is_forced = true};
+    ASSERT_TRUE(removal.validate() && removal.plan(world.table, world.cluster));
+    EXPECT_EQ(world.value_on({"web-0"}), "all");
+  }
+}
+
+TEST(VarRollout, a_skipped_entry_is_replaced_only_if_the_new_value_passes_its_trial) {
+  for (const std::string error : {"", "refused"}) {
+    VarWorld world = world_with_skipped_var(R"({"min_level": 999})");
+    ASSERT_TRUE(world.set("new", R"({"nodes": ["web-0"]})"));
+    EXPECT_TRUE(world.table.changes.back().entries.at(0).is_for("shop"));
+    ASSERT_TRUE(advance_as_new_writer(world.table, {.instance = "first"}));
+    EXPECT_EQ(world.value_on({"web-0"}), "new");
+    world.table.decide(error);
+    EXPECT_EQ(world.table.entries.skipped.empty(), error.empty());
+    EXPECT_EQ(to_stored(world.table)["vars"].size(), 2U);
+  }
 }
 
 TEST(VarRollout, the_next_writer_undoes_a_value_whose_node_has_vanished_or_restarted) {
@@ -114,7 +157,7 @@ TEST(VarRollout, the_next_writer_undoes_a_value_whose_node_has_vanished_or_resta
 
 TEST(VarRollout, a_copy_that_is_placed_after_the_plan_tries_the_value) {
   VarWorld world(1);
-  world.cluster.reports.at("web-0") = VarReport{.progress = {VarProgress::Kind::fine}};
+  world.cluster.reports.at("web-0") = VarReport{.is_busy = false};
   ASSERT_TRUE(world.set("new", R"({"nodes": ["*"], "for": ["shop"]})"));
   EXPECT_FALSE(advance_as_new_writer(world.table, {.instance = "first"}));
   ASSERT_TRUE(advance_as_new_writer(world.table, {.instance = "first", .may_read = true}));
@@ -124,7 +167,7 @@ TEST(VarRollout, a_copy_that_is_placed_after_the_plan_tries_the_value) {
 TEST(VarRollout, a_change_for_a_full_inventory_can_be_read_again) {
   VarTable table;
   table.changes.emplace_back().machines.resize(20'000);
-  EXPECT_TRUE(VarTable::parse(table.serialise()));
+  EXPECT_TRUE(parse_table<VarTable>(serialise_table(table)));
 }
 
 TEST(VarRollout, whatever_happens_a_refusal_stops_at_its_batch_and_all_machines_end_with_one_value) {
@@ -153,18 +196,16 @@ TEST(VarRollout, whatever_happens_a_refusal_stops_at_its_batch_and_all_machines_
       if (!rollout.advance(next, look, Instant() + std::chrono::seconds(second)) || random() % 10 == 0)
         continue;
       ++next.version;
-      world.table = *VarTable::parse(next.serialise());
+      world.table = *parse_table<VarTable>(serialise_table(next));
       for (std::size_t at = first_refusing; at < 20; ++at)
         if (world.value_on(world.cluster.machines[at]) != "old") refused.insert(at);
     }
     EXPECT_LE(refused.size(), 5U);
     const bool is_undone = first_refusing < 20;
-    EXPECT_EQ(world.table.changes.back().describe()["status"], Value(is_undone  ? "undone"
-                                                                     : off < 20 ? "incomplete"
-                                                                                : "done"));
+    EXPECT_EQ(world.table.changes.back().status(), (is_undone ? "undone" : off < 20 ? "incomplete" : "done"));
     for (const RuleMachine& machine : world.cluster.machines)
       EXPECT_EQ(world.value_on(machine), is_undone ? "old" : "candidate");
-    EXPECT_NE(world.table.serialise().contains("candidate"), is_undone);
+    EXPECT_NE(serialise_table(world.table).contains("candidate"), is_undone);
   }
 }
 

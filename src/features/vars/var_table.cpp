@@ -5,39 +5,64 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "model/documents/fields.hpp"
+#include "model/var_name.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 3> var_phases{"trying", "settling", "ended"};
-constexpr std::array<std::string_view, 9> var_states{"waiting",  "trying",    "passed", "settling", "applied",
-                                                     "restored", "untouched", "failed", "offline"};
-
-template <class Enum>
-Enum var_word_in(const auto& words, const Value& word) {
-  const auto* const found = std::ranges::find(words, word.as_string());
-  if (found == words.end()) throw Error(Errc::invalid_params, "unknown state");
-  return static_cast<Enum>(found - words.begin());
+std::vector<VarRow> shown_changed_vars(const VarChange& change) {
+  std::vector<VarRow> rows;
+  for (VarEntry entry : change.entries) {
+    entry.is_withheld = true;
+    rows.push_back({std::move(entry)});
+  }
+  return rows;
 }
 
-VarChange read_var_change(const Value& stored) {
-  VarChange change{.id = stored["change_id"].as_int(),
-                   .by = stored["by"].as_string(),
-                   .credential = stored["credential"],
-                   .entries = read_stored_vars(stored["vars"]),
-                   .batch = static_cast<std::size_t>(stored["batch"].as_int()),
-                   .healthy_for = std::chrono::milliseconds(stored["healthy_for_ms"].as_int()),
-                   .phase = var_word_in<VarChange::Phase>(var_phases, stored["phase"]),
-                   .error = stored["error"].as_string()};
-  for (const Value& row : stored["nodes"].as_array())
-    change.machines.push_back({row["node_id"].as_string(), row["reads"].as_bool(),
-                               var_word_in<VarChange::State>(var_states, row["state"]),
-                               row["note"].as_string(), row["instance"].as_string()});
-  return change;
+constexpr std::array var_machine_fields{
+    field<&VarChange::Machine::id>("node_id").required(),
+    field<&VarChange::Machine::is_reader>("reads").required(),
+    field<&VarChange::Machine::state>("state").required().one_of(
+        "waiting|trying|passed|settling|applied|restored|untouched|failed|offline"),
+    field<&VarChange::Machine::note>("note").required(),
+    field<&VarChange::Machine::instance>("instance").required()};
+
+constexpr std::array var_change_fields{
+    field<&VarChange::id>("change_id").required(),
+    computed<&VarChange::status>("status",
+                                 "`incomplete`: it is stored, but a machine is off or has not applied it")
+        .one_of("planned|running|done|incomplete|undone"),
+    field<&VarChange::phase>("phase").required().one_of("trying|settling|ended"),
+    field<&VarChange::error>("error", "Why it is undone").required(),
+    field<&VarChange::by>("by").required(),
+    field<&VarChange::batch>("batch").required(),
+    field<&VarChange::healthy_for>("healthy_for_ms").required(),
+    field<&VarChange::entries>("vars").required().only_in_storage(),
+    computed<&shown_changed_vars>("vars").only_in_responses(),
+    field<&VarChange::machines>("nodes").required(),
+    field<&VarChange::credential>("credential").only_in_storage()};
+
+constexpr std::array var_change_page_fields{
+    embedded<&VarChangePage::change>(), field<&VarChangePage::warnings>("warnings").omit_empty(),
+    field<&VarChangePage::stalled>("stalled", "Why it cannot continue at present").omit_empty()};
+
+constexpr std::array var_table_fields{field<&VarTable::version>("version").required(),
+                                      field<&VarTable::entries>("vars").required(),
+                                      field<&VarTable::changes>("changes").required()};
+
+std::string key_of_var_row(const Value& row) {
+  const std::string name = name_member(row);
+  return is_var_name(name) ? name + ' ' + row["selection"].as_string() : "";
 }
 
 }  // namespace
+
+constinit const DocumentType VarChange::Machine::document = document_type<Machine>(var_machine_fields);
+constinit const DocumentType VarChange::document = document_type<VarChange>(var_change_fields);
+constinit const DocumentType VarChangePage::document =
+    document_type<VarChangePage>(var_change_page_fields, {"VariableChange"});
+constinit const DocumentType VarTable::document = document_type<VarTable>(var_table_fields);
 
 /// The machines are sorted by id, as in the view that they come from.
 bool VarChange::is_tried_on(const std::string& machine) const {
@@ -48,33 +73,32 @@ bool VarChange::is_tried_on(const std::string& machine) const {
 
 std::string VarChange::title() const { return fmt::format("{} version {}", var_names_text(entries), id); }
 
-Value VarChange::describe() const {
-  Array vars, nodes;
-  for (const VarEntry& entry : entries) vars.push_back(entry.describe().set("value", nullptr));
-  for (const Machine& machine : machines)
-    nodes.push_back({{"node_id", machine.id},
-                     {"reads", machine.is_reader},
-                     {"state", var_states.at(static_cast<std::size_t>(machine.state))},
-                     {"note", machine.note},
-                     {"instance", machine.instance}});
-  const bool is_everywhere =
-      std::ranges::count(machines, State::applied, &Machine::state) == std::ssize(machines);
-  return {{"change_id", id},
-          {"status", phase != Phase::ended ? "running"
-                     : !error.empty()      ? "undone"
-                     : is_everywhere       ? "done"
-                                           : "incomplete"},
-          {"phase", var_phases.at(static_cast<std::size_t>(phase))},
-          {"error", error},
-          {"by", by},
-          {"batch", batch},
-          {"healthy_for_ms", healthy_for.count()},
-          {"vars", std::move(vars)},
-          {"nodes", std::move(nodes)}};
+std::string_view VarChange::status() const {
+  if (is_only_planned) return "planned";
+  if (phase != Phase::ended) return "running";
+  if (!error.empty()) return "undone";
+  return std::ranges::count(machines, State::applied, &Machine::state) == std::ssize(machines) ? "done"
+                                                                                               : "incomplete";
 }
 
 const VarChange* VarTable::running() const {
   return changes.empty() || changes.back().phase == VarChange::Phase::ended ? nullptr : &changes.back();
+}
+
+VarEntries VarTable::skipped_vars() const {
+  VarEntries all;
+  for (const KeptValue& row : entries.skipped)
+    if (Result<VarEntry> entry = from_response<VarEntry>(row.value)) put_var(all, *std::move(entry));
+  return all;
+}
+
+std::vector<std::string> VarTable::skipped_on(const std::string& machine) const {
+  if (entries.skipped.empty()) return {};
+  VarTable rest;
+  rest.entries.skipped = entries.skipped;
+  if (const VarChange* const change = running(); change != nullptr && change->is_tried_on(machine))
+    for (const VarEntry& entry : change->entries) rest.put(entry);
+  return skipped_var_names(rest.entries);
 }
 
 VarEntries VarTable::entries_on(const RuleMachine& machine) const {
@@ -84,14 +108,21 @@ VarEntries VarTable::entries_on(const RuleMachine& machine) const {
   if (const VarChange* const change = running(); change != nullptr && change->is_tried_on(machine.id))
     for (const VarEntry& entry : change->entries)
       if (entry.selection.selects(machine)) put_var(own, entry);
+  const std::vector<std::string> skipped = skipped_on(machine.id);
+  std::erase_if(own, [&](const VarEntry& entry) { return is_var_skipped(skipped, entry.name); });
   return own;
+}
+
+void VarTable::put(const VarEntry& entry) {
+  put_var(entries, entry);
+  remove_skipped(*this, "variable " + entry.key());
 }
 
 void VarTable::decide(std::string error) {
   using State = VarChange::State;
   VarChange& change = changes.back();
   for (VarEntry& entry : change.entries) {
-    if (error.empty()) put_var(entries, entry);
+    if (error.empty()) put(entry);
     entry.value.clear();
   }
   for (VarChange::Machine& machine : change.machines)
@@ -100,35 +131,13 @@ void VarTable::decide(std::string error) {
   change.error = std::move(error);
 }
 
-std::vector<TableRows> VarTable::rows() {
-  return {{"vars", "variable",
-           [](const Value& row) { return row["name"].as_string() + ' ' + row["selection"].as_string(); }}};
-}
+std::vector<TableRows> VarTable::rows() { return {{"vars", "variable", &key_of_var_row}}; }
 
 void VarTable::reconcile(const VarTable& copy) {
   std::map<std::string, std::int64_t> stamps;
   for (const VarEntry& entry : copy.entries) stamps[entry.key()] = entry.stamp;
   for (VarEntry& entry : entries)
     if (const std::int64_t other = stamps[entry.key()]; other > entry.stamp) entry.stamp = other + 1;
-}
-
-std::string VarTable::serialise() const {
-  Array all;
-  for (const VarChange& change : changes)
-    all.push_back(
-        change.describe().set("vars", stored_vars(change.entries)).set("credential", change.credential));
-  return json::dump(Value{{"version", version}, {"vars", stored_vars(entries)}, {"changes", std::move(all)}});
-}
-
-/// The error quotes nothing of the text.
-Result<VarTable> VarTable::parse(std::string_view text) try {
-  const Value document = json::parse(text, {.values = max_bytes / 8}).value_or(Value());
-  VarTable table{static_cast<std::uint64_t>(document["version"].as_int()),
-                 read_stored_vars(document["vars"])};
-  for (const Value& change : document["changes"].as_array()) table.changes.push_back(read_var_change(change));
-  return table;
-} catch (const Error&) {
-  return fail(Errc::parse_error, "the table of variables is damaged");
 }
 
 }  // namespace p2p

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "fleet/table_rows.hpp"
+#include "fleet/table_document.hpp"
 #include "vars/var_entry.hpp"
 
 namespace p2p {
@@ -21,11 +21,13 @@ struct VarChange {
   enum class Phase { trying, settling, ended };
   enum class State { waiting, trying, passed, settling, applied, restored, untouched, failed, offline };
   struct Machine {
-    std::string id;
+    std::string id{};
     bool is_reader = true;  ///< one of its services uses a changed variable, or may do so
     State state = State::waiting;
     std::string note{};
     std::string instance{};  ///< of its node when its batch began
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
 
   std::int64_t id = 0;
@@ -36,35 +38,51 @@ struct VarChange {
   std::size_t batch = 1;
   std::chrono::milliseconds healthy_for{};
   Phase phase = Phase::trying;
-  std::string error{};  ///< why it is undone
+  std::string error{};           ///< why it is undone
+  bool is_only_planned = false;  ///< in a dry run
+  UnknownMembers unknown{};
 
   [[nodiscard]] bool is_tried_on(const std::string& machine) const;
   /// "DB_HOST,DB_USER --label env=prod version 7"
   [[nodiscard]] std::string title() const;
-  /// The document of GET /vars/changes/{id}, which has no values.
-  [[nodiscard]] Value describe() const;
+  [[nodiscard]] std::string_view status() const;
+  static const DocumentType document;
+};
+
+/// A change as users see it, without values.
+struct VarChangePage {
+  VarChange change{};
+  std::optional<std::vector<std::string>> warnings{};
+  std::optional<std::string> stalled{};
+  static const DocumentType document;
 };
 
 struct VarTable {
-  static constexpr std::size_t max_bytes = std::size_t{8} << 20, kept_changes = 4;
+  static constexpr std::size_t max_bytes = std::size_t{8} << 20, max_values = max_bytes / 8, kept_changes = 4;
   /// Of the entries, so that the steps of a change always fit.
   static constexpr std::size_t max_entry_bytes = std::size_t{1} << 20;
 
   std::uint64_t version = 0;
-  VarEntries entries{};
-  std::vector<VarChange> changes{};  ///< the newest last; only that one can be unfinished
+  RowList<VarEntry> entries{};   ///< sorted by key
+  RowList<VarChange> changes{};  ///< the newest last; only that one can be unfinished
+  UnknownMembers unknown{};
 
   [[nodiscard]] const VarChange* running() const;
-  /// The entries that select the machine at this moment, removed ones included.
+  /// What can be read of the skipped entries, without their values.
+  [[nodiscard]] VarEntries skipped_vars() const;
+  /// As `skipped_var_names`, without the rows whose replacement the machine is trying.
+  [[nodiscard]] std::vector<std::string> skipped_on(const std::string& machine) const;
+  /// The entries that select the machine at this moment, with removed ones and without those of skipped names.
   [[nodiscard]] VarEntries entries_on(const RuleMachine& machine) const;
+  /// Adds the entry, or replaces the one with its key, even if that is skipped.
+  void put(const VarEntry& entry);
   /// Ends the trial of the running change: accepts it or, with an `error`, undoes it.
   void decide(std::string error);
 
-  [[nodiscard]] std::string serialise() const;
-  [[nodiscard]] static Result<VarTable> parse(std::string_view text);
   [[nodiscard]] static std::vector<TableRows> rows();
   /// Machines keep the value with the later stamp, so one that has won a merge must have it.
   void reconcile(const VarTable& copy);
+  static const DocumentType document;
 };
 
 }  // namespace p2p

@@ -25,7 +25,7 @@ std::string name_member(const Value& row) { return row["name"].as_string(); }
 
 std::string TableRows::name_of(const Value& row) const {
   const std::string own = text_of_row(name, row);
-  return own.empty() ? "unnamed-" + digest_of_row(row) : own;
+  return own.empty() ? "unnamed_" + digest_of_row(row) : own;
 }
 
 LineageEntries entries_of_table(std::string_view text, std::span<const TableRows> kinds) {

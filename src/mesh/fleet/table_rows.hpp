@@ -23,7 +23,7 @@ struct TableRows {
   /// As in LineageEntry. By default there is no intent, and every change counts.
   Text intent = nullptr, content = nullptr;
 
-  /// A row without a readable name is named after its content: "unnamed-1f0c9a2e".
+  /// A row without a readable name is named after its content: "unnamed_1f0c9a2e".
   [[nodiscard]] std::string name_of(const Value& row) const;
 };
 
