@@ -63,7 +63,7 @@ Result<void> P2PAdminSystem::check(const Config& config) {
   return {};
 }
 
-Result<void> P2PAdminSystem::start() {
+Result<void> P2PAdminSystem::start(InstallFeature extra) {
   if (auto checked = check(config_); !checked) return checked;
   parts_ = std::make_unique<Parts>(std::move(config_), std::move(read_));
   Parts& p = *parts_;
@@ -98,6 +98,11 @@ Result<void> P2PAdminSystem::start() {
   p.make_links();
   if (auto installed = p.install_features(); !installed) return installed;
   p.features.push_back(install_node_settings(*p.context, managed_));
+  if (extra != nullptr) {
+    Installed feature = extra(*p.context);
+    if (!feature) return fail(std::move(feature.error()));
+    p.features.push_back(*std::move(feature));
+  }
   if (auto made = p.make_loops(config, *keys); !made) return made;
   p.make_watchdog();
   p.node->connect({p.cluster.get(), &*p.own_catalogue, p.watchdog.get(), &*p.router, &*p.links,

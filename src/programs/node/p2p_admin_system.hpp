@@ -17,11 +17,15 @@
 
 namespace p2p {
 
+class Feature;
 struct ManagedStore;
+struct NodeContext;
 struct Route;
 
 class P2PAdminSystem {
  public:
+  using InstallFeature = Result<std::unique_ptr<Feature>> (*)(NodeContext& node);
+
   /// `read` reads the configuration again on SIGHUP; without it the configuration cannot change.
   explicit P2PAdminSystem(Config config, ReadConfig read = {}, ManagedStore* managed = nullptr);
   P2PAdminSystem(const P2PAdminSystem&) = delete;
@@ -29,8 +33,8 @@ class P2PAdminSystem {
   ~P2PAdminSystem();
 
   /// `conflict` when the port is in use. Other errors need a change of configuration, secrets or file
-  /// permissions (exit code 78); the message says which.
-  [[nodiscard]] Result<void> start();
+  /// permissions (exit code 78); the message says which. With `extra`, a test installs one more feature.
+  [[nodiscard]] Result<void> start(InstallFeature extra = nullptr);
 
   /// Checks what can be checked without the state directory.
   [[nodiscard]] static Result<void> check(const Config& config);
