@@ -186,6 +186,10 @@ class Webhooks(NotifyCase):
         (empty := self.folders.path / "empty").mkdir(mode=0o755)
         web = self.worker(self.node, args=("--node-id", "web", "--services-dir", empty))
         self.wait_all_see([self.node, web])
+        (folder := self.folders.path / "solo").mkdir()
+        for name, text in python_service("").items():
+            harness.write(folder / name, text)
+        self.cli("deploy", folder, "--node", "web", "--copies", "1", "--yes")
         ops.wait("failed", job_id=self.fail_job(web))
         self.cli("notify", "mute", "--node", "web", "--for", "1h")
         muted = self.fail_job(web)
@@ -193,11 +197,14 @@ class Webhooks(NotifyCase):
         ops.wait("problem", "no database", kind="health")
         self.kill(web)
         self.wait_status(self.node, web, "dead")
+        until(lambda: "solo: it is deployed" in self.problems() and "solo: 0 of 1" in self.problems(), self.problems)
         api.set("second-password")
         ops.wait("resolved", kind="health")
-        self.assertEqual(ops.events("problem", "web is dead") + ops.events("failed", muted), [])
+        self.assertEqual(ops.events("problem", "web is dead") + ops.events("problem", "solo") + ops.events("failed", muted), [])
         self.cli("notify", "mute", "--node", "web", "--for", "1s")
-        ops.wait("problem", "web is dead")
+        ops.wait("problem", "web is dead", code="node_missing", scope={"machine": True}, caused_by=None)
+        for code, cause in ("service_runs_nowhere", "all_holders_missing"), ("copies_missing", "missing_holders"):
+            ops.wait("problem", code=code, scope={"machine": False, "service": "solo"}, caused_by=cause)
         self.assertEqual((len(ops.events("failed")), len(ops.events("problem", kind="health"))), (4, 1), ops.texts())
         self.assertNotIn("-value", json.dumps(ops.messages))
 

@@ -145,7 +145,7 @@ class Looking(CliCase):
         self.assertRegex(
             "\n".join(status),
             r"(?m)^problem: service renewed runs its old version because the update failed: compile: renewed/main\.cpp:3:\d+: .*"
-            r"\n         p2p_admin services renewed$")
+            r"\n         p2p_admin services renewed  # service_update_failed$")
         replace(main, HELLO.replace('"hello"', '"renewed"').replace("2.3.4", "2.3.5"))
         self.node.wait_service("renewed", lambda entry: entry["info"]["version"] == "2.3.5" and "update" not in entry)
         self.assertNotIn("renewed runs on", self.works("status").out)
@@ -179,7 +179,7 @@ class Looking(CliCase):
     def test_status_lists_problems_first(self):
         done = self.works("status")
         self.assertTrue(done.lines[0].startswith("problem: service broken: failed, "), done.out)
-        self.assertEqual(done.lines[1], "         p2p_admin services broken")
+        self.assertEqual(done.lines[1], "         p2p_admin services broken  # service_not_running")
         self.assertRegex(done.out, rf"(?m)^node      {self.node.id} on 127\.0\.0\.1:{self.node.port}: coordinator, ready")
         self.assertRegex(done.out, r"(?m)^services  3: 1 failed, 2 running$")
         document = self.works("status", "-o", "json").json

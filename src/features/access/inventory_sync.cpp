@@ -332,7 +332,8 @@ void InventorySync::note_failure(const Error& error) {
   is_unsaved_ = true;
   if (is_store_error(error)) return;  // the next writer makes the same observations
   if (std::exchange(save_error_, error.message()).empty())
-    parts_.log.error("Inventory", "{}; retrying every second", problems().front().reason);
+    parts_.log.error("Inventory", "{}; retrying every second",
+                     make_problem(ProblemCode::inventory_not_saved, {save_error_}).reason);
 }
 
 Result<void> InventorySync::commit(Inventory changed) {

@@ -108,18 +108,18 @@ void Notifier::look_for_problems() {
   if (std::ranges::none_of(lanes_, is_due)) return;
   looked_at_ = Instant::max();
   const BroadcastOrigin origin{service_caller("node", node_.facts.node_id, Role::viewer), "this node"};
-  read_problems(node_.view, node_.clock, origin, {}, [this](Value document) {
+  read_problems(node_.view, node_.clock, origin, {}, [this](ProblemList list) {
     looked_at_ = node_.clock.now();
     if (node_.is_stopping || !sharing_.is_sender()) return;
-    const ProblemSurvey found = survey(std::move(document));
+    const ProblemSurvey found = survey(std::move(list));
     for (const auto& [name, lane] : lanes_)
       if (lane->to.wants(NotifyReceiver::Event::problem) && table_.snapshot().find(name) != nullptr)
         lane->watch.observe(found, lane->to.after, {ledger_, name});
   });
 }
 
-ProblemSurvey Notifier::survey(Value document) {
-  ProblemSurvey found{.document = std::move(document), .quiet = sharing_.in_maintenance()};
+ProblemSurvey Notifier::survey(ProblemList list) {
+  ProblemSurvey found{.list = std::move(list), .quiet = sharing_.in_maintenance()};
   found.has_writer = node_.leadership.is_leader();
   found.maintenance = found.quiet;
   found.sender = node_.facts.node_id;
@@ -134,7 +134,7 @@ ProblemSurvey Notifier::survey(Value document) {
     if (!machine.via.empty()) last_hubs_[machine.id] = machine.via;
   }
   std::erase_if(last_hubs_, [&](const auto& each) { return view->find(each.first) == nullptr; });
-  for (const Value& account : found.document["nodes"].as_array())
+  for (const Value& account : found.list.nodes)
     if (account["outcome"] == Value("ok") || account["outcome"] == Value("no_such_method"))
       found.present.insert(found.absent.extract(account["node_id"].as_string()));
   const auto is_away = std::bind_front(&ProblemSurvey::is_away, &found);

@@ -39,7 +39,7 @@ class Notifier final : public Feature, public NotificationSink {
   [[nodiscard]] bool is_used() const { return !table_.snapshot().receivers.empty() || sharing_.is_changed(); }
   [[nodiscard]] std::set<std::string> muted_by(const std::vector<NotifyMute>& mutes) const;
   void look_for_problems();
-  [[nodiscard]] ProblemSurvey survey(Value document);
+  [[nodiscard]] ProblemSurvey survey(ProblemList list);
   void send_next(const std::shared_ptr<Lane>& lane);
   void conclude(const std::shared_ptr<Lane>& lane, const Value& message, const Result<void>& outcome);
   void deliver(Lane& lane, Value message, const DeliveryDone& done);

@@ -18,6 +18,8 @@ using ::testing::StartsWith;
 
 class Notifications : public ::testing::Test {
  protected:
+  using enum ProblemCode;
+
   Notifications() {
     set_status("ctl", "alive");
     set_status("web", "alive");
@@ -34,8 +36,19 @@ class Notifications : public ::testing::Test {
     (status == "alive" ? survey.present : survey.absent).insert(id);
     (status == "alive" ? survey.absent : survey.present).erase(id);
   }
-  static Value problem(const char* kind, const std::string& reason, const std::string& node) {
-    return {{"kind", kind}, {"reason", reason}, {"nodes", Value::array({node})}};
+  static ProblemRow problem(ProblemCode code, ProblemArguments arguments, const std::string& node) {
+    return on(node, ProblemRow::of(make_problem(code, arguments)));
+  }
+  static ProblemRow on(const std::string& node, ProblemRow row) {
+    row.nodes = {node};
+    return row;
+  }
+  /// The rows as they arrive from other nodes.
+  [[nodiscard]] ProblemList received() const {
+    ProblemList list{.problems = problems};
+    if (are_nodes_older)
+      for (ProblemRow& row : list.problems) row.id = {.kind = row.id.kind};
+    return ProblemList::read(to_response(list));
   }
   /// The texts that are delivered in this time.
   std::vector<std::string> pass(std::chrono::seconds time) {
@@ -43,9 +56,8 @@ class Notifications : public ::testing::Test {
     Array rows;
     for (const auto& [id, row] : nodes) rows.push_back(row);
     for (; time > 0s; time -= 10s, clock.advance(10s)) {
-      survey.document = Value::object().set("problems", problems);
-      survey.document.set(
-          "summary", problem_summary({{"nodes", rows}, {"cluster_problems", survey.document}}, clock.wall()));
+      survey.list = received();
+      survey.list.summary = problem_summary(Value::object().set("nodes", rows), survey.list, clock.wall());
       watch.observe(survey, 1min, outbox);
       for (Value message = outbox.next(); !message.is_null(); message = outbox.next()) {
         texts.push_back(message["text"].as_string());
@@ -64,8 +76,15 @@ class Notifications : public ::testing::Test {
   ProblemWatch watch;
   ProblemSurvey survey;
   std::map<std::string, Value> nodes;
-  Array problems;
+  std::vector<ProblemRow> problems;
+  bool are_nodes_older = false;
 };
+
+class Muting : public Notifications, public ::testing::WithParamInterface<bool> {
+ protected:
+  Muting() { are_nodes_older = GetParam(); }
+};
+INSTANTIATE_TEST_SUITE_P(OlderNodes, Muting, ::testing::Bool());
 
 TEST_F(Notifications, a_problem_and_its_end_are_sent_once_after_a_minute) {
   for (const char* status : {"dead", "alive", "suspected"}) {
@@ -96,7 +115,7 @@ TEST_F(Notifications, two_hundred_machines_that_are_noticed_over_forty_seconds_g
 
 TEST_F(Notifications, a_long_message_fits_every_chat_and_counts_what_it_leaves_out) {
   for (int i = 0; i < 200; ++i)
-    problems.push_back(problem("unit", "unit @<" + std::to_string(i) + "> has failed", "web"));
+    problems.push_back(problem(unit_failed, {"@<" + std::to_string(i) + ">"}, "web"));
   const auto texts = pass(2min);
   ASSERT_EQ(texts.size(), 1U);
   EXPECT_LT(Webhook().body_of({{"text", texts[0]}})["text"].as_string().size(), 4000U);
@@ -105,18 +124,16 @@ TEST_F(Notifications, a_long_message_fits_every_chat_and_counts_what_it_leaves_o
 }
 
 TEST_F(Notifications, changing_numbers_make_no_new_problem_but_another_disk_does) {
-  problems = {problem("disk", "disk /data1 is 91% full", "web")};
+  problems = {problem(disk_full, {"/data1", "91"}, "web")};
   EXPECT_EQ(pass(2min).size(), 1U);
-  problems = {problem("disk", "disk /data1 is 99.5% full", "web"),
-              problem("disk", "disk /data2 is 91% full", "web")};
+  problems = {problem(disk_full, {"/data1", "99.5"}, "web"), problem(disk_full, {"/data2", "91"}, "web")};
   EXPECT_THAT(pass(5min), ElementsAre("problem: on web: disk /data2 is 91% full"));
 }
 
-TEST_F(Notifications, a_problem_does_not_end_while_its_machine_is_silent) {
-  const Value versions =
-      Value::from_json(R"({"kind": "versions", "versions": [{"version": "1", "nodes": ["ctl"]},
-                                                                               {"version": "2", "nodes": ["web"]}]})");
-  problems = {problem("disk", "disk / is 91% full", "web"), versions};
+TEST_P(Muting, a_problem_does_not_end_while_its_machine_is_silent) {
+  const ProblemRow versions{.id = make_problem(releases_differ).id,
+                            .versions = {{"1", "", {"ctl"}}, {"2", "", {"web"}}}};
+  problems = {problem(disk_full, {"/", "91"}, "web"), versions};
   EXPECT_EQ(pass(2min).size(), 1U);
   problems.clear();
   survey.absent = {"web"};
@@ -125,10 +142,10 @@ TEST_F(Notifications, a_problem_does_not_end_while_its_machine_is_silent) {
   EXPECT_THAT(pass(2min), ElementsAre(StartsWith("resolved: ")));
 }
 
-TEST_F(Notifications, a_problem_that_only_the_writer_reports_moves_with_it) {
-  problems = {problem("deployment", "shop: 1 of 3 copies running", "ctl")};
+TEST_P(Muting, a_problem_that_only_the_writer_reports_moves_with_it) {
+  problems = {problem(copies_missing, {"shop", "1 of 3 copies running"}, "ctl")};
   EXPECT_EQ(pass(2min).size(), 1U);
-  problems = {problem("deployment", "shop: 2 of 3 copies running", "ctl2")};
+  problems = {problem(copies_missing, {"shop", "2 of 3 copies running"}, "ctl2")};
   survey.absent = {"ctl"};
   EXPECT_THAT(pass(5min), IsEmpty());
   problems.clear();
@@ -138,13 +155,13 @@ TEST_F(Notifications, a_problem_that_only_the_writer_reports_moves_with_it) {
   EXPECT_THAT(pass(2min), ElementsAre("resolved: shop: 1 of 3 copies running"));
 }
 
-TEST_F(Notifications, the_own_problems_of_coordinators_begin_and_end_separately) {
+TEST_P(Muting, the_own_problems_of_coordinators_begin_and_end_separately) {
   survey.quiet = {"ctl3"};
-  for (const auto& [kind, text] :
-       {std::pair{"hubs", "no tunnel to the hub dmz"}, {"coordinators", "etcd has exited"}}) {
+  for (const FeatureProblem& own :
+       {make_problem(tunnel_down, {"dmz", "refused"}), make_problem(etcd_failing, {"etcd has exited"})}) {
     for (const std::string id : {"ctl", "ctl2"}) {
-      problems.push_back(problem(kind, text, id));
-      EXPECT_THAT(pass(2min), ElementsAre("problem: on " + id + ": " + text));
+      problems.push_back(on(id, ProblemRow::of(own)));
+      EXPECT_THAT(pass(2min), ElementsAre("problem: on " + id + ": " + own.reason));
     }
     problems.clear();
     survey.absent = {"ctl"};
@@ -154,28 +171,27 @@ TEST_F(Notifications, the_own_problems_of_coordinators_begin_and_end_separately)
   }
 }
 
-TEST_F(Notifications, a_quiet_machine_hides_its_consequences_and_nothing_else) {
+TEST_P(Muting, a_quiet_machine_hides_its_consequences_and_nothing_else) {
   survey.quiet = {"web", "ctl2"};
   for (const std::string& id : survey.quiet) set_status(id, "dead");
-  problems = {problem("deployment", "shop: 0 of 1 copy running", "ctl"),
-              problem("deployment", "blog: no copy", "ctl"),
-              problem("coordinators", "the standby coordinator ctl2 is off or unreachable", "ctl")};
+  problems = {problem(copies_missing, {"shop", "0 of 1 copy running"}, "ctl"),
+              problem(copies_missing, {"blog", "no copy"}, "ctl"), problem(standby_missing, {"ctl2"}, "ctl")};
   EXPECT_THAT(pass(5min), ElementsAre("problem: blog: no copy"));
   survey.quiet.clear();
   EXPECT_THAT(pass(2min), ElementsAre(::testing::AllOf(HasSubstr("web is dead"), HasSubstr("shop"),
                                                        HasSubstr("standby"))));
 }
 
-TEST_F(Notifications, a_quiet_holder_does_not_hide_the_loss_of_other_copies) {
+TEST_P(Muting, a_quiet_holder_does_not_hide_the_loss_of_other_copies) {
   survey.quiet = {"web", "ctl"};
-  const auto is_sent = [this](const Value& row) {
+  const auto is_sent = [this](const ProblemRow& row) {
     problems.clear();
     pass(5min);
     problems = {row};
     return pass(5min).size() == 1;
   };
-  const Value shortfall = problem("deployment", "shop: 1 of 3 copies running", "ctl");
-  const Value nowhere{{"kind", "deployment"}, {"service", "shop"}, {"detail", "it runs on no node"}};
+  const ProblemRow shortfall = problem(copies_missing, {"shop", "1 of 3 copies running"}, "ctl");
+  const ProblemRow nowhere = ProblemRow::of_service(make_problem(service_runs_nowhere, {"shop", ""}));
   EXPECT_TRUE(is_sent(shortfall));
   set_status("web", "dead");
   EXPECT_FALSE(is_sent(nowhere));
@@ -186,38 +202,75 @@ TEST_F(Notifications, a_quiet_holder_does_not_hide_the_loss_of_other_copies) {
   EXPECT_TRUE(is_sent(shortfall));
 }
 
-TEST_F(Notifications, quiet_coordinators_hide_a_lost_majority_only_if_they_cause_it) {
+TEST_P(Muting, quiet_coordinators_hide_a_lost_majority_only_if_they_cause_it) {
   survey.quiet = {"ctl", "ctl2", "ctl3"};
   survey.absent = {"ctl2", "ctl3"};
-  problems = {problem("coordinators", "this node reaches no majority of the coordinators", "ctl"),
-              problem("coordinators", "only 2 of 3 coordinators vote, so no further one may fail", "ctl"),
-              problem("schedule", "no zone", "ctl"), problem("disk", "disk / is full", "ctl")};
-  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: no zone"));
+  problems = {problem(no_majority, {"1", "3"}, "ctl"),
+              problem(votes_missing, {"2", "3", "no further one", "start", "ctl3"}, "ctl"),
+              problem(schedule_blocked, {"vacuum", "no zone"}, "ctl"),
+              problem(disk_full, {"/", "99"}, "ctl")};
+  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: the schedule of vacuum: no zone"));
   survey.absent = {"ctl3"};
-  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: this node reaches no majority of the coordinators"));
+  EXPECT_THAT(pass(5min), ElementsAre(StartsWith("problem: on ctl: this node reaches no majority")));
 }
 
-TEST_F(Notifications, a_restarted_machine_has_until_the_end_of_its_job_for_tunnels_and_copies) {
+TEST_P(Muting, a_restarted_machine_has_until_the_end_of_its_job_for_tunnels_and_copies) {
   survey.quiet = survey.maintenance = {"web"};
-  problems = {problem("hubs", "no tunnel to the hub web: refused", "ctl"),
-              problem("hubs", "no tunnel to the hub dmz: refused", "ctl"),
-              problem("deployment", "shop: 0 of 1 copy running", "ctl")};
+  problems = {problem(tunnel_down, {"web", "refused"}, "ctl"),
+              problem(tunnel_down, {"dmz", "refused"}, "ctl"),
+              problem(copies_missing, {"shop", "0 of 1 copy running"}, "ctl")};
   EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: no tunnel to the hub dmz: refused"));
 }
 
-TEST_F(Notifications, a_failed_scheduled_run_is_not_also_sent_as_a_problem) {
-  problems = {problem("scheduled_run", "the last run of vacuum has failed", "ctl")};
+TEST_P(Muting, a_failed_scheduled_run_is_not_also_sent_as_a_problem) {
+  problems = {problem(scheduled_run_failed, {"vacuum", "failed"}, "ctl")};
   EXPECT_THAT(pass(5min), IsEmpty());
 }
 
 TEST_F(Notifications, a_problem_that_ends_while_it_waits_for_a_younger_one_is_sent) {
   set_status("web", "dead");
   EXPECT_THAT(pass(50s), IsEmpty());
-  problems = {problem("deployment", "blog: no copy", "ctl")};
+  problems = {problem(copies_missing, {"blog", "no copy"}, "ctl")};
   EXPECT_THAT(pass(20s), IsEmpty());
   set_status("web", "alive");
   problems.clear();
   EXPECT_THAT(pass(5min), ElementsAre(StartsWith("problem: node web is dead"), "resolved: web is back"));
+}
+
+TEST_F(Notifications, an_upgrade_neither_resolves_nor_repeats_a_problem) {
+  are_nodes_older = true;
+  // Release 1.3.0 takes every subject with "etcd" for a problem of one machine.
+  problems = {problem(disk_full, {"/", "91"}, "web"), problem(standby_missing, {"etcd2"}, "ctl"),
+              problem(ca_key_missing, {}, "ctl")};
+  EXPECT_EQ(pass(2min).size(), 1U);
+  for (const char* key : {R"(["disk",null,"disk / is full","web"])",
+                          R"(["access",null,"this coordinator lacks the key of the new CA",""])"})
+    EXPECT_TRUE(ledger.knows("ops/open/" + notify_id(key))) << key;
+  are_nodes_older = false;
+  EXPECT_THAT(pass(5min), IsEmpty());
+}
+
+TEST_F(Notifications, the_wording_of_a_problem_decides_nothing) {
+  survey.quiet = survey.maintenance = {"web"};
+  problems = {problem(tunnel_down, {"web", "refused"}, "ctl"), problem(hub_not_listening, {"in use"}, "ctl")};
+  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: the hub does not listen: in use"));
+  std::swap(problems[0].state.reason, problems[1].state.reason);
+  problems[0].state.reason.sentence = "other words";
+  EXPECT_THAT(pass(5min), IsEmpty());
+}
+
+TEST_P(Muting, a_receiver_hears_of_the_failures_of_others_but_not_of_its_own) {
+  for (const char* name : {"ops", "mail"})
+    problems.push_back(problem(receiver_failing, {name, "502", "1", "0"}, "ctl"));
+  EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: receiver mail: 502 (1 waiting, 0 dropped)"));
+}
+
+TEST_P(Muting, unchecked_access_is_excused_only_if_all_absent_machines_are_quiet) {
+  survey.quiet = survey.absent = {"web"};
+  problems = {problem(access_unchecked, {"web did not reconnect yet"}, "ctl")};
+  EXPECT_THAT(pass(5min), IsEmpty());
+  survey.absent.insert("db");
+  EXPECT_EQ(pass(5min).size(), 1U);
 }
 
 TEST_F(Notifications, a_machine_in_a_boot_loop_is_announced_once) {
@@ -231,18 +284,16 @@ TEST_F(Notifications, a_machine_in_a_boot_loop_is_announced_once) {
   EXPECT_EQ(sent, 1U);
 }
 
-TEST_F(Notifications, a_problem_does_not_end_when_another_row_takes_its_place) {
-  problems = {problem("unit", "unit z has failed", "web"),
-              problem("package", "package z is not configured", "web"),
-              problem("hubs", "the cluster has no hub left for b; add one", "ctl"),
-              problem("coordinators", "the coordinators wait for etcd on ctl3, and", "ctl"),
-              problem("health", "no database", "web").set("service", "shop")};
+TEST_P(Muting, a_problem_does_not_end_when_another_row_takes_its_place) {
+  problems = {problem(unit_failed, {"z"}, "web"), problem(package_unconfigured, {"z"}, "web"),
+              problem(no_hub_left, {"b"}, "ctl"), problem(etcd_awaited, {"ctl3"}, "ctl"),
+              on("web", ProblemRow::of_service(make_problem(service_unhealthy, {"shop", "no database"})))};
   EXPECT_EQ(pass(5min).size(), 1U);
-  problems = {problem("unit", "11 units have failed in total", "web"),
-              problem("package", "further packages are not configured", "web"),
-              problem("hubs", "the cluster has no hub left for a, b; add one", "ctl"),
-              problem("coordinators", "the coordinators wait for etcd on ctl2, ctl3, and", "ctl"),
-              problem("service", "crashed", "web").set("service", "shop").set("status", "failed")};
+  problems = {
+      problem(more_units_failed, {"11"}, "web"), problem(more_packages_unconfigured, {}, "web"),
+      problem(no_hub_left, {"a, b"}, "ctl"), problem(etcd_awaited, {"ctl2, ctl3"}, "ctl"),
+      on("web",
+         ProblemRow::of_state("shop", {{"status", "failed"}, {"reason", "crashed"}}).value_or(ProblemRow()))};
   EXPECT_THAT(pass(5min), ElementsAre(::testing::Not(HasSubstr("resolved"))));
   problems.clear();
   nodes["web"].set("state", "starting");

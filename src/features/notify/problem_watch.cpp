@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <p2p/convert.hpp>
 
 #include "model/value_text.hpp"
 
@@ -14,7 +13,7 @@ using MachineIds = std::vector<std::string>;
 
 /// A row of the summary on one machine, or on the cluster as a whole.
 struct SeenProblem {
-  const Value* row = nullptr;
+  const Problem* row = nullptr;
   MachineIds nodes{};  ///< it has ended only when these say so
   bool is_of_cluster = false;
 };
@@ -26,57 +25,65 @@ MachineIds machines_of(const Value& row) {
 }
 
 /// A machine that fails is silent until gossip notices it.
-std::string lasting_kind(const Value& row) {
-  return row["kind"] == Value("silent") ? "missing" : plain_text(row["kind"]);
+std::string lasting_kind(const Problem& row) {
+  return row.id.is(ProblemCode::node_silent) ? "missing" : row.id.kind;
+}
+
+Value null_if_empty_text(std::string_view text) { return text.empty() ? Value() : Value(text); }
+
+/// Its key in the ledger, which must be the same in every release. `node` is empty for the cluster.
+std::string open_problem_key(const std::string& receiver, const Problem& row, const std::string& node) {
+  const Value parts = Value::array(
+      {lasting_kind(row), null_if_empty_text(row.service), null_if_empty_text(row.id.subject), node});
+  return receiver + "/open/" + notify_id(parts.to_json());
 }
 
 /// One machine for each version. A difference seems to end when all machines with one of the versions are off.
-MachineIds version_holders(const Value& document, const Value& service,
+MachineIds version_holders(const ProblemList& list, const std::string& service,
                            const std::set<std::string>& except = {}) {
   MachineIds ids;
-  for (const Value& problem : document["problems"].as_array())
-    for (std::size_t i = 0; problem["service"] == service && i < problem["versions"].size(); ++i) {
-      MachineIds holders = machines_of(problem["versions"][i]);
+  for (const ProblemRow& row : list.problems)
+    for (std::size_t i = 0; row.service == service && i < row.versions.size(); ++i) {
+      MachineIds holders = row.versions[i].nodes;
       std::erase_if(holders, [&](const std::string& id) { return except.contains(id); });
       if (!holders.empty()) ids.push_back(holders.front());
     }
   return ids;
 }
 
-/// Which coordinator reports such a problem changes with the writer.
-bool concerns_cluster(const Value& row) {
-  constexpr std::string_view kinds[] = {"access",  "coordinators", "hubs",    "notify",
-                                        "runbook", "store",        "variable"};
-  const std::string kind = lasting_kind(row), subject = row["subject"].get<std::string>();
-  if (kind == "deployment" || kind == "schedule" || subject.starts_with("receiver ")) return true;
-  for (const char* of_machine : {"the hub ", "etcd", "in memory", "to this node", "still uses version"})
-    if (subject.contains(of_machine)) return false;
-  return std::ranges::count(kinds, kind) > 0 && subject != "the access table";
-}
-
-std::map<std::string, SeenProblem> seen_problems(const ProblemSurvey& survey, const std::string& receiver) {
+std::map<std::string, SeenProblem> seen_problems(const ProblemSurvey& survey, const NotifyOutbox& outbox) {
   std::map<std::string, SeenProblem> all;
-  for (const Value& row : survey.document["summary"].as_array()) {
-    if (row["severity"] != Value("problem") || row["subject"] == Value("receiver " + receiver)) continue;
-    const std::string kind = lasting_kind(row);
-    if (kind == "scheduled_run") continue;  // it was sent as `failed`
+  for (const Problem& row : survey.list.summary) {
+    if (row.is_warning() || row.id.scope.receiver == outbox.receiver) continue;
+    if (row.id.is(ProblemCode::scheduled_run_failed)) continue;  // it was sent as `failed`
+    const auto key = [&](const std::string& node) { return open_problem_key(outbox.receiver, row, node); };
     const auto on = [&](const std::string& node) -> MachineIds& {
-      const std::string id = notify_id(Value::array({kind, row["service"], row["subject"], node}).to_json());
-      return all.try_emplace(receiver + "/open/" + id, SeenProblem{&row, {}, node.empty()})
-          .first->second.nodes;
+      return all.try_emplace(key(node), SeenProblem{&row, {}, node.empty()}).first->second.nodes;
     };
-    if (row["nodes"].size() == 0)
-      on("") = kind == "versions" ? version_holders(survey.document, row["service"]) : MachineIds();
-    for (const std::string& node : machines_of(row))
-      on(survey.coordinators.contains(node) && concerns_cluster(row) ? "" : node).push_back(node);
+    if (row.nodes.empty())
+      on("") = row.id.caused_by == ProblemCause::partial_upgrade ? version_holders(survey.list, row.service)
+                                                                 : MachineIds();
+    for (const std::string& node : row.nodes) {
+      // Which coordinator reports a problem of the cluster changes with the writer. One that an earlier release has
+      // opened for a machine keeps its key.
+      const bool is_of_cluster = !row.id.scope.machine && survey.coordinators.contains(node) &&
+                                 outbox.ledger.at(key(node)).is_removed;
+      on(is_of_cluster ? "" : node).push_back(node);
+    }
   }
   return all;
 }
 
+MachineIds holders_of_copies(const ProblemSurvey& survey, const std::string& service) {
+  MachineIds holders;
+  for (const auto* ids : {&survey.present, &survey.absent})
+    std::ranges::copy_if(*ids, std::back_inserter(holders), std::bind_front(survey.is_placed, service));
+  return holders;
+}
+
 /// Whether it is on quiet machines, or follows from their absence alone.
 bool is_expected(const SeenProblem& problem, const ProblemSurvey& survey) {
-  const Value& row = *problem.row;
-  const std::string kind = lasting_kind(row), subject = row["subject"].get<std::string>();
+  const ProblemScope& scope = problem.row->id.scope;
   const auto is_quiet = [&](const std::string& id) { return survey.quiet.contains(id); };
   const auto is_away = std::bind_front(&ProblemSurvey::is_away, &survey);
   const auto only_quiet_are_away = [&](const auto& ids) {
@@ -84,55 +91,61 @@ bool is_expected(const SeenProblem& problem, const ProblemSurvey& survey) {
              return is_quiet(id) || !survey.absent.contains(id);
            });
   };
-  if (kind == "versions")
-    return (!survey.maintenance.empty() && row["service"].is_null()) ||
-           version_holders(survey.document, row["service"], survey.quiet).size() < 2;
+  const ProblemCause cause = problem.row->id.caused_by;
+  if (cause == ProblemCause::partial_upgrade)
+    return (!survey.maintenance.empty() && scope.service.empty()) ||
+           version_holders(survey.list, scope.service, survey.quiet).size() < 2;
   // The sender speaks for the cluster, even if it is quiet.
   if (!problem.nodes.empty() && std::ranges::all_of(problem.nodes, is_quiet) &&
       (!problem.is_of_cluster || std::ranges::count(problem.nodes, survey.sender) == 0))
     return true;
-  if (subject.starts_with("no tunnel to the hub ")) return is_quiet(subject.substr(subject.rfind(' ') + 1));
-  if (kind == "deployment") {
-    MachineIds holders;
-    for (const auto* ids : {&survey.present, &survey.absent})
-      std::ranges::copy_if(*ids, std::back_inserter(holders),
-                           std::bind_front(survey.is_placed, row["service"].get<std::string>(subject)));
-    const bool runs_nowhere = problem.nodes.empty();
-    return runs_nowhere ? !holders.empty() && std::ranges::all_of(holders, is_quiet)
-                        : only_quiet_are_away(holders);
+  switch (cause) {
+    case ProblemCause::missing_machines: return only_quiet_are_away(survey.absent);
+    case ProblemCause::missing_coordinators: return only_quiet_are_away(survey.coordinators);
+    case ProblemCause::missing_majority:
+      return 2 * std::ranges::count_if(survey.coordinators, is_away) >= std::ssize(survey.coordinators);
+    case ProblemCause::missing_hub: return is_quiet(scope.hub);
+    case ProblemCause::missing_holders: return only_quiet_are_away(holders_of_copies(survey, scope.service));
+    case ProblemCause::all_holders_missing: {
+      const MachineIds holders = holders_of_copies(survey, scope.service);
+      return !holders.empty() && std::ranges::all_of(holders, is_quiet);
+    }
+    case ProblemCause::partial_upgrade:
+    case ProblemCause::none: break;
   }
-  if (kind != "coordinators")
-    return (kind == "contact" || subject == "the access table is unchecked") &&
-           only_quiet_are_away(survey.absent);
-  if (subject.contains("no majority"))
-    return 2 * std::ranges::count_if(survey.coordinators, is_away) >= std::ssize(survey.coordinators);
-  return (subject.ends_with("coordinators vote") || subject.ends_with("is off or unreachable")) &&
-         only_quiet_are_away(survey.coordinators);
+  return false;
 }
 
 /// Whether the list could lack this problem although it lasts.
 bool is_out_of_sight(const Value& told, const ProblemSurvey& survey) {
-  const auto hides = [&](const Value& row) {
-    if (row["kind"] == Value("starting")) return told["kind"] != Value("missing");
-    if (row["status"].is_string())  // a service that does not run has no health checks
-      return row["service"] == told["service"] && row["status"] != Value("running");
-    return row["kind"] == told["kind"] && (row["subject"] == Value("units have failed in total") ||
-                                           row["subject"] == Value("further packages are not configured"));
+  const auto hides = [&](const ProblemIdentity& other) {
+    if (other.is(ProblemCode::node_starting)) return told["kind"] != Value("missing");
+    return (other.is(ProblemCode::more_units_failed) || other.is(ProblemCode::more_packages_unconfigured)) &&
+           told["kind"] == Value(other.kind);
+  };
+  // A service that does not run has no health checks.
+  const auto stops_service = [&](const ProblemRow& row) {
+    return !row.state.status.empty() && row.state.status != "running" &&
+           told["service"] == Value(row.service);
   };
   return std::ranges::any_of(machines_of(told), [&](const std::string& id) {
-    for (const char* list : {"summary", "problems"})
-      for (const Value& row : survey.document[list].as_array())
-        if (hides(row) && std::ranges::count(machines_of(row), id) > 0) return true;
+    for (const Problem& row : survey.list.summary)
+      if (hides(row.id) && std::ranges::count(row.nodes, id) > 0) return true;
+    for (const ProblemRow& row : survey.list.problems)
+      if (stops_service(row) && std::ranges::count(row.nodes, id) > 0) return true;
     return survey.absent.contains(id) || (!survey.has_writer && survey.coordinators.contains(id));
   });
 }
 
 NotifyLedger::Entry open_entry(const SeenProblem& problem) {
-  const Value& row = *problem.row;
-  return {row["short_text"].get<std::string>(row["text"].as_string()).substr(0, NotifyOutbox::max_line + 1),
-          std::ssize(row["nodes"].as_array()),
+  const Problem& row = *problem.row;
+  return {(row.short_text.empty() ? row.what : row.short_text).substr(0, NotifyOutbox::max_line + 1),
+          std::ssize(row.nodes),
           {{"kind", lasting_kind(row)},
-           {"service", row["service"]},
+           {"code", row.id.code},
+           {"scope", to_response(row.id.scope)},
+           {"caused_by", null_if_empty_text(problem_cause_name(row.id.caused_by))},
+           {"service", null_if_empty_text(row.service)},
            {"nodes", Array(problem.nodes.begin(), problem.nodes.end())}}};
 }
 
@@ -173,7 +186,7 @@ void ProblemWatch::observe(const ProblemSurvey& survey, std::chrono::millisecond
                            const NotifyOutbox& outbox) {
   NotifyLedger& ledger = outbox.ledger;
   const Instant now = ledger.clock.now();
-  const auto seen = seen_problems(survey, outbox.receiver);
+  const auto seen = seen_problems(survey, outbox);
   const auto interval = now - std::exchange(observed_at_, now);
   const WallTime time = ledger.clock.wall();
   const std::vector<std::string> open = ledger.keys(outbox.receiver + "/open/");

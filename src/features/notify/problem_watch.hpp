@@ -8,11 +8,12 @@
 #include <set>
 
 #include "notify/outbox.hpp"
+#include "service_layer/status/problem_rows.hpp"
 
 namespace p2p {
 
 struct ProblemSurvey {
-  Value document{};  ///< of GET /cluster/problems
+  ProblemList list{};
   std::set<std::string> coordinators{};
   std::set<std::string> present{}, absent{};  ///< machines that have reported their problems, and the others
   std::set<std::string> quiet{};  ///< muted, in a planned restart, or cut off by that of their hubs

@@ -20,10 +20,7 @@ struct OwnProblems {
   std::vector<FeatureProblem> of_features{};
   std::vector<LoadBalancer::FailingCopy> failing_copies{};  ///< on any node
 
-  /// {"problems": [...], "warnings": [...], "running": [FOLDER], "programs": {SERVICE: {"version", "program"}}}. A problem is
-  ///   {"kind": "service", "service", "status", "reason", "update", "problem", "step", "waits_long"}, as in GET /services
-  ///   {"kind": "folder" | "audit" | "config" | "inventory" | "access", "reason"}
-  ///   {"kind": "health" | "timer" | "restarts", "service", "reason", "detail"}; warnings have the kinds "health" and "method"
+  /// A ProblemReport.
   [[nodiscard]] Value document() const;
 };
 

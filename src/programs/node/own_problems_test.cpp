@@ -23,6 +23,9 @@ TEST(OwnProblems, a_service_is_a_problem_when_it_does_not_run_or_could_not_be_up
     names.push_back(problem["service"].as_string());
   EXPECT_EQ(names, (std::vector<std::string>{"old", "bad", "waits"}));
   EXPECT_EQ(document["problems"][1], (Value{{"kind", "service"},
+                                            {"code", "service_not_running"},
+                                            {"scope", {{"machine", true}, {"service", "bad"}}},
+                                            {"caused_by", nullptr},
                                             {"service", "bad"},
                                             {"status", "failed"},
                                             {"reason", {{"message", "no main.py"}}}}));
@@ -33,9 +36,10 @@ TEST(OwnProblems, a_service_is_a_problem_when_it_does_not_run_or_could_not_be_up
 TEST(OwnProblems, the_folder_and_the_audit_log_have_problems_too) {
   const Value document =
       OwnProblems{Value::object(), {"main.py belongs into a folder"}, "No space left"}.document();
-  EXPECT_EQ(document["problems"],
-            Value::array({Value{{"kind", "audit"}, {"reason", "No space left"}},
-                          Value{{"kind", "folder"}, {"reason", "main.py belongs into a folder"}}}));
+  EXPECT_EQ(document["problems"], Value::from_json(R"([
+    {"kind": "audit", "code": "audit_unwritable", "scope": {"machine": true}, "caused_by": null, "reason": "No space left"},
+    {"kind": "folder", "code": "services_folder_invalid", "subject": "main.py belongs into a folder", "scope": {"machine": true},
+     "caused_by": null, "reason": "main.py belongs into a folder"}])"));
 }
 
 }  // namespace

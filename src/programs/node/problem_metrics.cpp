@@ -17,7 +17,7 @@ class ProblemMetrics final : public Feature {
     is_wanted_ = false;
     read_at_ = node_.clock.now();
     const BroadcastOrigin origin{service_caller("node", node_.facts.node_id, Role::viewer), "this node"};
-    read_problems(node_.view, node_.clock, origin, {}, [this](const Value& document) { count(document); });
+    read_problems(node_.view, node_.clock, origin, {}, [this](const ProblemList& list) { count(list); });
   }
 
   void add_metrics(MetricsText& text) const override {
@@ -33,10 +33,10 @@ class ProblemMetrics final : public Feature {
   static constexpr std::chrono::seconds shortest_interval{15};
   static constexpr std::chrono::minutes longest_age{10};
 
-  void count(const Value& document) {
+  void count(const ProblemList& list) {
     counts_ = {{{"problem", "", ""}, 0}};  // so that an empty list differs from one that was not read
-    for (const Value& row : document["summary"].as_array())
-      ++counts_[{row["severity"].as_string(), row["kind"].as_string(), row["service"].get<std::string>("")}];
+    for (const Problem& row : list.summary)
+      ++counts_[{row.is_warning() ? "warning" : "problem", row.id.kind, row.service}];
   }
 
   NodeContext& node_;

@@ -209,8 +209,8 @@ void run_route(ApiContext& api, const Request& request, McpReply reply, const Ro
 
 void list_problems(ApiContext& api, const Request& request, HttpExchange& exchange) {
   read_problems(api.node, api.clock, cluster_read_origin(request, "get_problems"), {},
-                [respond = responder(api, request, exchange)](const Value& document) {
-                  respond(Value{{"problems", document["summary"]}});
+                [respond = responder(api, request, exchange)](const ProblemList& list) {
+                  respond(Value{{"problems", to_response(list)["summary"]}});
                 });
 }
 

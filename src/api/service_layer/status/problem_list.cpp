@@ -35,16 +35,17 @@ std::string coordinator_line(const Value& status) {
 }
 
 /// Of the connected node, from its list of services: for one that does not know those of the others.
-void add_service_problems(const Value& status, const std::vector<std::string>& names,
-                          std::vector<Problem>& problems) {
-  if (!status["services"].is_array()) return;
-  for (const Value& service : status["services"].as_array()) {
-    const std::string name = cell_text(service["name"]), problem = service_problem(service, names);
-    if (!problem.empty()) problems.push_back({"service " + name + problem, "p2p_admin services " + name});
-  }
+ProblemList problems_of_services(const Value& status) {
+  ProblemList list;
+  if (!status["services"].is_array()) return list;
+  for (const Value& service : status["services"].as_array())
+    if (auto row = ProblemRow::of_state(plain_text(service["name"]), service))
+      list.problems.push_back(*std::move(row));
   const Value& of_folder = status["folder_problems"];
   for (std::size_t i = 0; i < of_folder.size(); ++i)
-    problems.push_back({text_of_reason(of_folder[i]), "p2p_admin services"});
+    list.problems.push_back(
+        ProblemRow::of(make_problem(ProblemCode::services_folder_invalid, {plain_text(of_folder[i])})));
+  return list;
 }
 
 std::vector<Problem> contact_problems(const Value& status) {
@@ -55,75 +56,63 @@ std::vector<Problem> contact_problems(const Value& status) {
   const Value& network = status["cluster"]["network_health"];
   if (network["coordinator_available"] == Value(false))
     problems.push_back(
-        dials_out ? Problem{"no coordinator is reachable through a hub", "p2p_admin doctor", "contact"}
-                  : Problem{"no coordinator is reachable", coordinator_line(status), "contact"});
+        {dials_out ? "no coordinator is reachable through a hub" : "no coordinator is reachable",
+         dials_out ? "p2p_admin doctor" : coordinator_line(status),
+         make_problem(ProblemCode::no_coordinator).id});
   if (network["detached"] == Value(true))
     problems.push_back(
         {"this node has lost contact with many nodes: they are off, or the network is partitioned",
-         "p2p_admin nodes", "contact"});
+         "p2p_admin nodes", make_problem(ProblemCode::contact_lost).id});
   return problems;
 }
 
-Problem read_summary_row(const Value& row, bool is_short) {
-  Problem problem{.what = cell_text(row[is_short && row["short_text"].is_string() ? "short_text" : "text"]),
-                  .hint = cell_text(row["hint"]),
-                  .kind = cell_text(row["kind"]),
-                  .service = row["service"].is_string() ? cell_text(row["service"]) : "",
-                  .is_warning = row["severity"] == Value("warning")};
-  if (row["nodes"].is_array())
-    for (const Value& id : row["nodes"].as_array()) problem.nodes.push_back(cell_text(id));
-  return problem;
-}
-
-}  // namespace
-
-std::vector<Problem> problems_of(const Value& status, WallTime now, std::size_t max_names) {
-  std::vector<Problem> problems;
-  const Value& reported = status["cluster_problems"];
-  if (reported["summary"].is_array()) {
-    for (const Value& row : reported["summary"].as_array())
-      problems.push_back(read_summary_row(row, max_names != all_names));
-    return problems;
-  }
+std::vector<Problem> worded_problems(const Value& status, const ProblemList& list, WallTime now,
+                                     std::size_t max_names) {
   ProblemTexts texts{.nodes = status["nodes"], .max_names = max_names, .now = now};
   if (status["services"].is_array())
     for (const Value& service : status["services"].as_array())
       texts.services.push_back(cell_text(service["name"]));
-  problems = texts.of_nodes([&](const Value& node) { return state_reason(status, node); });
-  if (reported.is_object())
-    std::ranges::move(texts.of_cluster(reported), std::back_inserter(problems));
-  else
-    add_service_problems(status, texts.services, problems);
+  std::vector<Problem> problems =
+      texts.of_nodes([&](const Value& node) { return state_reason(status, node); });
+  std::ranges::move(texts.of_cluster(list), std::back_inserter(problems));
   const std::vector<Problem> of_contact = contact_problems(status);
   problems.insert(std::ranges::find_if(problems, &Problem::is_warning), of_contact.begin(), of_contact.end());
   return problems;
 }
 
+}  // namespace
+
+std::vector<Problem> problems_of(const Value& status, WallTime now, std::size_t max_names) {
+  const Value& reported = status["cluster_problems"];
+  ProblemList list = reported.is_object() ? ProblemList::read(reported) : problems_of_services(status);
+  if (!reported["summary"].is_array()) return worded_problems(status, list, now, max_names);
+  for (Problem& problem : list.summary) {
+    problem.what =
+        cell_text(max_names == all_names || problem.short_text.empty() ? problem.what : problem.short_text);
+    problem.hint = cell_text(problem.hint);
+  }
+  return std::move(list.summary);
+}
+
 bool is_in_own_documents(const Problem& problem, const Value& nodes) {
-  const std::string& kind = problem.kind;
+  const std::string& kind = problem.id.kind;
   return (kind == "service" || kind == "folder" || kind == "audit" || kind == "hubs") &&
          problem.nodes.size() == 1 && std::ranges::any_of(nodes.as_array(), [&](const Value& node) {
            return node["self"] == Value(true) && node["node_id"] == Value(problem.nodes.front());
          });
 }
 
-Value problem_summary(const Value& status, WallTime now) {
-  const std::vector<Problem> whole = problems_of(status, now);
-  const std::vector<Problem> shortened = problems_of(status, now, names_on_screen);
-  Value rows = Value::array();
-  for (std::size_t i = 0; i < whole.size(); ++i) {
-    const Problem& problem = whole[i];
-    Value row{{"severity", problem.is_warning ? "warning" : "problem"},
-              {"kind", problem.kind},
-              {"text", problem.what},
-              {"hint", problem.hint},
-              {"nodes", Array(problem.nodes.begin(), problem.nodes.end())}};
-    if (shortened[i].what != problem.what) row.set("short_text", shortened[i].what);
-    if (!problem.service.empty()) row.set("service", problem.service);
-    if (!problem.subject.empty()) row.set("subject", problem.subject);
-    rows.push_back(std::move(row));
-  }
-  return rows;
+std::vector<Problem> problem_summary(const Value& status, const ProblemList& list, WallTime now) {
+  std::vector<Problem> whole = worded_problems(status, list, now, all_names);
+  const std::vector<Problem> shortened = worded_problems(status, list, now, names_on_screen);
+  for (std::size_t i = 0; i < whole.size(); ++i)
+    if (shortened[i].what != whole[i].what) whole[i].short_text = shortened[i].what;
+  return whole;
+}
+
+std::string hint_with_code(const Problem& problem) {
+  return problem.id.is(ProblemCode::unclassified) ? problem.hint
+                                                  : problem.hint + "  # " + cell_text(problem.id.code);
 }
 
 }  // namespace p2p

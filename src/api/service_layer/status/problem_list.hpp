@@ -20,7 +20,11 @@ namespace p2p {
 /// Whether the connected node's own documents show this problem too, so that a command that prints those can omit it.
 [[nodiscard]] bool is_in_own_documents(const Problem& problem, const Value& nodes);
 
-/// `problems_of` as rows of `summary`.
-[[nodiscard]] Value problem_summary(const Value& status, WallTime now);
+/// The `summary` for the other members of `list`. `status`: as for `problems_of`, without "cluster_problems".
+[[nodiscard]] std::vector<Problem> problem_summary(const Value& status, const ProblemList& list,
+                                                   WallTime now);
+
+/// The hint, followed by the code as a comment of the shell.
+[[nodiscard]] std::string hint_with_code(const Problem& problem);
 
 }  // namespace p2p

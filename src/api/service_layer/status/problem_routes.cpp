@@ -17,39 +17,38 @@ void cluster_problems(ApiContext& api, const Request& request, HttpExchange& exc
   if (!query) return;
   const Result<NodeFilter> nodes = NodeFilter::read(*query, query->all("status"));
   if (!nodes) return respond_error(api, request, exchange, nodes.error());
-  read_problems(api.node, api.clock, cluster_read_origin(request, "get_problems"), *nodes,
-                responder(api, request, exchange));
+  read_problems(
+      api.node, api.clock, cluster_read_origin(request, "get_problems"), *nodes,
+      [respond = responder(api, request, exchange)](const ProblemList& list) { respond(to_response(list)); });
 }
 
 /// With a filter, a problem of some nodes is listed only if one of them was asked.
-void keep_problems_of(const std::vector<std::string>& asked, Value& summary) {
+void keep_problems_of(const std::vector<std::string>& asked, std::vector<Problem>& summary) {
   const std::set<std::string> ids(asked.begin(), asked.end());
-  std::erase_if(summary.make_array(), [&](const Value& row) {
-    return row["nodes"].size() > 0 && std::ranges::none_of(row["nodes"].as_array(), [&](const Value& id) {
-             return ids.contains(id.as_string());
-           });
+  std::erase_if(summary, [&](const Problem& row) {
+    return !row.nodes.empty() &&
+           std::ranges::none_of(row.nodes, [&](const std::string& id) { return ids.contains(id); });
   });
 }
 
 }  // namespace
 
 void read_problems(NodeView& node, const Clock& clock, BroadcastOrigin origin, const NodeFilter& filter,
-                   std::function<void(Value document)> done) {
+                   std::function<void(ProblemList list)> done) {
   const auto problems = std::make_shared<ClusterProblems>();
   const std::vector<std::string> asked = filter.choose(node.known_nodes());
   const auto add = [problems](const FanOutRow& row) {
-    if (row.ok()) problems->add(row.node, row.result);
+    if (row.ok()) problems->add(row.node, ProblemReport::read(row.result));
   };
   auto finish = [&node, &clock, problems, asked, is_whole = filter.selector().empty(),
                  done = std::move(done)](Array accounts) {
-    Value status = node.problem_context();
+    const Value status = node.problem_context();
     if (is_whole) problems->expect_running(status["expected"], status["nodes"]);
-    Value document{{"problems", problems->take(status["nodes"])},
-                   {"warnings", problems->take_warnings()},
-                   {"nodes", Value(std::move(accounts))}};
-    Value summary = problem_summary(status.set("cluster_problems", document), clock.wall());
-    if (!is_whole) keep_problems_of(asked, summary);
-    done(std::move(document.set("summary", std::move(summary))));
+    ProblemList list = problems->take(status["nodes"]);
+    list.nodes = std::move(accounts);
+    list.summary = problem_summary(status, list, clock.wall());
+    if (!is_whole) keep_problems_of(asked, list.summary);
+    done(std::move(list));
   };
   read_nodes(node.peers(), std::move(origin), "get_problems", Value::object(), asked, add, std::move(finish));
 }
@@ -61,22 +60,7 @@ std::vector<Route> problem_routes() {
        .policy = policies::read_cluster, .query = {"node", "role", "tag", "service", "status"},
        .doc = {.id = "listClusterProblems", .tag = "Observation",
                .summary = "List problems and version differences across all nodes",
-               .response = R"({"type": "object", "required": ["problems", "nodes"], "properties": {
-                 "problems": {"type": "array", "items": {"type": "object", "required": ["kind"],
-                 "properties": {"kind": {"type": "string", "enum": ["service", "folder", "audit", "space", "config", "hubs", "network",
-                 "inventory", "access", "versions", "disk", "unit", "facts", "history", "coordinators", "health", "timer",
-                 "restarts", "store", "deployment", "inodes", "package", "variable", "runbook", "schedule",
-                 "scheduled_run", "stalled_disk", "notify", "superseded"]},
-                 "service": {"type": "string"},
-                 "nodes": {"type": "array", "items": {"type": "string"}}}}},
-                 "warnings": {"type": "array", "items": {"type": "object"}},
-                 "summary": {"type": "array", "items": {"type": "object",
-                 "required": ["severity", "kind", "text", "hint", "nodes"],
-                 "properties": {"severity": {"type": "string", "enum": ["problem", "warning"]}, "kind": {"type": "string"},
-                 "text": {"type": "string"}, "short_text": {"type": "string"}, "hint": {"type": "string"},
-                 "subject": {"type": "string"},
-                 "service": {"type": "string"}, "nodes": {"type": "array", "items": {"type": "string"}}}}},
-                 "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
+               .response_type = &ProblemList::document, .other_types = {&ReportedFailure::document}}},
   };
   // clang-format on
 }

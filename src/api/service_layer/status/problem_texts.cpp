@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <ranges>
 #include <set>
 #include <string_view>
 
@@ -22,6 +21,11 @@ std::vector<std::string> texts_of(const Value& names) {
   return texts;
 }
 
+std::vector<std::string> escaped_ids(std::vector<std::string> ids) {
+  for (std::string& id : ids) id = escape_control(id);
+  return ids;
+}
+
 bool has(const Value& list, const Value& item) {
   return list.is_array() && std::ranges::find(list.as_array(), item) != list.as_array().end();
 }
@@ -35,7 +39,7 @@ std::string condition_of(const Value& node) {
   return {};
 }
 
-/// The logger that says more about a kind of problem which only /cluster/problems reports; empty for other kinds.
+/// The logger that says more about a kind of problem; empty for other kinds.
 std::string_view logger_of(std::string_view kind) {
   if (kind == "space") return "Audit";
   if (kind == "config") return "Config";
@@ -44,19 +48,40 @@ std::string_view logger_of(std::string_view kind) {
   if (kind == "facts") return "Facts";
   if (kind == "network") return "Cluster";
   if (kind == "stalled_disk") return "Disk";
+  if (kind == "audit") return "Audit";
   return kind == "access" ? "Access" : "";
 }
 
-/// Reasons have the form "subject: what failed; what to do". "disk /data2 is 97% full" becomes "disk /data2 is full".
-std::string subject_of_reason(std::string reason) {
-  // Lists of machines follow the last two.
-  for (const char* end : {": ", "; ", ", ", " (", " left for ", " for etcd on "})
-    reason.resize(std::min(reason.size(), reason.find(end)));
-  std::string subject;
-  for (const auto part : std::views::split(reason, ' '))
-    if (const std::string word(part.begin(), part.end()); word.find_first_not_of("0123456789.%") != word.npos)
-      subject += (subject.empty() ? "" : " ") + word;
-  return subject;
+/// The command that says more about a kind of problem, on whichever node it is; empty for other kinds.
+std::string_view command_of_kind(std::string_view kind) {
+  if (kind == "deployment") return "deploy ls";
+  if (kind == "coordinators") return "coordinators";
+  if (kind == "notify") return "notify ls";
+  if (kind == "schedule" || kind == "scheduled_run" || kind == "runbook") return "runbook ls";
+  if (kind == "store") return "store ls";
+  if (kind == "hubs") return "hub ls";
+  if (kind == "disk") return "facts 'disks.*' --where 'disks.full=*'";
+  if (kind == "unit") return "facts units.failed --where 'units.failed=*'";
+  if (kind == "inodes") return "facts 'disks.*' --where 'disks.inodes_full=*'";
+  if (kind == "package") return "facts unconfigured_packages --where 'unconfigured_packages=*'";
+  return kind == "unreadable" ? "doctor" : "";
+}
+
+ProblemCode code_of_condition(std::string_view condition) {
+  if (condition == "degraded") return ProblemCode::node_degraded;
+  if (condition == "starting") return ProblemCode::node_starting;
+  return condition == "draining" ? ProblemCode::node_draining : ProblemCode::node_missing;
+}
+
+/// What follows the service's name. `names`: all services, for a dependency that does not exist.
+std::string service_problem(const ReportedState& state, const std::vector<std::string>& names) {
+  const std::optional<ProblemCode> code = state.service_code();
+  if (code == ProblemCode::service_not_running)
+    return ": " + cell_text(state.status) + (state.reason.empty() ? "" : ", " + state.reason.text());
+  if (code == ProblemCode::service_waiting) return ' ' + long_wait_text(cell_text(state.step), names);
+  if (code == ProblemCode::service_update_failed)
+    return " runs its old version because the update failed: " + state.update.reason.text();
+  return code ? ": " + text_of_reason(state.problem) : "";
 }
 
 /// Nodes that are in the same condition for the same reason.
@@ -92,17 +117,6 @@ std::string coord_option(const Value& nodes, const Value& ids) {
   return option;
 }
 
-std::string service_problem(const Value& service, const std::vector<std::string>& names) {
-  const std::string state = cell_text(service["status"]);
-  const Value &reason = service["reason"], &refused = service["update"]["reason"];
-  if (state != "running" && state != "starting")
-    return ": " + state + (reason.is_null() ? "" : ", " + text_of_reason(reason));
-  if (service["waits_long"] == Value(true)) return ' ' + long_wait_text(cell_text(service["step"]), names);
-  if (!refused.is_null())
-    return " runs its old version because the update failed: " + text_of_reason(refused);
-  return service["problem"].is_null() ? "" : ": " + text_of_reason(service["problem"]);
-}
-
 std::vector<Problem> ProblemTexts::of_nodes(
     const std::function<std::string(const Value& node)>& reason) const {
   std::vector<NodeGroup> groups;
@@ -117,8 +131,8 @@ std::vector<Problem> ProblemTexts::of_nodes(
   }
   std::vector<Problem> problems;
   for (const auto& [condition, why, members] : groups) {
-    const bool is_silent = condition == "dead" || condition == "left" || condition == "suspected";
-    const std::string kind = is_silent ? "missing" : condition;
+    const ProblemIdentity id = make_problem(code_of_condition(condition)).id;
+    const bool is_silent = id.is(ProblemCode::node_missing);
     std::vector<std::string> names;
     for (const Value* node : members) names.push_back(cell_text((*node)["node_id"]));
     if (members.size() > names_on_screen) {
@@ -126,7 +140,7 @@ std::vector<Problem> ProblemTexts::of_nodes(
           {fmt::format("{} nodes {}{}: {}", members.size(), condition_phrase(condition, true), why,
                        names_text(names, max_names)),
            condition == "starting" ? "p2p_admin nodes" : "p2p_admin nodes --status " + condition,
-           kind,
+           id,
            {},
            names});
       continue;
@@ -137,7 +151,7 @@ std::vector<Problem> ProblemTexts::of_nodes(
                "node {} {}{}", names[i], condition_phrase(condition, false),
                is_silent ? ", last seen " + elapsed_text((*members[i])["last_seen"], now, " ago") : why),
            "p2p_admin nodes " + names[i],
-           kind,
+           id,
            {},
            {names[i]}});
   }
@@ -145,94 +159,75 @@ std::vector<Problem> ProblemTexts::of_nodes(
 }
 
 /// " on web-1, web-2 and 5 more"; empty when there are no other nodes.
-std::string ProblemTexts::place(const Value& ids) const {
+std::string ProblemTexts::place(const std::vector<std::string>& ids) const {
   const auto is_alive = [](const Value& node) { return node["status"] == Value("alive"); };
-  if (nodes.size() < 2 || ids.size() == 0) return {};
+  if (nodes.size() < 2 || ids.empty()) return {};
   if (ids.size() > names_on_screen &&
       std::cmp_equal(ids.size(), std::ranges::count_if(nodes.as_array(), is_alive)))
     return fmt::format(" on all {} nodes", ids.size());
-  return " on " + names_text(texts_of(ids), max_names);
+  return " on " + names_text(escaped_ids(ids), max_names);
 }
 
-Problem ProblemTexts::text_of_versions(const Value& problem) const {
-  const Value& service = problem["service"];
+Problem ProblemTexts::text_of_versions(const ProblemRow& row) const {
+  const bool only_files_differ =
+      !row.service.empty() && std::ranges::all_of(row.versions, [&](const ReportedVersion& each) {
+        return each.version == row.versions.front().version;
+      });
   std::string text;
-  bool has_versions = false;  // that differ; else only the files do
-  const Value& versions = problem["versions"];
-  for (const Value& version : versions.as_array())
-    has_versions = has_versions || version["version"] != versions[0]["version"];
-  for (const Value& version : versions.as_array())
+  for (const ReportedVersion& each : row.versions)
     text += fmt::format("{}{} on {}", text.empty() ? "" : "; ",
-                        cell_text(version[has_versions || service.is_null() ? "version" : "program"]),
-                        names_text(texts_of(version["nodes"]), max_names));
-  if (service.is_null())
+                        cell_text(only_files_differ ? each.program : each.version.value_or("")),
+                        names_text(escaped_ids(each.nodes), max_names));
+  if (row.service.empty())
     return {"the nodes have different versions of p2p_admin: " + text, "p2p_admin nodes -o wide"};
-  const std::string name = cell_text(service);
-  const Value& rarest = versions[versions.size() - 1]["nodes"];
-  return {fmt::format("service {} has different {}: {}", name, has_versions ? "versions" : "files", text),
-          "p2p_admin services " + name + coord_option(nodes, rarest)};
+  const std::string name = cell_text(row.service);
+  const std::vector<std::string>& rarest = row.versions.back().nodes;
+  return {
+      fmt::format("service {} has different {}: {}", name, only_files_differ ? "files" : "versions", text),
+      "p2p_admin services " + name + coord_option(nodes, Array(rarest.begin(), rarest.end()))};
 }
 
-Problem ProblemTexts::text_of(const Value& problem) const {
-  const Value& ids = problem["nodes"];
-  const std::string on = place(ids), kind = cell_text(problem["kind"]);
-  if (kind == "service") {
-    const std::string name = cell_text(problem["service"]);
-    return {"service " + name + on + service_problem(problem, services),
-            "p2p_admin services " + name + coord_option(nodes, ids)};
-  }
-  const std::string reason = text_of_reason(problem["reason"]);
-  if (const std::string name = cell_text(problem["service"]); problem["detail"].is_string())
-    return {name + on + ": " + text_of_reason(problem["detail"]),
-            kind == "deployment" ? "p2p_admin deploy ls" : "p2p_admin services " + name};
+/// Without the program's name.
+std::string ProblemTexts::hint_of(const ProblemRow& row) const {
+  const std::string& kind = row.id.kind;
+  if (const std::string_view command = command_of_kind(kind); !command.empty()) return std::string(command);
+  if (row.detail) return "services " + cell_text(row.service);
+  const std::string first = row.nodes.empty() ? "-" : cell_text(row.nodes.front());
   if (const std::string_view logger = logger_of(kind); !logger.empty())
-    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
-            "p2p_admin logs --logger " + std::string(logger) +
-                (on.empty() ? "" : " --node " + cell_text(ids[0]))};
-  if (kind == "deployment") return {reason, "p2p_admin deploy ls"};
-  if (kind == "coordinators")
-    return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin coordinators"};
-  if (kind == "recovery")
-    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
-            "p2p_admin coordinators dismiss" + coord_option(nodes, ids)};
-  if (kind == "boot" || kind == "superseded")
-    return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin nodes " + cell_text(ids[0])};
-  if (kind == "notify") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin notify ls"};
-  if (kind == "schedule" || kind == "scheduled_run" || kind == "runbook")
-    return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin runbook ls"};
-  if (kind == "store") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin store ls"};
-  if (kind == "hubs") return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin hub ls"};
-  if (kind == "disk" || kind == "unit")
-    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
-            kind == "disk" ? "p2p_admin facts 'disks.*' --where 'disks.full=*'"
-                           : "p2p_admin facts units.failed --where 'units.failed=*'"};
-  if (kind == "inodes" || kind == "package")
-    return {(on.empty() ? "" : on.substr(1) + ": ") + reason,
-            kind == "inodes" ? "p2p_admin facts 'disks.*' --where 'disks.inodes_full=*'"
-                             : "p2p_admin facts unconfigured_packages --where 'unconfigured_packages=*'"};
-  if (kind == "audit")
-    return {"the audit log" + on + " cannot be written: " + reason,
-            "p2p_admin logs --logger Audit" + (on.empty() ? "" : " --node " + cell_text(ids[0]))};
-  return {(on.empty() ? "" : on.substr(1) + ": ") + reason, "p2p_admin services" + coord_option(nodes, ids)};
+    return "logs --logger " + std::string(logger) + (place(row.nodes).empty() ? "" : " --node " + first);
+  if (kind == "boot" || kind == "superseded") return "nodes " + first;
+  const std::string coord = coord_option(nodes, Array(row.nodes.begin(), row.nodes.end()));
+  if (kind == "service") return "services " + cell_text(row.service) + coord;
+  return (kind == "recovery" ? "coordinators dismiss" : "services") + coord;
+}
+
+Problem ProblemTexts::text_of(const ProblemRow& row) const {
+  const std::string on = place(row.nodes), hint = "p2p_admin " + hint_of(row),
+                    reason = row.state.reason.text();
+  if (row.id.kind == "service")
+    return {"service " + cell_text(row.service) + on + service_problem(row.state, services), hint};
+  if (row.detail) return {cell_text(row.service) + on + ": " + text_of_reason(*row.detail), hint};
+  if (row.id.is(ProblemCode::audit_unwritable))
+    return {"the audit log" + on + " cannot be written: " + reason, hint};
+  return {on.empty() || row.id.kind == "deployment" ? reason : on.substr(1) + ": " + reason, hint};
 }
 
 /// "shop: 1 of 2 copies unhealthy (web-3, for 4m): no database"
-Problem ProblemTexts::text_of_health(const std::string& service, const Array& rows) const {
+Problem ProblemTexts::text_of_health(const std::string& service, const std::vector<ProblemRow>& rows) const {
   std::set<std::string> copies, reasons;
-  for (const Value& row : rows) {
-    for (std::string& id : texts_of(row["nodes"])) copies.insert(std::move(id));
-    reasons.insert(text_of_reason(row["detail"]));
+  for (const ProblemRow& row : rows) {
+    for (std::string& id : escaped_ids(row.nodes)) copies.insert(std::move(id));
+    reasons.insert(text_of_reason(row.detail.value_or("")));
   }
   const std::vector<std::string> unhealthy(copies.begin(), copies.end());
   for (const Value& node : nodes.as_array())
     if (node["status"] == Value("alive") && has(node["services"], service))
       copies.insert(cell_text(node["node_id"]));
-  const Value& oldest =
-      *std::ranges::min_element(rows, {}, [](const Value& row) { return cell_text(row["since"]); });
+  const ProblemRow& oldest = *std::ranges::min_element(rows, {}, &ProblemRow::since);
   std::string text =
       fmt::format("{}: {} of {} {} unhealthy ({}, for {}): {}", service, unhealthy.size(), copies.size(),
                   copies.size() == 1 ? "copy" : "copies", names_text(unhealthy, max_names),
-                  elapsed_text(oldest["since"], now, ""), text_of_reason(oldest["detail"]));
+                  elapsed_text(oldest.since, now, ""), text_of_reason(oldest.detail.value_or("")));
   if (reasons.size() > 1) text += ", and other reasons";
   for (const Value& node : nodes.as_array())  // these get no calls in any case
     if (node["state"] == Value("draining") || node["state"] == Value("degraded"))
@@ -241,17 +236,16 @@ Problem ProblemTexts::text_of_health(const std::string& service, const Array& ro
   if (are_checks_ignored(static_cast<std::size_t>(std::ranges::count_if(unhealthy, is_callable)),
                          copies.size()))
     text += "; checks are ignored, because too few copies are healthy, so calls still go to all";
-  return {std::move(text), "p2p_admin services " + service, "health", service, unhealthy};
+  return {std::move(text), "p2p_admin services " + service, oldest.id, service, unhealthy};
 }
 
 /// Without nodes whose condition is a problem already, and those that are too old to know their problems.
-void ProblemTexts::add_silent_nodes(const Value& accounts, std::vector<Problem>& problems) const {
-  if (!accounts.is_array()) return;
+void ProblemTexts::add_silent_nodes(const Array& accounts, std::vector<Problem>& problems) const {
   std::set<std::string> known;
   for (const Value& row : nodes.as_array())
     if (!condition_of(row).empty() || is_off_as_expected(row)) known.insert(cell_text(row["node_id"]));
   std::map<std::string, std::vector<std::string>> silent;  // by cause
-  for (const Value& account : accounts.as_array()) {
+  for (const Value& account : accounts) {
     const std::string outcome = cell_text(account["outcome"]), node = cell_text(account["node_id"]);
     if (outcome != "ok" && outcome != "no_such_method" && !known.contains(node))
       silent[account["error"].is_null() ? outcome : cell_text(account["error"]["message"])].push_back(node);
@@ -260,35 +254,30 @@ void ProblemTexts::add_silent_nodes(const Value& accounts, std::vector<Problem>&
     const bool is_one = ids.size() == 1;
     problems.push_back({fmt::format("{} {} did not report {} problems: {}", is_one ? "node" : "nodes",
                                     names_text(ids, max_names), is_one ? "its" : "their", cause),
-                        is_one ? "p2p_admin nodes " + ids[0] : "p2p_admin nodes", "silent", "", ids});
+                        is_one ? "p2p_admin nodes " + ids[0] : "p2p_admin nodes",
+                        make_problem(ProblemCode::node_silent).id, "", ids});
   }
 }
 
-std::vector<Problem> ProblemTexts::of_cluster(const Value& response) const {
+std::vector<Problem> ProblemTexts::of_cluster(const ProblemList& list) const {
   std::vector<Problem> problems;
-  const auto add = [&](const Value& row, bool is_warning) {
-    Problem& problem =
-        problems.emplace_back(row["versions"].is_array() ? text_of_versions(row) : text_of(row));
-    problem.kind = cell_text(row["kind"]);
-    if (row["service"].is_string()) problem.service = cell_text(row["service"]);
-    problem.nodes = texts_of(row["nodes"]);
-    problem.is_warning = is_warning;
-    if (problem.kind != "service" && problem.kind != "audit")
-      problem.subject =
-          subject_of_reason(text_of_reason(row[row["detail"].is_string() ? "detail" : "reason"]));
+  const auto add = [&](const ProblemRow& row, Problem::Severity severity) {
+    Problem& problem = problems.emplace_back(row.versions.empty() ? text_of(row) : text_of_versions(row));
+    problem.id = row.id;
+    problem.service = escape_control(row.service);
+    problem.nodes = escaped_ids(row.nodes);
+    problem.severity = severity;
   };
-  std::map<std::string, Array> unhealthy;  // by service
-  if (response["problems"].is_array())
-    for (const Value& row : response["problems"].as_array()) {
-      if (row["kind"] == Value("health"))
-        unhealthy[cell_text(row["service"])].push_back(row);
-      else
-        add(row, false);
-    }
+  std::map<std::string, std::vector<ProblemRow>> unhealthy;  // by service
+  for (const ProblemRow& row : list.problems) {
+    if (row.id.is(ProblemCode::service_unhealthy))
+      unhealthy[cell_text(row.service)].push_back(row);
+    else
+      add(row, Problem::Severity::problem);
+  }
   for (const auto& [service, rows] : unhealthy) problems.push_back(text_of_health(service, rows));
-  add_silent_nodes(response["nodes"], problems);
-  if (response["warnings"].is_array())
-    for (const Value& row : response["warnings"].as_array()) add(row, true);
+  add_silent_nodes(list.nodes, problems);
+  for (const ProblemRow& row : list.warnings) add(row, Problem::Severity::warning);
   return problems;
 }
 

@@ -12,17 +12,9 @@
 
 #include "base/clock.hpp"
 #include "model/value_text.hpp"
+#include "service_layer/status/problem_rows.hpp"
 
 namespace p2p {
-
-struct Problem {
-  std::string what, hint;
-  std::string kind{}, service{};
-  std::vector<std::string> nodes{};
-  bool is_warning = false;  ///< shown, but fails no check
-  /// Tells problems of one kind, service and node apart, and stays the same while their numbers and causes change.
-  std::string subject{};
-};
 
 /// Whether this row of /cluster/nodes is of a node that is off without being missing: it is ephemeral or roaming, or it has left and
 /// is not in the inventory.
@@ -34,10 +26,6 @@ struct Problem {
 /// `nodes`: rows of /cluster/nodes.
 [[nodiscard]] std::string coord_option(const Value& nodes, const Value& ids);
 
-/// What is wrong with one service, without its name: " runs its old version because ..."; empty: nothing.
-/// `service` has the members of a row of /services; `names`: all services, for a dependency that does not exist.
-[[nodiscard]] std::string service_problem(const Value& service, const std::vector<std::string>& names);
-
 struct ProblemTexts {
   const Value& nodes;                 ///< rows of /cluster/nodes
   std::size_t max_names = all_names;  ///< of nodes in a sentence
@@ -47,15 +35,16 @@ struct ProblemTexts {
   /// Nodes that are missing, suspected, degraded, draining or starting. `reason` of a row, with its colon; empty: unknown.
   [[nodiscard]] std::vector<Problem> of_nodes(
       const std::function<std::string(const Value& node)>& reason) const;
-  /// Of the response of GET /cluster/problems.
-  [[nodiscard]] std::vector<Problem> of_cluster(const Value& response) const;
+  /// Of the rows and the silent nodes of `list`.
+  [[nodiscard]] std::vector<Problem> of_cluster(const ProblemList& list) const;
 
  private:
-  [[nodiscard]] Problem text_of(const Value& problem) const;
-  [[nodiscard]] Problem text_of_versions(const Value& problem) const;
-  [[nodiscard]] std::string place(const Value& ids) const;
-  [[nodiscard]] Problem text_of_health(const std::string& service, const Array& rows) const;
-  void add_silent_nodes(const Value& accounts, std::vector<Problem>& problems) const;
+  [[nodiscard]] Problem text_of(const ProblemRow& row) const;
+  [[nodiscard]] std::string hint_of(const ProblemRow& row) const;
+  [[nodiscard]] Problem text_of_versions(const ProblemRow& row) const;
+  [[nodiscard]] std::string place(const std::vector<std::string>& ids) const;
+  [[nodiscard]] Problem text_of_health(const std::string& service, const std::vector<ProblemRow>& rows) const;
+  void add_silent_nodes(const Array& accounts, std::vector<Problem>& problems) const;
 };
 
 /// The message for a service that has waited long for a dependency. Its name is often misspelt, so similar names are

@@ -7,7 +7,7 @@
 namespace p2p {
 namespace {
 
-Value parsed(std::string_view text) { return *json::parse(text); }
+ProblemList parsed(std::string_view text) { return ProblemList::read(*json::parse(text)); }
 
 /// "what -> hint" of each problem.
 std::vector<std::string> lines(const std::vector<Problem>& problems) {
@@ -30,7 +30,7 @@ using Lines = std::vector<std::string>;
 
 TEST(ProblemTexts, name_the_nodes_and_the_command_that_shows_more) {
   const Value nodes = two_nodes();
-  const Value found = parsed(R"({"problems":[
+  const ProblemList found = parsed(R"({"problems":[
     {"kind":"audit","reason":"No space left","nodes":["b"]},
     {"kind":"folder","reason":"main.py belongs into a folder","nodes":["b"]},
     {"kind":"service","service":"shop","status":"failed","reason":{"step":"load","message":"no main"},"nodes":["a","b"]},
@@ -47,7 +47,7 @@ TEST(ProblemTexts, name_the_nodes_and_the_command_that_shows_more) {
 
 TEST(ProblemTexts, of_a_single_node_do_not_name_it) {
   const Value nodes = Value::array({two_nodes()[0]});
-  const Value found = parsed(R"({"problems":[{"kind":"folder","reason":"x","nodes":["a"]},
+  const ProblemList found = parsed(R"({"problems":[{"kind":"folder","reason":"x","nodes":["a"]},
     {"kind":"service","service":"shop","status":"stopped","nodes":["a"]}]})");
   EXPECT_EQ(lines(ProblemTexts{.nodes = nodes}.of_cluster(found)),
             (Lines{"x -> p2p_admin services", "service shop: stopped -> p2p_admin services shop"}));
@@ -55,7 +55,7 @@ TEST(ProblemTexts, of_a_single_node_do_not_name_it) {
 
 TEST(ProblemTexts, tell_where_versions_and_files_differ) {
   const Value nodes = two_nodes();
-  const Value found = parsed(R"({"problems":[
+  const ProblemList found = parsed(R"({"problems":[
     {"kind":"versions","versions":[{"version":"1.1.0","nodes":["a"]},{"version":"1.0.0","nodes":["b"]}]},
     {"kind":"versions","service":"shop","versions":[{"version":"2","program":"aaa","nodes":["a"]},
       {"version":"2","program":"bbb","nodes":["b"]}]},
@@ -73,7 +73,7 @@ TEST(ProblemTexts, tell_where_versions_and_files_differ) {
 TEST(ProblemTexts, a_node_that_does_not_answer_is_named_once) {
   Value nodes = two_nodes();
   nodes.push_back(machine("c", "suspected"));
-  const Value found =
+  const ProblemList found =
       parsed(R"({"problems":[],"nodes":[{"node_id":"b","outcome":"timeout","error":{"message":"no response"}},
     {"node_id":"c","outcome":"timeout"},{"node_id":"a","outcome":"no_such_method"}]})");
   EXPECT_EQ(lines(ProblemTexts{.nodes = nodes}.of_cluster(found)),
@@ -94,7 +94,7 @@ TEST(ProblemTexts, many_nodes_with_the_same_problem_are_one_sentence) {
   EXPECT_TRUE(whole.ends_with("n38, n39")) << whole;
   const Value failed{{"kind", "service"}, {"service", "shop"}, {"status", "failed"}, {"nodes", ids}};
   EXPECT_EQ((ProblemTexts{.nodes = nodes, .max_names = 3}
-                 .of_cluster(Value{{"problems", Value::array({failed})}, {"nodes", nullptr}})
+                 .of_cluster(ProblemList::read({{"problems", Value::array({failed})}, {"nodes", nullptr}}))
                  .front()
                  .what),
             "service shop on all 60 nodes: failed");

@@ -104,7 +104,7 @@ void add_problems_of_others(const Invocation& args, const CliContext& cli, P2PCl
   const std::size_t max_names = cli.terminal.info().out_is_terminal ? names_on_screen : all_names;
   Value lines = Value::array();
   for (const Problem& problem : problems_of(status, cli.clock.wall(), max_names))
-    if ((!problem.service.empty() || problem.kind == "folder") && !problem.is_warning &&
+    if ((!problem.service.empty() || problem.id.kind == "folder") && !problem.is_warning() &&
         !is_in_own_documents(problem, status["nodes"]))
       lines.push_back(problem.what + "   (" + problem.hint + ')');
   services.set("problems_of_others", std::move(lines));

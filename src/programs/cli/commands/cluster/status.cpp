@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <span>
 
 #include <fmt/format.h>
@@ -15,6 +16,7 @@
 #include "cli/output/watch.hpp"
 #include "client/metrics_snapshot.hpp"
 #include "client/response_error.hpp"
+#include "model/problems/problem_table.hpp"
 
 namespace p2p {
 namespace {
@@ -84,9 +86,10 @@ std::string cache_text(const Value& figures) {
 /// A list that could not be read must not look like an empty one.
 std::vector<Problem> shown_problems(const Value& status, WallTime now, std::size_t max_names = all_names) {
   std::vector<Problem> problems = problems_of(status, now, max_names);
-  if (const Value& error = status["problems_error"]; !error.is_null())
-    problems.insert(problems.begin(), {"the problems of the cluster could not be read: " + cell_text(error),
-                                       "p2p_admin doctor"});
+  if (const Value& error = status["problems_error"]; !error.is_null()) {
+    const FeatureProblem unread = make_problem(ProblemCode::problems_unreadable, {cell_text(error)});
+    problems.insert(problems.begin(), Problem{unread.reason, "p2p_admin doctor", unread.id});
+  }
   return problems;
 }
 
@@ -101,12 +104,26 @@ std::string problems_text(const std::vector<Problem>& problems, const Terminal& 
   std::string text;
   for (const Problem& problem : std::span(problems).first(shown))
     text += fmt::format("{} {}\n         {}\n",
-                        problem.is_warning ? terminal.paint_out(Colour::yellow, "warning:")
-                                           : terminal.paint_out(Colour::red, "problem:"),
-                        problem.what, problem.hint);
+                        problem.is_warning() ? terminal.paint_out(Colour::yellow, "warning:")
+                                             : terminal.paint_out(Colour::red, "problem:"),
+                        problem.what, hint_with_code(problem));
   if (shown < problems.size())
     text +=
         fmt::format("and {} more; to see all of them: p2p_admin status | less\n", problems.size() - shown);
+  return text;
+}
+
+/// For --explain: each code once.
+std::string remedies_text(const std::vector<Problem>& problems) {
+  std::string text;
+  std::set<std::string_view> explained;
+  for (const Problem& problem : problems) {
+    if (!explained.insert(problem.id.code).second) continue;
+    const ProblemType* const type = find_problem_type(problem.id.code);
+    text += fmt::format("\n{}: {}\n  {}\n", cell_text(problem.id.code),
+                        type == nullptr ? "A later release has added this code." : type->meaning,
+                        type == nullptr ? "Run this command with that release." : type->remedy);
+  }
   return text;
 }
 
@@ -203,8 +220,10 @@ class StatusFetcher {
 Value with_problems(Value status, WallTime now) {
   Value problems = Value::array(), warnings = Value::array();
   for (const Problem& problem : shown_problems(status, now))
-    (problem.is_warning ? warnings : problems)
-        .push_back(Value{{problem.is_warning ? "warning" : "problem", problem.what}, {"hint", problem.hint}});
+    (problem.is_warning() ? warnings : problems)
+        .push_back(to_response(problem.id)
+                       .set(problem.is_warning() ? "warning" : "problem", problem.what)
+                       .set("hint", problem.hint));
   std::erase_if(status.make_object(),
                 [](const Member& member) { return member.first == "cluster_problems"; });
   status.set("problems", std::move(problems)).set("warnings", std::move(warnings));
@@ -217,7 +236,10 @@ Result<int> show_status(const Invocation& args, CliContext& cli) {
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("watch"));
   if (!session) return fail(session.error());
   StatusFetcher fetcher((*session)->client(), cli.clock, !is_machine_readable(cli.output));
-  const auto draw = [&](const Value& status) { return status_page(status, cli.clock.wall(), cli.terminal); };
+  const auto draw = [&](const Value& status) {
+    return status_page(status, cli.clock.wall(), cli.terminal) +
+           (args.has("explain") ? remedies_text(shown_problems(status, cli.clock.wall())) : "");
+  };
   if (args.has("watch")) return watch_screen(cli, **session, [&] { return fetcher.fetch(); }, draw);
   const Result<Value> status = fetcher.fetch();
   if (!status) return fail(status.error());
@@ -263,7 +285,9 @@ Command status_command() {
           .purpose = "show the cluster's problems, health, nodes, services and traffic",
           .run = &show_status,
           .options = {{.names = "--check",
-                       .purpose = "exit with status 1 if there is a problem; warnings do not count"}},
+                       .purpose = "exit with status 1 if there is a problem; warnings do not count"},
+                      {.names = "--explain",
+                       .purpose = "add the meaning and remedy of each problem's code to the text"}},
           .option_sets = request_options | watch_options,
           .examples = {"p2p_admin status", "p2p_admin status --watch", "p2p_admin status --check"},
           .any_node = true};

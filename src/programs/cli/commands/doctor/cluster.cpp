@@ -67,11 +67,12 @@ void check_problems(P2PClient& node, const Value& nodes, WallTime now, std::size
   if (!found || !nodes.is_array()) return;
   for (Problem& problem :
        problems_of(Value{{"nodes", nodes}, {"cluster_problems", *found}}, now, max_names)) {
-    const bool is_about_members = problem.kind == "missing" || problem.kind == "degraded" ||
-                                  problem.kind == "contact" ||
-                                  (problem.kind == "versions" && problem.service.empty());
+    const bool is_about_members = problem.id.is(ProblemCode::node_missing) ||
+                                  problem.id.is(ProblemCode::node_degraded) || problem.id.kind == "contact" ||
+                                  problem.id.is(ProblemCode::releases_differ);
     if (!is_about_members && !is_in_own_documents(problem, nodes))
-      report.warn("cluster", std::move(problem.what), std::move(problem.hint));
+      report.warn("cluster", std::move(problem.what), std::move(problem.hint),
+                  problem.id.is(ProblemCode::unclassified) ? "" : problem.id.code);
   }
 }
 

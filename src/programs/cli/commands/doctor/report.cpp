@@ -28,8 +28,9 @@ Colour colour_of_level(DoctorLine::Level level) {
 void DoctorReport::ok(std::string_view check, std::string text) {
   lines_.push_back({DoctorLine::Level::ok, std::string(check), std::move(text), {}});
 }
-void DoctorReport::warn(std::string_view check, std::string text, std::string repair) {
-  lines_.push_back({DoctorLine::Level::warn, std::string(check), std::move(text), std::move(repair)});
+void DoctorReport::warn(std::string_view check, std::string text, std::string repair, std::string code) {
+  lines_.push_back(
+      {DoctorLine::Level::warn, std::string(check), std::move(text), std::move(repair), std::move(code)});
 }
 void DoctorReport::fail(std::string_view check, std::string text, std::string repair) {
   lines_.push_back({DoctorLine::Level::fail, std::string(check), std::move(text), std::move(repair)});
@@ -51,6 +52,7 @@ Value DoctorReport::value() const {
               {"level", line.level == DoctorLine::Level::fail ? "fail" : level_word(line.level)},
               {"text", line.text}};
     if (!line.repair.empty()) row.set("repair", line.repair);
+    if (!line.code.empty()) row.set("code", line.code);
     checks.push_back(std::move(row));
   }
   return Value{{"checks", std::move(checks)},
@@ -66,7 +68,8 @@ std::string DoctorReport::text(const Terminal& terminal) const {
     text += terminal.paint_out(colour_of_level(line.level), word) + std::string(6 - word.size(), ' ') +
             fmt::format("{:<{}}  {}\n", line.check, check_width, escape_control(line.text));
     if (!line.repair.empty())
-      text += fmt::format("{:<{}}-> {}\n", "", 8 + check_width, escape_control(line.repair));
+      text += fmt::format("{:<{}}-> {}\n", "", 8 + check_width,
+                          escape_control(line.code.empty() ? line.repair : line.repair + "  # " + line.code));
   }
   return text + fmt::format("{} ok, {}, {}\n", count(DoctorLine::Level::ok),
                             quantity(count(DoctorLine::Level::warn), "warning"),

@@ -18,12 +18,13 @@ struct DoctorLine {
   std::string check;   ///< "state dir"
   std::string text;    ///< what was found
   std::string repair;  ///< how to fix it, if possible a command; empty when ok
+  std::string code{};  ///< if it is from the cluster's list of problems
 };
 
 class DoctorReport {
  public:
   void ok(std::string_view check, std::string text);
-  void warn(std::string_view check, std::string text, std::string repair);
+  void warn(std::string_view check, std::string text, std::string repair, std::string code = {});
   void fail(std::string_view check, std::string text, std::string repair);
 
   /// Says that this machine's node comes from the package, so that repairs start nodes with systemctl.
@@ -34,7 +35,7 @@ class DoctorReport {
 
   [[nodiscard]] const std::vector<DoctorLine>& lines() const noexcept { return lines_; }
   [[nodiscard]] std::size_t count(DoctorLine::Level level) const;
-  /// {"checks": [{"check", "level", "text", "repair"}], "ok", "warnings", "failures"}
+  /// {"checks": [{"check", "level", "text", "repair", "code"}], "ok", "warnings", "failures"}
   [[nodiscard]] Value value() const;
   /// As text, with colour if `terminal` has it.
   [[nodiscard]] std::string text(const Terminal& terminal) const;
