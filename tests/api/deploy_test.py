@@ -177,6 +177,43 @@ class Deploy(ClusterCase):
         self.assertIn("from 3 nodes: c1, w1, w2", self.program("deploy", "rm", "greeter", "--dry-run"))
         self.assertEqual((self.folders.state / "deployments.json").read_text(), table)
 
+    def test_an_unreadable_deployment_is_reported_and_stays_installed_until_it_is_removed(self):
+        file = self.folders.state / "deployments.json"
+
+        def set_level(level):
+            table = json.loads(file.read_text())
+            table["version"] += 1
+            for row in table["deployments"]:
+                if row["service"] != "other":
+                    row["min_level"] = level
+            draft = file.with_suffix(".draft")
+            draft.touch(0o600)
+            draft.write_text(json.dumps(table))
+            draft.replace(file)
+            return table["deployments"]
+
+        self.deploy("one")
+        sole = self.folder(SOURCE.format(word="sole"), "sole")
+        (sole / "service.toml").write_text("exclusive = true\n")
+        self.program("deploy", sole, "--copies", "1", "--node", "w1", "--healthy-for", "100ms")
+        rows = set_level(999)
+        self.assertEqual(list(self.first.get("/deployments").json["skipped"]), ["greeter", "sole"])
+        until(lambda: "deployment greeter: " in json.dumps(self.first.get("/cluster/status").json), "the problem", 30)
+        self.assertEqual(self.deployment()["reason"], "skipped_row")
+        self.deploy("two", code=1)
+        # Another service comes and goes, so the nodes have had the time for a removal.
+        self.program("deploy", self.folder(SOURCE, "other"), "--node", "w1", "--healthy-for", "100ms")
+        self.program("deploy", "rm", "other")
+        until(lambda: not self.installed("w1").with_name("other").exists(), "the removal", 60)
+        self.assertEqual(json.loads(file.read_text())["deployments"][:2], rows)
+        self.wait_versions("one", "one", "one")
+        self.wait_version(self.first, "one")
+        self.assertNotEqual(self.nodes[1].call("sole/version").status, 200)
+        self.program("deploy", "rm", "greeter")
+        set_level(1)
+        self.nodes[1].wait_call("sole/version", wanted="sole", seconds=60)
+        self.wait_versions(None, None, None)
+
     def test_what_is_left_out_of_the_package_is_named(self):
         for name in ("main.py~", "today.log"):
             (self.folder("") / name).touch()

@@ -30,13 +30,13 @@ class KeptCopies : public testing::Test {
     node(id).row.status = is_on ? "alive" : "dead";
   }
   void store(const Deployment& next) {
-    table_.deployments = std::vector{next};
+    table_.deployments = {std::vector{next}};
     table_.assign_epochs(0, {});
-    table_ = DeploymentTable::parse(table_.serialise()).value();
+    table_ = parse_table<DeploymentTable>(serialise_table(table_)).value();
   }
   bool deploy(char version, Value body = Value::object()) {
     body.set("service", "web").set("package", std::string(64, version)).set("healthy_for_ms", 0);
-    const Result<DeploymentRequest> request = DeploymentRequest::read(body);
+    const Result<DeploymentRequest> request = from_request<DeploymentRequest>(body);
     if (!request) return false;
     const Result<Deployment> next = plan_deployment(table_.find("web"), *request, fleet_, {"ann", "today"});
     if (next) store(*next);
@@ -98,14 +98,14 @@ class KeptCopies : public testing::Test {
 
 TEST_F(KeptCopies, a_dead_node_is_replaced_unless_it_returns_and_a_new_leader_counts_afresh) {
   start(2);
-  const std::string before = table_.serialise();
+  const std::string before = serialise_table(table_);
   power('a', false);
   after(28);
   watch_ = {};
   after(28);
   power('a', true);
   after(60);
-  EXPECT_EQ(table_.serialise(), before);
+  EXPECT_EQ(serialise_table(table_), before);
   power('a', false);
   EXPECT_EQ(after(32), "x11-");
   EXPECT_GT(web().epochs.at("c"), web().epochs.at("b"));

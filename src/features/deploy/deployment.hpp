@@ -1,5 +1,5 @@
 // DeploymentTable: which version of which service is to run where, with the rollout that brings it there. All nodes know
-// the same table (deployment_store.hpp); each finds out of it what it has to do (`wanted_on`).
+// the same table (deployment_fields.cpp); each finds out of it what it has to do (`wanted_on`).
 //
 // Only values. `wanted_on` decides by the row of a node in /cluster/nodes.
 //
@@ -17,13 +17,14 @@
 
 #include "base/result.hpp"
 #include "bridge/node_selector.hpp"
-#include "fleet/table_rows.hpp"
+#include "fleet/table_document.hpp"
 #include "model/token_origin.hpp"
 
 namespace p2p {
 
 enum class RolloutStatus { running, done, failed, rolled_back };
-[[nodiscard]] std::string_view rollout_status_name(RolloutStatus status) noexcept;
+inline constexpr const char* rollout_statuses = "running|done|failed|rolled_back";
+[[nodiscard]] std::string_view rollout_status_name(RolloutStatus status);
 
 /// A node in a rollout. Its step is the one in which it gets the new version, from 1 on.
 struct RolloutNode {
@@ -38,6 +39,8 @@ struct RolloutNode {
   std::string before{};  ///< the package that it had; empty: none
   Outcome outcome = Outcome::open;
   std::string error{};
+  UnknownMembers unknown{};
+  static const DocumentType document;
 };
 
 struct Rollout {
@@ -52,6 +55,8 @@ struct Rollout {
   std::vector<RolloutNode> nodes{};
   bool is_canary = false;              ///< it changes its own nodes and no others
   std::vector<std::string> removes{};  ///< the nodes that lose the service when it is done
+  UnknownMembers unknown{};
+  static const DocumentType document;
 
   [[nodiscard]] const RolloutNode* find(std::string_view node) const noexcept;
   /// Whether the node was told to take the package.
@@ -68,6 +73,8 @@ struct Copies {
   bool is_exclusive = false;
   std::optional<TokenOrigin> credential{};         ///< of a user whose rules limit where new copies go
   std::chrono::milliseconds replace_unhealthy{0};  ///< 0: unhealthy copies stay
+  UnknownMembers unknown{};
+  static const DocumentType document;
 };
 
 /// How far a copy is that has to leave its node. A `replaced` one only finishes its calls. A `stopping` one is being
@@ -84,6 +91,8 @@ struct Deployment {
     NodeSelector select{};
     NodeSelector by_labels{};
     std::optional<Copies> copies{};
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
   using Moves = std::map<std::string, CopyMove, std::less<>>;        ///< by node id
   using Canaries = std::map<std::string, std::string, std::less<>>;  ///< packages by node id
@@ -97,6 +106,11 @@ struct Deployment {
     bool replace = false;
     NodeSelector by_labels{};
     std::optional<Copies> copies{};
+    std::vector<std::string> stored_previous{};
+    UnknownMembers unknown{};
+    static const DocumentType document;
+
+    [[nodiscard]] Result<void> validate();
   };
 
   std::string service;
@@ -116,6 +130,12 @@ struct Deployment {
   std::optional<Copies> copies{};
   std::map<std::string, std::uint64_t, std::less<>> epochs{};  ///< by node id; only with a number of copies
   Moves moves{};
+  std::vector<std::string> stored_previous{};  ///< only until `validate`
+  UnknownMembers unknown{};
+  static const DocumentType document;
+
+  /// Completes a row of protocol level 1, which has no `history`.
+  [[nodiscard]] Result<void> validate();
 
   [[nodiscard]] bool has_number() const noexcept { return copies && copies->count > 0; }
   [[nodiscard]] bool is_exclusive() const noexcept { return copies && copies->is_exclusive; }
@@ -139,10 +159,14 @@ struct DeploymentTable {
   static constexpr std::size_t max_bytes =
       4 * 1024 * 1024;  ///< of the text; a rollout has about 150 for each node
 
+  static constexpr std::size_t max_values = max_bytes / 4;
+
   std::uint64_t version = 0;
-  std::vector<Deployment> deployments{};
-  std::uint64_t last_epoch = 0;   ///< 0: copies have never been used
-  bool may_lack_options = false;  ///< an earlier release has written it; see kept_options.hpp
+  RowList<Deployment> deployments{};
+  std::uint64_t last_epoch = 0;  ///< 0: copies have never been used
+  bool has_options = false;      ///< false if an earlier release has written it; see kept_options.hpp
+  UnknownMembers unknown{};
+  static const DocumentType document;
 
   /// Gives new placements an epoch, and all of them if this table has not seen the epoch `highest`. Epochs are at least
   /// the time in milliseconds, because versions repeat after a backup is restored.
@@ -153,9 +177,13 @@ struct DeploymentTable {
   /// conflict when all are to run somewhere.
   [[nodiscard]] Result<void> add(Deployment deployment);
 
-  [[nodiscard]] std::string serialise() const;
-  /// invalid_params when it is damaged.
-  [[nodiscard]] static Result<DeploymentTable> parse(std::string_view json);
+  /// Those of `deployments`, and then those of the skipped rows.
+  [[nodiscard]] std::vector<std::string> services() const;
+  /// conflict if this release cannot read the service's row. Such a service is neither deployed nor removed.
+  [[nodiscard]] Result<void> check_readable(std::string_view service) const;
+  /// Every hash in the skipped rows, since any of them may name a package.
+  [[nodiscard]] std::vector<std::string> skipped_packages() const;
+
   [[nodiscard]] static std::vector<TableRows> rows();
   /// After a merge, no placement has a lower epoch than one that it replaces.
   void reconcile(const DeploymentTable& copy);
@@ -187,7 +215,13 @@ struct Wanted {
 /// Selects exactly these nodes, also if there are none.
 [[nodiscard]] NodeSelector selector_of_ids(std::vector<std::string> ids);
 
-/// The selector as in the body of a broadcast; members that select nothing are left out.
+/// A selector in the table. Unlike that of a request, it may name any number of nodes. An unknown member makes its row
+/// unreadable, because ignoring it would select other nodes.
+struct DeployedSelector {
+  NodeSelector select{};
+  static const DocumentType document;
+};
+/// Its stored form.
 [[nodiscard]] Value selector_value(const NodeSelector& select);
 
 /// The tag by which nodes announce the version of their table and their services folder: "12.9f2c41d0".

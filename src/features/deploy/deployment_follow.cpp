@@ -30,17 +30,16 @@ class DeploymentStream final : public FollowedStream {
   }
   void look() {
     timer_ = 0;
-    deployments_.read(service_, [this, alive = alive_](const Result<Value>& read) {
+    deployments_.read(service_, [this, alive = alive_](const Result<DeploymentPage>& read) {
       if (*alive) take(read);
     });
   }
-  void take(const Result<Value>& read) {
-    const Value rollout = read ? (*read)["rollout"] : Value();
-    if (read && !read->is_null()) {
-      std::string text = json::dump(*read);
+  void take(const Result<DeploymentPage>& read) {
+    if (read) {
+      std::string text = json::dump(to_response(*read));
       if (text != last_) waiting_ = last_ = std::move(text);
     }
-    is_over_ = rollout["status"] != Value("running");
+    is_over_ = !read || read->rollout.rollout.status != RolloutStatus::running;
     if (!is_over_)
       timer_ = api_.runner.executor().post_at(api_.clock.now() + deployment_interval, [this] { look(); });
     send_pending();  // may destroy this object

@@ -12,28 +12,8 @@
 namespace p2p {
 namespace {
 
-Value text_or_null(const std::string& text) { return text.empty() ? Value() : Value(text); }
-
-Value texts_page(const std::vector<std::string>& texts) {
-  Value list = Value::array();
-  for (const std::string& text : texts) list.push_back(text);
-  return list;
-}
-
-Value rollout_page(const Rollout& rollout, const std::string& stalled) {
-  return Value{{"status", rollout_status_name(rollout.status)},
-               {"package", rollout.package},
-               {"step", rollout.step},
-               {"steps", rollout.steps},
-               {"error", text_or_null(rollout.error)},
-               {"rolling_back", rollout.is_rolling_back},
-               {"max_failures", rollout.max_failures},
-               {"healthy_for_ms", rollout.healthy_for.count()},
-               {"total_count", rollout.nodes.size()},
-               {"failed_count", rollout.count(RolloutNode::Outcome::failed)},
-               {"canary", rollout.is_canary},
-               {"removes", texts_page(rollout.removes)},
-               {"stalled", rollout.status == RolloutStatus::running ? text_or_null(stalled) : Value()}};
+std::optional<std::string> text_or_null(const std::string& text) {
+  return text.empty() ? std::nullopt : std::optional(text);
 }
 
 /// Those of the rollout, those that are selected, and those that may still have the service.
@@ -107,30 +87,29 @@ NodeCondition condition_of(const Deployment& deployment, const FleetNode& node, 
           report == nullptr ? "" : report->error};
 }
 
-Value node_page(const Deployment& deployment, const FleetNode& node) {
+DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
   const Wanted wanted = node.row.id.empty() ? Wanted{} : node.wanted(deployment);
   const std::string running = node.installed(deployment.service);
   const NodeCondition condition = condition_of(deployment, node, wanted);
-  Value row{{"node_id", node.id},
-            {"wanted", wanted.kind == Wanted::Kind::package    ? Value(wanted.package)
-                       : wanted.kind == Wanted::Kind::as_it_is ? text_or_null(running)
-                                                               : Value()},
-            {"running", text_or_null(running)},
-            {"state", condition.state},
-            {"error", text_or_null(condition.error)},
-            {"pending", node.is_off},
-            {"edits", running.empty() ? Value() : text_or_null(node.report(deployment.service)->edits)}};
-  const ServiceReport* const report =
-      node.is_off || node.is_silent ? nullptr : node.report(deployment.service);
-  row.set("ready", node.has_ready(deployment.service))
-      .set("unready_reason",
-           report == nullptr || running.empty() ? Value() : text_or_null(report->unready_reason()));
+  DeployedNode row{.node_id = node.id,
+                   .running = text_or_null(running),
+                   .state = std::string(condition.state),
+                   .error = text_or_null(condition.error),
+                   .is_pending = node.is_off,
+                   .is_ready = node.has_ready(deployment.service)};
+  if (wanted.kind == Wanted::Kind::package) row.wanted = wanted.package;
+  if (wanted.kind == Wanted::Kind::as_it_is) row.wanted = row.running;
+  if (const ServiceReport* const report = node.report(deployment.service); report != nullptr && row.running) {
+    row.edits = text_or_null(report->edits);
+    if (!node.is_off && !node.is_silent) row.unready_reason = text_or_null(report->unready_reason());
+  }
   if (const auto held = deployment.epochs.find(node.id); held != deployment.epochs.end())
-    row.set("epoch", held->second);
+    row.epoch = held->second;
   const RolloutNode* const planned = deployment.rollout.find(node.id);
   if (planned == nullptr) return row;
-  row.set("step", planned->step).set("before", text_or_null(planned->before));
-  if (planned->outcome == RolloutNode::Outcome::failed) row.set("rollout_error", planned->error);
+  row.step = planned->step;
+  row.before = text_or_null(planned->before);
+  if (planned->outcome == RolloutNode::Outcome::failed) row.rollout_error = planned->error;
   return row;
 }
 
@@ -143,17 +122,17 @@ std::size_t running_copies(const Deployment& deployment, const FleetNodes& fleet
   }));
 }
 
-Value copies_page(const Deployment& deployment, const FleetNodes& fleet) {
+std::optional<DeployedCopies> copies_page(const Deployment& deployment, const FleetNodes& fleet) {
   if (!deployment.copies) return {};
   const Copies& copies = *deployment.copies;
-  return Value{{"wanted", copies.count > 0 ? Value(copies.count) : Value("all")},
-               {"running", running_copies(deployment, fleet)},
-               {"ready", ready_copies(deployment, fleet)},
-               {"replace_unhealthy_ms", copies.replace_unhealthy.count()},
-               {"select", selector_value(copies.among)},
-               {"replace_after_ms", copies.replace_after.count()},
-               {"exclusive", copies.is_exclusive},
-               {"shortfall", text_or_null(shortfall_of(deployment, fleet))}};
+  return DeployedCopies{.wanted = {copies.count},
+                        .running = running_copies(deployment, fleet),
+                        .ready = ready_copies(deployment, fleet),
+                        .select = {copies.among},
+                        .replace_after = copies.replace_after,
+                        .replace_unhealthy = copies.replace_unhealthy,
+                        .is_exclusive = copies.is_exclusive,
+                        .shortfall = text_or_null(shortfall_of(deployment, fleet))};
 }
 
 }  // namespace
@@ -194,29 +173,31 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
-Value deployment_page(const Deployment& deployment, const FleetNodes& fleet, const std::string& stalled) {
-  Value nodes = Value::array(), canaries = Value::object();
+DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& fleet,
+                               const std::string& stalled) {
+  std::vector<DeployedNode> nodes;
   for (const std::string& id : nodes_of(deployment, fleet)) {
     const FleetNode* const known = find_node(fleet, id);
     nodes.push_back(known != nullptr ? node_page(deployment, *known)
                                      : node_page(deployment, {.id = id, .is_off = true}));
   }
-  for (const auto& [node, package] : deployment.canaries) canaries.set(node, package);
   const std::vector<std::string> previous = deployment.previous();
-  return Value{{"service", deployment.service},
-               {"package", text_or_null(deployment.package)},
-               {"previous", previous.empty() ? Value() : Value(previous.front())},
-               {"versions", texts_page(previous)},
-               {"select", selector_value(deployment.select)},
-               {"copies", copies_page(deployment, fleet)},
-               {"labels", texts_page(deployment.by_labels.labels)},
-               {"uncovered", texts_page(uncovered_nodes(deployment, fleet))},
-               {"canaries", std::move(canaries)},
-               {"can_roll_back", can_roll_back(deployment)},
-               {"by", deployment.by},
-               {"at", deployment.at},
-               {"rollout", rollout_page(deployment.rollout, stalled)},
-               {"nodes", std::move(nodes)}};
+  return {.service = deployment.service,
+          .package = text_or_null(deployment.package),
+          .previous = previous.empty() ? std::nullopt : std::optional(previous.front()),
+          .versions = previous,
+          .select = {deployment.select},
+          .copies = copies_page(deployment, fleet),
+          .labels = deployment.by_labels.labels,
+          .uncovered = uncovered_nodes(deployment, fleet),
+          .canaries = deployment.canaries,
+          .can_roll_back = can_roll_back(deployment),
+          .by = deployment.by,
+          .at = deployment.at,
+          .rollout = {.rollout = deployment.rollout,
+                      .error = text_or_null(deployment.rollout.error),
+                      .stalled = deployment.is_rolling() ? text_or_null(stalled) : std::nullopt},
+          .nodes = std::move(nodes)};
 }
 
 }  // namespace p2p

@@ -3,6 +3,7 @@
 // Pure. Threads: any.
 #pragma once
 
+#include "deploy/deployment_responses.hpp"
 #include "deploy/fleet.hpp"
 
 namespace p2p {
@@ -11,8 +12,8 @@ namespace p2p {
 [[nodiscard]] std::size_t ready_copies(const Deployment& deployment, const FleetNodes& fleet);
 
 /// `stalled`: why the node that runs rollouts cannot store their progress; empty when it can.
-[[nodiscard]] Value deployment_page(const Deployment& deployment, const FleetNodes& fleet,
-                                    const std::string& stalled = {});
+[[nodiscard]] DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& fleet,
+                                             const std::string& stalled = {});
 
 /// Why the deployment has fewer copies than it should; empty if it has not.
 [[nodiscard]] std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet);

@@ -9,19 +9,15 @@
 #include <fmt/ranges.h>
 
 #include "deploy/new_settings.hpp"
-#include "deploy/package.hpp"
 #include "deploy/placement.hpp"
 #include "deploy/rollout.hpp"
 #include "fleet/broadcast.hpp"
-#include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
 
 using Chosen = std::vector<const FleetNode*>;
-
-constexpr std::chrono::milliseconds most_healthy{3'600'000};
 
 std::vector<std::string> ids_of(const Chosen& nodes, const std::function<bool(const FleetNode&)>& is_meant) {
   std::vector<std::string> ids;
@@ -36,12 +32,19 @@ NodeRows fleet_rows(const FleetNodes& fleet) {
   return rows;
 }
 
-Result<Chosen> choose(const BroadcastOptions& options, const FleetNodes& fleet) {
-  Chosen chosen;
-  for (const std::string& id : choose_nodes(options, fleet_rows(fleet), {}).ids) {
-    chosen.push_back(find_node(fleet, id));
-    if (chosen.back() == nullptr)
+/// A machine that is off and not in the inventory must be selected by its id or its status.
+Result<Chosen> choose(const NodeSelector& given, const FleetNodes& fleet) {
+  const NodeSelector select = given.resolved(fleet_rows(fleet));
+  const std::vector<std::string> exact = select.exact_ids();
+  for (const std::string& id : exact)
+    if (find_node(fleet, id) == nullptr)
       return fail(Error(Errc::node_not_found, "no node " + id).with("hint", "p2p_admin nodes"));
+  Chosen chosen;
+  for (const FleetNode& node : fleet) {
+    const bool is_gone = node.row.is_off() && !node.is_expected();
+    if (select.matches(node.row) &&
+        (!is_gone || !select.status.empty() || std::ranges::count(exact, node.id) > 0))
+      chosen.push_back(&node);
   }
   if (chosen.empty())
     return fail(
@@ -201,7 +204,7 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
                                          const FleetNodes& fleet) {
   std::optional<Copies> copies = current != nullptr ? current->copies : std::nullopt;
   if (request.copies && !copies) copies.emplace();
-  if (request.copies) copies->count = *request.copies;
+  if (request.copies) copies->count = request.copies->count;
   const bool is_exclusive = std::ranges::count(request.settings, exclusive_setting) > 0;
   if (request.is_canary && (is_exclusive || (copies && copies->is_exclusive)))
     return fail(Errc::invalid_params,
@@ -227,7 +230,7 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
   copies->replace_after = request.replace_after.value_or(copies->replace_after);
   copies->replace_unhealthy = request.replace_unhealthy.value_or(copies->replace_unhealthy);
   const NodeSelector select =
-      keeps_selection ? current->candidates() : request.options.select.resolved(fleet_rows(fleet));
+      keeps_selection ? current->candidates() : request.select.resolved(fleet_rows(fleet));
   copies->among = {
       .nodes = select.nodes, .roles = select.roles, .tags = select.tags, .labels = select.labels};
   if (select.services.empty() && select.status.empty() && !select.among) return copies;
@@ -280,93 +283,12 @@ Deployment plan_stop(const Deployment& current, const FleetNodes& fleet, const A
 
 }  // namespace
 
-Result<DeploymentRequest> DeploymentRequest::read(Value body) {
-  if (!body.is_object()) return fail(Errc::invalid_request, "body: expected an object");
-  DeploymentRequest request;
-  Value options = Value::object();
-  const std::map<std::string_view, bool*> flags{{"rollback", &request.may_roll_back},
-                                                {"replace", &request.replace},
-                                                {"canary", &request.is_canary},
-                                                {"same_nodes", &request.keeps_selection},
-                                                {"dry_run", &request.is_dry_run}};
-  for (auto& [key, value] : body.make_object()) {
-    if (value.is_null()) continue;
-    if (key == "service" && value.is_string()) {
-      request.service = value.as_string();
-    } else if (key == "package" && value.is_string()) {
-      request.package = value.as_string();
-    } else if (flags.contains(key) && value.kind() == Value::Kind::boolean) {
-      *flags.at(key) = value.as_bool();
-    } else if (key == "healthy_for_ms" && value.kind() == Value::Kind::integer && value.as_int() >= 0 &&
-               value.as_int() <= most_healthy.count()) {
-      request.healthy_for = std::chrono::milliseconds(value.as_int());
-    } else if (key == "copies") {
-      const std::int64_t count = value.kind() == Value::Kind::integer ? value.as_int() : 0;
-      if (value != Value("all") && (count < 1 || count > Copies::max_count))
-        return fail(Errc::invalid_params,
-                    fmt::format("copies: expected a number from 1 to {}, or 'all'", Copies::max_count));
-      request.copies = static_cast<std::size_t>(count);
-    } else if (key == "replace_after_ms") {
-      request.replace_after.emplace(value.kind() == Value::Kind::integer ? value.as_int() : 0);
-      if (*request.replace_after < std::chrono::seconds(1) || *request.replace_after > std::chrono::hours(24))
-        return fail(Errc::invalid_params,
-                    "replace_after_ms (--replace-after): expected 1 second to 24 hours");
-    } else if (key == "replace_unhealthy_ms") {
-      const auto time =
-          request.replace_unhealthy.emplace(value.kind() == Value::Kind::integer ? value.as_int() : -1);
-      if (time.count() != 0 && (time < std::chrono::seconds(1) || time > std::chrono::hours(24)))
-        return fail(
-            Errc::invalid_params,
-            "replace_unhealthy_ms (--replace-unhealthy): expected 1 second to 24 hours, or 0 to turn it off");
-    } else if (key == "settings" && value.is_array() &&
-               std::ranges::all_of(value.as_array(), &Value::is_string)) {
-      for (const Value& name : value.as_array()) request.settings.push_back(name.as_string());
-    } else if (key == "select" || key == "batch" || key == "max_failures") {
-      options.set(key, std::move(value));
-    } else {
-      return fail(Errc::invalid_params,
-                  key.substr(0, 64) +
-                      ": unknown field or invalid value; the fields are service and package (strings), "
-                      "settings (a list of strings), copies, replace_after_ms, replace_unhealthy_ms, "
-                      "select, batch, max_failures, healthy_for_ms (up to 3600000), and rollback, replace, "
-                      "canary, same_nodes and dry_run (true or false)");
-    }
-  }
-  if (request.service == "system")
-    return fail(Errc::invalid_params, "service: 'system' is the built-in service; choose another name");
-  if (!is_service_name(request.service))
-    return fail(Errc::invalid_params, "service: expected a service name that matches [a-z][a-z0-9_-]{0,63}");
-  if (!is_package_hash(request.package))
-    return fail(Errc::invalid_params,
-                "package: expected the hash of a package uploaded with PUT /packages/{hash} (64 lowercase "
-                "hexadecimal digits)");
-  if (options["batch"].is_null()) options.set("batch", "25%");
-  options.set("method", "deploy/" + request.service);  // not called, but a broadcast needs one
-  Result<BroadcastOptions> read = BroadcastOptions::read(std::move(options));
-  if (!read) return fail(read.error());
-  request.options = *std::move(read);
-  request.options.include_left = true;
-  if (request.options.select.empty()) request.options.include_self = true;
-  if (request.keeps_selection && (request.is_canary || !request.options.select.empty()))
-    return fail(
-        Errc::invalid_params,
-        "same_nodes (--same-nodes): cannot be combined with selectors or a canary; use only one of them");
-  if (request.is_canary && (request.copies || request.replace_after))
-    return fail(Errc::invalid_params,
-                "canary: it updates existing copies; omit --copies and --replace-after");
-  if (request.is_canary && request.replace_unhealthy)
-    return fail(Errc::invalid_params, "canary: it updates existing copies; omit --replace-unhealthy");
-  if (request.is_canary && request.options.select.empty())
-    return fail(Error(Errc::invalid_params, "canary: no nodes are selected").with("hint", "add --node NAME"));
-  return request;
-}
-
 Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
                                    const FleetNodes& fleet, const Author& author) {
   const bool keeps_selection =
-      request.keeps_selection || (current != nullptr && current->copies && request.options.select.empty());
+      request.keeps_selection || (current != nullptr && current->copies && request.select.empty());
   Result<Chosen> chosen =
-      keeps_selection ? choose_same(current, request.service, fleet) : choose(request.options, fleet);
+      keeps_selection ? choose_same(current, request.service, fleet) : choose(request.select, fleet);
   if (!chosen) return fail(chosen.error());
   // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.
   const bool is_canary = request.is_canary && current != nullptr && !current->package.empty();
@@ -404,7 +326,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     next.select = current->select;
     next.by_labels = current->by_labels;
   } else if (!next.copies) {
-    const NodeSelector select = request.options.select.resolved(fleet_rows(fleet));
+    const NodeSelector select = request.select.resolved(fleet_rows(fleet));
     next.select = settled(select, *chosen, fleet);
     next.by_labels = label_selector(select, fleet);
   }
@@ -412,10 +334,10 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   next.at = author.at;
   const auto live = static_cast<std::size_t>(std::ranges::count(*chosen, false, &FleetNode::is_off));
   next.rollout = {.package = request.package,
-                  .max_failures = request.options.max_failures ? request.options.allowed_failures(live) : 0,
+                  .max_failures = request.max_failures.limit(live),
                   .healthy_for = request.healthy_for,
                   .may_roll_back = request.may_roll_back,
-                  .nodes = steps_for(*chosen, request.service, request.options.batch),
+                  .nodes = steps_for(*chosen, request.service, request.batch),
                   .is_canary = is_canary};
   if (current != nullptr && !is_canary) next.rollout.removes = losing(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
@@ -425,8 +347,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
 
 std::optional<std::vector<std::string>> widening(const Deployment* current, const DeploymentRequest& request,
                                                  const Deployment& next, const FleetNodes& fleet) {
-  if (current == nullptr || current->package.empty() || request.keeps_selection ||
-      !request.options.select.empty())
+  if (current == nullptr || current->package.empty() || request.keeps_selection || !request.select.empty())
     return std::nullopt;
   std::vector<std::string> added;
   for (const FleetNode& node : fleet)
@@ -488,6 +409,18 @@ Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fle
   Deployment next{
       .service = current.service, .package = {}, .select = current.select, .by = author.by, .at = author.at};
   next.rollout = {.status = RolloutStatus::done, .removes = losing(current, next, fleet)};
+  return next;
+}
+
+Deployment plan_skipped_removal(const std::string& service, const FleetNodes& fleet, const Author& author) {
+  Deployment next{.service = service,
+                  .package = {},
+                  .by = author.by,
+                  .at = author.at,
+                  .rollout = {.status = RolloutStatus::done}};
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && (node.report(service) == nullptr || !node.installed(service).empty()))
+      next.rollout.removes.push_back(node.id);
   return next;
 }
 

@@ -4,30 +4,14 @@
 // Pure. Threads: any.
 #pragma once
 
-#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "deploy/deployment_request.hpp"
 #include "deploy/fleet.hpp"
-#include "fleet/broadcast_options.hpp"
 
 namespace p2p {
-
-/// The body of POST /deployments.
-struct DeploymentRequest {
-  std::string service, package;
-  BroadcastOptions options{};
-  std::chrono::milliseconds healthy_for{10'000};
-  bool may_roll_back = true, replace = false, is_canary = false, is_dry_run = false;
-  bool keeps_selection = false;  ///< `same_nodes`
-  std::vector<std::string>
-      settings{};  ///< top-level keys of service.toml; a dry run may have no package to read
-  std::optional<std::size_t> copies{};  ///< as Copies::count
-  std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{};
-
-  [[nodiscard]] static Result<DeploymentRequest> read(Value body);
-};
 
 /// Who orders a change, and when (RFC 3339).
 struct Author {
@@ -47,6 +31,10 @@ struct Author {
 [[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
                                                const Author& author);
 [[nodiscard]] Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet,
+                                              const Author& author);
+
+/// For a service whose row this release cannot read.
+[[nodiscard]] Deployment plan_skipped_removal(const std::string& service, const FleetNodes& fleet,
                                               const Author& author);
 
 /// What to know about the nodes to which `next` adds copies.

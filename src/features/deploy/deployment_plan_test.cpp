@@ -34,7 +34,7 @@ struct PlannedCluster {
     for (const char name : names) ids.push_back(std::string(1, name));
     if (!names.empty()) body.set("select", Value{{"nodes", ids}});
     body.set("service", "web").set("package", std::string(64, version)).set("healthy_for_ms", 0);
-    const Result<DeploymentRequest> request = DeploymentRequest::read(body);
+    const Result<DeploymentRequest> request = from_request<DeploymentRequest>(body);
     if (!request) return fail(request.error());
     return plan_deployment(current ? &*current : nullptr, *request, fleet, {"ann", "today"});
   }
@@ -48,7 +48,7 @@ struct PlannedCluster {
   /// Runs the rollout to its end, from a table that was written and read. Version 'f' does not start.
   std::string run(const Result<Deployment>& planned) {
     if (!planned) return planned.error().message();
-    current = DeploymentTable::parse(DeploymentTable{1, {*planned}}.serialise()).value().deployments.at(0);
+    current = from_stored<Deployment>(to_stored(*planned)).value();
     RolloutWatch watch;
     const auto look = [&](const std::string& id) {
       const FleetNode& node = *find_node(fleet, id);
@@ -124,7 +124,8 @@ TEST(DeploymentPlan, machines_that_get_the_labels_later_are_named_as_long_as_the
   const auto label = [&](std::size_t at) { cluster.fleet[at].row.labels = {{"env", "prod"}}; };
   const auto uncovered_after = [&](const Result<Deployment>& planned) {
     cluster.run(planned.value());
-    return Value(deployment_page(cluster.current.value_or(Deployment{}), cluster.fleet)["uncovered"]);
+    return Value(
+        to_response(deployment_page(cluster.current.value_or(Deployment{}), cluster.fleet))["uncovered"]);
   };
   label(0);
   label(1);  // but its facts do not match
@@ -164,8 +165,8 @@ TEST(DeploymentPlan, a_rule_must_cover_the_nodes_that_get_or_lose_the_service) {
   Deployment everywhere = cluster.plan('2', "").value();
   pin_to_planned_nodes(everywhere);
   EXPECT_FALSE(everywhere.select.matches({.id = "joins-later"}));
-  EXPECT_TRUE(is_package_of_other_service({1, {current}}, "mine", current.package));
-  EXPECT_FALSE(is_package_of_other_service({1, {current}}, "web", current.package));
+  EXPECT_TRUE(is_package_of_other_service({1, {{current}}}, "mine", current.package));
+  EXPECT_FALSE(is_package_of_other_service({1, {{current}}}, "web", current.package));
 }
 
 TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_return_to) {
@@ -196,7 +197,7 @@ TEST(DeploymentPlan, machines_that_are_off_are_pending_and_count_neither_for_bat
   EXPECT_EQ(planned->rollout.steps, 2U);
   EXPECT_EQ(planned->rollout.max_failures, 0U);
   EXPECT_EQ(cluster.run(planned), "--11-");
-  const Value page = deployment_page(*cluster.current, cluster.fleet);
+  const Value page = to_response(deployment_page(*cluster.current, cluster.fleet));
   EXPECT_EQ(page["rollout"]["status"], Value("done"));
   EXPECT_EQ(page["nodes"].size(), 4U);
   EXPECT_EQ(page["nodes"][0]["pending"], Value(true));
@@ -207,9 +208,11 @@ TEST(DeploymentPlan, machines_that_are_off_are_pending_and_count_neither_for_bat
 TEST(DeploymentPlan, a_node_whose_retry_has_succeeded_is_not_shown_as_failed) {
   PlannedCluster cluster("a");
   (void)cluster.run(cluster.plan('f', "", Value{{"rollback", false}}));
-  EXPECT_EQ(deployment_page(*cluster.current, cluster.fleet)["nodes"][0]["state"], Value("failed"));
+  EXPECT_EQ(to_response(deployment_page(*cluster.current, cluster.fleet))["nodes"][0]["state"],
+            Value("failed"));
   cluster.fleet[0].reports["web"].state = ServiceState::running;
-  EXPECT_EQ(deployment_page(*cluster.current, cluster.fleet)["nodes"][0]["state"], Value("running"));
+  EXPECT_EQ(to_response(deployment_page(*cluster.current, cluster.fleet))["nodes"][0]["state"],
+            Value("running"));
 }
 
 TEST(DeploymentPlan, a_live_node_does_not_lose_the_service_to_machines_that_are_all_off) {

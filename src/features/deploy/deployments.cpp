@@ -127,7 +127,7 @@ bool Deployments::refresh_table() {
 }
 
 std::vector<std::string> Deployments::packages() const {
-  std::vector<std::string> all;
+  std::vector<std::string> all = table_.snapshot().skipped_packages();
   for (const Deployment& deployment : table_.snapshot().deployments) {
     for (const std::string& package : {deployment.package, deployment.rollout.package})
       if (!package.empty()) all.push_back(package);
@@ -164,7 +164,7 @@ bool Deployments::is_deployed(std::string_view node, std::string_view package) c
 // ---------------------------------------------------------------- this node's services
 
 void Deployments::keep_services() {
-  if (table_.snapshot().deployments.empty()) return;
+  if (const auto& rows = table_.snapshot().deployments; rows.empty() && rows.skipped.empty()) return;
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const self = view->find(node_.facts.node_id);
   if (self == nullptr) return;
@@ -182,9 +182,15 @@ void Deployments::keep_services() {
                       .epoch = !deployment.is_exclusive() && deployment.epochs.contains(self->id)
                                    ? deployment.epochs.at(self->id)
                                    : 0});
+  // These stay as they are, but the keeper has to know them for its reports.
+  for (const SkippedEntry& skipped : skipped_entries(table_.snapshot())) {
+    std::erase_if(orders, [&](const ServiceKeeper::Order& order) { return order.service == skipped.name; });
+    orders.push_back({.service = skipped.name, .wanted = {Wanted::Kind::as_it_is}});
+  }
   keeper_.keep(orders);
   for (const ServiceKeeper::Order& order : orders)
-    stop_if_replaced(*table_.snapshot().find(order.service), order.wanted);
+    if (const Deployment* const deployment = table_.snapshot().find(order.service))
+      stop_if_replaced(*deployment, order.wanted);
 }
 
 NodeRows Deployments::neighbours_of(const ClusterMember& member) const {
@@ -205,7 +211,7 @@ void Deployments::table_changed() {
   const DeploymentTable before = std::exchange(applied_, table);
   highest_epoch_ = std::max(highest_epoch_, table.last_epoch);
   stalled_.clear();
-  if (node_.leadership.signer().may_sign() && !table.may_lack_options)
+  if (node_.leadership.signer().may_sign() && table.has_options)
     option_writes_.replace([&state = node_.state, table] { return keep_options(state, table); },
                            [this](const Result<void>& kept) {
                              if (!kept)
@@ -258,11 +264,16 @@ void Deployments::report_one(const std::string& service, std::move_only_function
   });
 }
 
-void Deployments::report(const std::string& from, std::uint64_t version, const std::string& also, Done done) {
+void Deployments::report(const std::string& from, std::uint64_t version, const std::string& also,
+                         NodeDone done) {
   table_.catch_up(from, version);
   Value services = Value::array();
-  for (const Deployment& deployment : table_.snapshot().deployments)
-    services.push_back(keeper_.report(deployment.service).to_value());
+  for (const std::string& service : table_.snapshot().services()) {
+    ServiceReport own = keeper_.report(service);
+    if (auto readable = table_.snapshot().check_readable(service); !readable)
+      own.error = readable.error().message();
+    services.push_back(own.to_value());
+  }
   Value page{{"version", table_.snapshot().version}, {"folder", folder_}};
   if (const DrainStage stage = drain_stage(); stage != DrainStage::none)
     page.set("drain", stage == DrainStage::idle ? "idle" : "leaving");
@@ -401,8 +412,8 @@ void Deployments::ask_all(const std::string& also, Job done) {
   reports_.refresh(nodes_to_ask(), {}, table_.snapshot().version, also, std::move(done));
 }
 
-Result<Value> Deployments::change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
-                                  const Caller& by, const Plan& plan) {
+Result<DeploymentPage> Deployments::change(const std::string& service, const FleetNodes& nodes,
+                                           bool is_dry_run, const Caller& by, const Plan& plan) {
   if (node_.peers.revocations().is_revoked(by)) return fail(Errc::unauthenticated, "revoked");
   const Result<Deployment> planned = plan(table_.snapshot().find(service));
   if (!planned) return fail(planned.error());
@@ -413,9 +424,9 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
   if (auto checked = planned->copies ? check_copies_survive(*planned->copies, nodes) : Result<void>();
       !checked)
     return fail(checked.error());
-  Value warnings = Value::array();
+  std::vector<std::string> warnings;
   if (planned->copies && table_.snapshot().last_epoch == 0)
-    warnings.push_back(
+    warnings.emplace_back(
         "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "
         "1.2.0 or earlier");
   if (planned->is_exclusive() && node_.leadership.is_networked())
@@ -425,9 +436,18 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
   if (node_.leadership.is_networked())
     for (std::string& warning : placement_warnings(table_.snapshot().find(service), *planned, nodes))
       warnings.push_back(std::move(warning));
-  if (is_dry_run) return deployment_page(*planned, nodes).set("dry_run", true).set("warnings", warnings);
+  const auto page_of = [&](const Deployment& deployment) {
+    DeploymentPage page = deployment_page(deployment, nodes);
+    page.is_dry_run = is_dry_run;
+    page.warnings = warnings;
+    if (!is_dry_run) page.rules = (*admitted)->rules;
+    return page;
+  };
+  if (is_dry_run) return page_of(*planned);
+  const bool was_skipped = !table_.snapshot().check_readable(service);  // only a removal has a plan then
   if (auto raised = planned->copies ? raise_format() : Result<void>(); !raised) return fail(raised.error());
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
+    if (was_skipped) remove_skipped(table, "deployment " + service);
     Deployment* const current = table.find(service);
     Result<Deployment> next = plan(current);  // another node of this machine may have changed the table
     if (!next) return fail(next.error());
@@ -444,10 +464,7 @@ Result<Value> Deployments::change(const std::string& service, const FleetNodes& 
                 changed.error().message() + (is_store_error(changed.error()) ? "" : "; no node was changed"),
                 changed.error().detail());
   ask_all({}, [] {});  // tells them the new version
-  Value page = deployment_page(*table_.snapshot().find(service), nodes).set("warnings", warnings);
-  if (const std::vector<std::string>& rules = (*admitted)->rules; !rules.empty())
-    page.set("rules", Array(rules.begin(), rules.end()));
-  return page;
+  return page_of(*table_.snapshot().find(service));
 }
 
 /// In local mode any node may write the table, and one of protocol level 1 would drop the canaries from it.
@@ -459,15 +476,16 @@ Result<void> Deployments::check_canaries_survive(const FleetNodes& nodes) const 
                   .with("hint", "restart all nodes of this machine with the new release of p2p_admin"));
 }
 
-void Deployments::deploy(const Value& body, const Caller& by, Done done) {
+void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
-  Result<DeploymentRequest> read = DeploymentRequest::read(body);
-  if (!read) return done(fail(read.error()));
-  if (by.role != Role::admin && is_package_of_other_service(table_.snapshot(), read->service, read->package))
+  if (auto readable = table_.snapshot().check_readable(wanted.service); !readable)
+    return done(fail(readable.error()));
+  if (by.role != Role::admin &&
+      is_package_of_other_service(table_.snapshot(), wanted.service, wanted.package))
     return done(fail(Errc::forbidden,
                      "package: the same files were already deployed as another service, so deploying them "
                      "under this name requires the admin role; ask an administrator to deploy them"));
-  auto start = [this, request = *read, by, done = std::move(done)](const Result<void>& secured) mutable {
+  auto start = [this, request = wanted, by, done = std::move(done)](const Result<void>& secured) mutable {
     if (!secured) return done(fail(secured.error()));
     copies_.read_settings(
         request.package, !request.is_dry_run,
@@ -480,25 +498,27 @@ void Deployments::deploy(const Value& body, const Caller& by, Done done) {
           plan_and_start(request, by, std::move(respond));
         });
   };
-  read->is_dry_run ? start({}) : copies_.secure(read->package, std::move(start));
+  wanted.is_dry_run ? start({}) : copies_.secure(wanted.package, std::move(start));
 }
 
 void Deployments::plan_and_start(const DeploymentRequest& request, const Caller& by, Done done) {
   const auto respond = std::make_shared<Done>(std::move(done));
   auto begin = [this, request, by, respond](const ServiceReport& own) {
+    if (auto readable = table_.snapshot().check_readable(request.service); !readable)
+      return (*respond)(fail(readable.error()));
     const FleetNodes nodes = fleet(&own);
     if (auto checked = request.is_canary ? check_canaries_survive(nodes) : Result<void>(); !checked)
       return (*respond)(fail(checked.error()));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
     std::optional<std::vector<std::string>> added;
-    Result<Value> page =
+    Result<DeploymentPage> page =
         change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
           Result<Deployment> next = plan_deployment(current, request, nodes, author);
           if (next && by.role != Role::admin && !next->copies) pin_to_planned_nodes(*next);
           if (next) added = widening(current, request, *next, nodes);
           return next;
         });
-    if (page && added) page->set("widens_to", Array(added->begin(), added->end()));
+    if (page) page->widens_to = std::move(added);
     (*respond)(std::move(page));
   };
   ask_all(request.service, [this, service = request.service, next = std::move(begin)]() mutable {
@@ -509,6 +529,8 @@ void Deployments::plan_and_start(const DeploymentRequest& request, const Caller&
 void Deployments::roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   ask_all({}, [this, service, is_dry_run, by, done = std::move(done)]() mutable {
+    if (auto readable = table_.snapshot().check_readable(service); !readable)
+      return done(fail(readable.error()));
     const FleetNodes nodes = fleet();
     done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
       if (current == nullptr) return fail(no_deployment(service));
@@ -523,10 +545,16 @@ void Deployments::roll_back(const std::string& service, bool is_dry_run, const C
 void Deployments::remove(const std::string& service, const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   ask_all({}, [this, service, by, done = std::move(done)]() mutable {
+    const Result<void> readable = table_.snapshot().check_readable(service);
+    // Rules apply to nodes, and those of a skipped row are unknown.
+    if (!readable && by.role != Role::admin)
+      return done(fail(Error(readable.error()).with("hint", "removing it requires the admin role")));
+    const Author author{by.subject, rfc3339(node_.clock.wall())};
     const FleetNodes nodes = fleet();
     done(change(service, nodes, false, by, [&](const Deployment* current) -> Result<Deployment> {
+      if (!readable) return plan_skipped_removal(service, nodes, author);
       if (current == nullptr) return fail(no_deployment(service));
-      return plan_removal(*current, nodes, {by.subject, rfc3339(node_.clock.wall())});
+      return plan_removal(*current, nodes, author);
     }));
   });
 }

@@ -20,6 +20,7 @@
 #include "deploy/copy_placer.hpp"
 #include "deploy/deploy_context.hpp"
 #include "deploy/deployment_plan.hpp"
+#include "deploy/deployment_responses.hpp"
 #include "deploy/drain.hpp"
 #include "deploy/fleet.hpp"
 #include "deploy/node_reports.hpp"
@@ -35,7 +36,7 @@ namespace p2p {
 
 class Deployments final : public Placements {
  public:
-  using Done = NodeDone;
+  using Done = std::move_only_function<void(Result<DeploymentPage>)>;
 
   Deployments(DeployContext& node, ServiceKeeper& keeper, PackageCopies& copies,
               std::function<void(bool)> refuse_calls);
@@ -48,12 +49,12 @@ class Deployments final : public Placements {
   /// Whether that member of the cluster may download the package.
   [[nodiscard]] bool is_deployed(std::string_view node, std::string_view package) const;
 
-  /// The deployments, each with its nodes; with `service` only that one, not_found when there is none. Asks the nodes
-  /// for their state, unless they have reported it within the last second.
+  /// These two ask the nodes for their state, unless they have just reported it.
+  void list(std::move_only_function<void(DeploymentList)> done);
   void read(const std::string& service, Done done);
   /// Changes. They fail with the address of the coordinator on a node that may not make them. A dry run gives the
   /// deployment as it would be.
-  void deploy(const Value& body, const Caller& by, Done done);
+  void deploy(const DeploymentRequest& wanted, const Caller& by, Done done);
   void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done);
   void remove(const std::string& service, const Caller& by, Done done);
   /// What is wrong on this node: edited files, or a table that cannot be written.
@@ -61,7 +62,7 @@ class Deployments final : public Placements {
   /// The services that are to run somewhere. One whose first rollout is under way is not expected yet.
   [[nodiscard]] std::vector<std::string> expected() const;
   /// The node `from` has this version of the table. `done` gets the state of the table's services here, and of `also`.
-  void report(const std::string& from, std::uint64_t version, const std::string& also, Done done);
+  void report(const std::string& from, std::uint64_t version, const std::string& also, NodeDone done);
 
   [[nodiscard]] std::optional<std::uint64_t> epoch(std::string_view folder,
                                                    std::string_view node) const override;
@@ -104,8 +105,8 @@ class Deployments final : public Placements {
   [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
   void plan_and_start(const DeploymentRequest& request, const Caller& by, Done done);
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.
-  [[nodiscard]] Result<Value> change(const std::string& service, const FleetNodes& nodes, bool is_dry_run,
-                                     const Caller& by, const Plan& plan);
+  [[nodiscard]] Result<DeploymentPage> change(const std::string& service, const FleetNodes& nodes,
+                                              bool is_dry_run, const Caller& by, const Plan& plan);
   /// As ReplicatedTable::commit_later; `then` runs after a success. A failure is logged once and kept in `stalled_`.
   void save(const Store::Edit& edit, Job then = [] {});
   /// Reads the table's file if it has changed, and returns whether the table has. Requests begin with this: in local mode

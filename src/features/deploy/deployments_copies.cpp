@@ -29,9 +29,10 @@ std::optional<std::uint64_t> Deployments::epoch(std::string_view folder, std::st
   return std::nullopt;
 }
 
+/// A skipped row may have one. Its service has no epoch then, so an exclusive one gets no lease, even in local mode.
 bool Deployments::has_number(std::string_view folder) const {
   const Deployment* const deployment = table_.snapshot().find(folder);
-  return deployment != nullptr && deployment->has_number();
+  return deployment != nullptr ? deployment->has_number() : !table_.snapshot().check_readable(folder);
 }
 
 /// A removed deployment stays in the table until that is full.
@@ -39,6 +40,7 @@ std::function<bool(const std::string&)> Deployments::placed_so_far() const {
   std::set<std::string> known;
   for (const Deployment& deployment : table_.snapshot().deployments)
     if (table_.snapshot().last_epoch > 0) known.insert(deployment.service);
+  for (const SkippedEntry& row : skipped_entries(table_.snapshot())) known.insert(row.name);
   if (known.size() >= DeploymentTable::max_deployments || !problem_.empty())
     return Placements::placed_so_far();
   return [known](const std::string& folder) { return known.contains(folder); };
@@ -129,7 +131,7 @@ void Deployments::renew_epochs_after_recovery() {
 }
 
 void Deployments::restore_dropped_options() {
-  if (!table_.snapshot().may_lack_options || options_checked_ == table_.snapshot().version) return;
+  if (table_.snapshot().has_options || options_checked_ == table_.snapshot().version) return;
   DeploymentTable table = table_.snapshot();
   if (restore_options(node_.state, table).value_or(true))
     save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again

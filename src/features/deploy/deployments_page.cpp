@@ -48,8 +48,8 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       node.heard_at = node_.clock.now();
       node.drain = drain_stage();
       node.problem = unstored_problem();
-      for (const Deployment& deployment : table_.snapshot().deployments)
-        node.reports[deployment.service] = keeper_.report(deployment.service);
+      for (const std::string& service : table_.snapshot().services())
+        node.reports[service] = keeper_.report(service);
       if (own != nullptr) node.reports[own->service] = *own;
     } else if (member != nullptr && member->tag("inst").empty() && !row.in_inventory) {
       continue;  // not a node of this program
@@ -82,6 +82,7 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
 
 std::vector<FeatureProblem> Deployments::problems() const {
   std::vector<FeatureProblem> all;
+  for (const SkippedEntry& row : skipped_entries(table_.snapshot())) all.push_back(row.problem("deployment"));
   for (const std::string& problem : {unstored_problem(), stalled_})
     if (!problem.empty()) all.push_back(make_problem(ProblemCode::deployments_not_saved, {problem}));
   for (const Deployment& deployment : table_.snapshot().deployments) {
@@ -108,7 +109,7 @@ std::vector<FeatureProblem> Deployments::problems() const {
 
 void Deployments::read(const std::string& service, Done done) {
   ControlStore& store = node_.leadership.store();
-  if (service.empty() || table_.snapshot().find(service) != nullptr || !store.has_majority())
+  if (table_.snapshot().find(service) != nullptr || !store.has_majority())
     return read_known(service, std::move(done));
   // Another coordinator may have created it a moment ago.
   store.catch_up(
@@ -117,29 +118,32 @@ void Deployments::read(const std::string& service, Done done) {
 
 void Deployments::read_known(const std::string& service, Done done) {
   refresh_table();
-  if (!service.empty() && table_.snapshot().find(service) == nullptr)
-    return done(fail(no_deployment(service)));
-  const bool is_rolling =
-      std::ranges::any_of(table_.snapshot().deployments, [&](const Deployment& deployment) {
-        return deployment.is_rolling() && (service.empty() || deployment.service == service);
-      });
-  std::vector<std::string> others;
-  if (!table_.snapshot().deployments.empty()) others = nodes_to_ask();
-  const std::chrono::milliseconds age = is_rolling || !service.empty() ? page_age : idle_age;
-  reports_.refresh(
-      std::move(others), age, table_.snapshot().version, {},
-      [this, service, done = std::move(done)]() mutable {
-        const FleetNodes nodes = fleet();
-        if (!service.empty()) {
-          const Deployment* const deployment = table_.snapshot().find(service);
-          return done(deployment == nullptr ? Value() : deployment_page(*deployment, nodes, stalled_));
-        }
-        Value all = Value::array();
-        for (const Deployment& deployment : table_.snapshot().deployments)
-          if (is_listed(deployment, nodes)) all.push_back(deployment_page(deployment, nodes, stalled_));
-        const std::size_t total = all.size();
-        done(Value{{"deployments", std::move(all)}, {"total", total}});
-      });
+  auto respond = [this, service, done = std::move(done)]() mutable {
+    if (auto readable = table_.snapshot().check_readable(service); !readable)
+      return done(fail(readable.error()));
+    const Deployment* const deployment = table_.snapshot().find(service);
+    if (deployment == nullptr) return done(fail(no_deployment(service)));
+    done(deployment_page(*deployment, fleet(), stalled_));
+  };
+  if (table_.snapshot().find(service) == nullptr) return respond();
+  reports_.refresh(nodes_to_ask(), page_age, table_.snapshot().version, {}, std::move(respond));
+}
+
+void Deployments::list(std::move_only_function<void(DeploymentList)> done) {
+  refresh_table();
+  auto respond = [this, done = std::move(done)]() mutable {
+    const FleetNodes nodes = fleet();
+    DeploymentList all;
+    for (const Deployment& deployment : table_.snapshot().deployments)
+      if (is_listed(deployment, nodes))
+        all.deployments.push_back(deployment_page(deployment, nodes, stalled_));
+    for (const SkippedEntry& row : skipped_entries(table_.snapshot())) all.skipped[row.name] = row.reason;
+    done(std::move(all));
+  };
+  const DeploymentTable& table = table_.snapshot();
+  if (table.deployments.empty()) return respond();
+  const bool is_rolling = std::ranges::any_of(table.deployments, &Deployment::is_rolling);
+  reports_.refresh(nodes_to_ask(), is_rolling ? page_age : idle_age, table.version, {}, std::move(respond));
 }
 
 }  // namespace p2p

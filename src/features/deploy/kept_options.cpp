@@ -15,18 +15,21 @@ Result<Value> read_kept_options(const StateDir& state) {
 }  // namespace
 
 Result<void> keep_options(const StateDir& state, const DeploymentTable& table) {
-  if (table.may_lack_options) return {};
+  if (!table.has_options) return {};
   Value options = Value::object();
   for (const Deployment& deployment : table.deployments)
     if (deployment.copies && deployment.copies->replace_unhealthy.count() > 0)
       options.set(deployment.service,
                   Value{{"replace_unhealthy_ms", deployment.copies->replace_unhealthy.count()}});
-  if (read_kept_options(state).value_or(Value()) == options) return {};
+  const Value kept = read_kept_options(state).value_or(Value());
+  for (const SkippedEntry& row : skipped_entries(table))
+    if (const Value* const own = kept.find(row.name)) options.set(row.name, *own);
+  if (kept == options) return {};
   return state.write(deployment_options_file.file_name(), json::dump(options));
 }
 
 Result<bool> restore_options(const StateDir& state, DeploymentTable& table) {
-  if (!std::exchange(table.may_lack_options, false)) return false;
+  if (std::exchange(table.has_options, true)) return false;
   const Result<Value> options = read_kept_options(state);
   if (!options)
     return fail(options.error().code(),

@@ -180,8 +180,8 @@ TEST(CopyPlacer, a_writer_that_reaches_none_of_several_nodes_moves_nothing_and_c
                              .status = id == "ctl" ? "alive" : "dead",
                              .metadata = {.protocol_level = readiness_level}}});
   const DeploymentTable table{
-      .deployments = {
-          {.service = "shop", .package = "1", .select = selector_of_ids({"a"}), .copies = Copies{1}}}};
+      .deployments = {{Deployment{
+          .service = "shop", .package = "1", .select = selector_of_ids({"a"}), .copies = Copies{1}}}}};
   CopyPlacer placer("ctl", [](const auto&...) { return true; });
   const auto moves_at = [&](int second) {
     return !placer.advance(table, fleet, Instant(std::chrono::seconds(second))).empty();

@@ -219,7 +219,10 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   else if (current != nullptr && !current->package.empty())
     next.before = {current->package, current->select,    current->history, current->canaries,
                    current->replace, current->by_labels, current->copies};
-  if (current != nullptr) next.epochs = current->epochs;
+  if (current != nullptr) {
+    next.epochs = current->epochs;
+    next.unknown = current->unknown;
+  }
   if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;
   if (!rollout.is_canary) rollout.package = next.package;

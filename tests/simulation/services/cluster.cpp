@@ -137,8 +137,9 @@ bool Cluster::deploy(std::size_t service, char version, Value body) {
   const std::string& name = service_names.at(service);
   body.set("service", name).set("package", std::string(64, version)).set("healthy_for_ms", 0);
   if (service == exclusive_service) body.set("settings", Array{Value("exclusive=true")});
-  const Result<Deployment> next = plan_deployment(table->find(name), DeploymentRequest::read(body).value(),
-                                                  fleet, {"ann", rfc3339(clock.wall())});
+  const Result<Deployment> next =
+      plan_deployment(table->find(name), from_request<DeploymentRequest>(body).value(), fleet,
+                      {"ann", rfc3339(clock.wall())});
   if (writer == nullptr || !next) return false;
   log("deploy {} {}", name, version);
   commit(*next);

@@ -370,6 +370,10 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
 Result<int> list_deployments(const Invocation&, CliContext& cli, NodeSession& session) {
   const Result<Value> document = session.client().get("/deployments");
   if (!document) return fail(document.error());
+  if (const Value& skipped = (*document)["skipped"]; skipped.is_object())
+    for (const auto& [service, why] : skipped.as_object())
+      cli.terminal.err(fmt::format("{}: this node cannot read its deployment: {}\n",
+                                   cell_text(Value(service)), cell_text(why)));
   if (is_machine_readable(cli.output)) {
     print_list(cli, deployment_list, *document);
     return 0;
@@ -429,15 +433,19 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
   P2PClient& client = session.client();
   const std::string service = service_named(args.text("NAME"));
   const Result<Value> current = client.get(deployment_path(service));
+  const bool is_skipped = !current && current.error().detail()["reason"] == Value("skipped_row");
   // A token that may remove a service need not be allowed to read where it runs.
-  if (!current && (current.error().code() != Errc::forbidden || args.has("dry-run")))
+  const bool is_unreadable = is_skipped || (!current && current.error().code() == Errc::forbidden);
+  if (!current && (!is_unreadable || args.has("dry-run")))
     return fail(with_deployment_hint(client, service, current.error()));
   const Value plan{{"service", service},
                    {"dry_run", true},
                    {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
   (void)show_plan(args, cli, plan);
   if (args.has("dry-run")) return 0;
-  if (auto agreed = confirm_plan(args, cli, session, "deploy rm " + service, plan); !agreed)
+  if (auto agreed = confirm_plan(args, cli, session, "deploy rm " + service, plan,
+                                 is_skipped ? ", removing it from all nodes" : "");
+      !agreed)
     return fail(agreed.error());
   const Result<Value> removed = client.remove(deployment_path(service));
   if (!removed) return fail(with_deployment_hint(client, service, removed.error()));
