@@ -71,7 +71,7 @@ void ChangeCall::finish(Result<Value> result) {
     if (!recorded) return respond_error(context, **copy, exchange, recorded.error());
     respond_json(context, **copy, exchange, *recorded, success);
   };
-  if (is_dry_run) return respond(result);
+  if (is_dry_run || handler_records_outcome) return respond(result);
   api.node.audit().record_outcome(event, std::move(result), respond);
 }
 

@@ -44,7 +44,8 @@ class ChangeCall {
   /// `prepare` may change it for both records, the handler for the second. An empty outcome becomes "ok".
   AuditEvent event;
   bool is_dry_run = false;
-  int status = 200;  ///< of a success
+  bool handler_records_outcome = false;  ///< for a change that consists of the second record
+  int status = 200;                      ///< of a success
 
   /// A part of the path that matched braces.
   [[nodiscard]] std::string path_param(std::size_t index = 0) const {

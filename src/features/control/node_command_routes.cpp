@@ -3,7 +3,7 @@
 #include "control/control.hpp"
 #include "feature/service_impact.hpp"
 #include "service_layer/api_context.hpp"
-#include "service_layer/audit_start.hpp"
+#include "service_layer/change_route.hpp"
 
 namespace p2p {
 namespace {
@@ -11,26 +11,16 @@ namespace {
 constexpr std::chrono::seconds longest_wait{30};
 
 constexpr const char* node_action(NodeCommand act) {
-  switch (act) {
-    case NodeCommand::drain: return "node.drain";
-    case NodeCommand::resume: return "node.resume";
-    case NodeCommand::forget: return "node.forget";
-  }
-  return "";
+  return act == NodeCommand::drain ? "node.drain" : "node.resume";
 }
 
 void run_for_user(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange,
                   NodeCommandRequest command_request) {
   if (auto empty = check_no_body(request, api.settings.json); !empty)
     return respond_error(api, request, exchange, empty.error());
-  const bool is_forwarded =
-      command_request.command != NodeCommand::forget && request.path_params[0] != api.settings.self.node_id;
+  const bool is_forwarded = request.path_params[0] != api.settings.self.node_id;
   if (auto allowed = is_forwarded ? api.node.leadership().check_may_order() : Result<void>(); !allowed)
     return respond_error(api, request, exchange, allowed.error());
-  if (command_request.command == NodeCommand::forget &&
-      !is_start_recorded(api, request, exchange, node_action(command_request.command),
-                         std::string(request.path_params[0].substr(0, 128))))
-    return;
   command_request.by = request.caller;
   const std::string node(request.path_params[0]);
   if (command_request.is_dry_run)
@@ -62,8 +52,12 @@ void drain(NodeCommands& commands, ApiContext& api, const Request& request, Http
 void resume(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange) {
   run_for_user(commands, api, request, exchange, {.command = NodeCommand::resume});
 }
-void forget(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  run_for_user(commands, api, request, exchange, {.command = NodeCommand::forget});
+
+Result<void> prepare_forgetting(NoBody&, ChangeCall& call) {
+  return check_no_body(call.request, call.api.settings.json);
+}
+void forget(NodeCommands& commands, const RouteChange<NoBody, NodeDetail>& change) {
+  commands.forget(change.name(), change);
 }
 
 void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerCall& call, NodeDone reply) {
@@ -112,11 +106,11 @@ void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
                .response = "Node",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::audit_unavailable}}},
-      {.verb = "DELETE", .pattern = "/admin/nodes/{id}", .handler = bound(&forget, commands),
-       .policy = policies::manage_nodes, .needs_writer = true,
-       .doc = {.id = "forgetNode", .tag = "Administration", .summary = "Remove a node that is dead or has left from the inventory",
-               .response = R"({"type": "object"})",
-               .errors = {Errc::node_not_found, Errc::conflict, Errc::audit_unavailable}}},
+      change_route<NoBody, NodeDetail>(
+          {.verb = "DELETE", .pattern = "/admin/nodes/{id}", .policy = policies::manage_nodes, .needs_writer = true,
+           .doc = {.id = "forgetNode", .tag = "Administration", .summary = "Remove a node that is dead or has left from the inventory",
+                   .errors = {Errc::node_not_found, Errc::conflict}}},
+          "node.forget", std::bind_front(&forget, std::ref(commands)), &prepare_forgetting),
   });
   // clang-format on
 }

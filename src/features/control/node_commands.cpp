@@ -39,32 +39,26 @@ NodeCommands::~NodeCommands() {
   for (const auto& [number, wait] : gossip_waiters_) loop_.cancel(wait.timer);
 }
 
+Result<void> NodeCommands::check_target(const std::string& id, const ClusterMember* member) const {
+  const bool is_self = id == peers_.self();
+  if (!is_self && member == nullptr)
+    return fail(Errc::node_not_found, "no node " + id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}});
+  if (!stopped_) return {};
+  if (is_self) return fail(Errc::conflict, id + " is stopping");
+  return fail(Errc::unavailable, peers_.self() + " is stopping",
+              Value{{"hint", "repeat the command with another node's address: --coord HOST:PORT"}});
+}
+
 void NodeCommands::run(const std::string& id, const NodeCommandRequest& request, Done done) {
   const bool is_self = id == peers_.self();
   const ClusterViewPtr view = peers_.machines();
   const ClusterMember* member = view->find(id);
-  const bool may_be_unlisted = member == nullptr && request.command == NodeCommand::forget && node_.unlisted;
-  const std::optional<ClusterMember> unlisted = may_be_unlisted ? node_.unlisted(id) : std::nullopt;
-  if (unlisted) member = &*unlisted;
-  if (!is_self && member == nullptr)
-    return done(
-        fail(Errc::node_not_found, "no node " + id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
-  if (!is_self && request.command != NodeCommand::forget && !is_node_id(id))
+  if (auto usable = check_target(id, member); !usable) return done(fail(usable.error()));
+  if (!is_self && !is_node_id(id))
     return done(fail(Errc::node_not_found,
                      "not a p2p_admin node: " + id.substr(0, 64) +
                          " only takes part in gossip (a Serf agent, for example)",
                      Value{{"hint", "p2p_admin nodes"}}));
-  if (stopped_ && is_self) return done(fail(Errc::conflict, id + " is stopping"));
-  if (stopped_)
-    return done(fail(Errc::unavailable, peers_.self() + " is stopping",
-                     Value{{"hint", "repeat the command with another node's address: --coord HOST:PORT"}}));
-  if (request.command == NodeCommand::forget) {
-    if (!is_self) return forget(*member, std::move(done));
-    return done(fail(Errc::conflict, "a node cannot forget itself: " + id,
-                     Value{{"hint",
-                            "stop the node (SIGTERM), then repeat the command with another node's address: "
-                            "--coord HOST:PORT"}}));
-  }
   if (request.command == NodeCommand::drain && member != nullptr &&
       (request.is_dry_run || (!is_self && member->level() < readiness_level)))
     return drain_with_forecast(*member, request, std::move(done));
@@ -200,10 +194,21 @@ void NodeCommands::cluster_changed(const ClusterViewPtr& view) {
   for (GossipWaiter& wait : over) wait.done(std::move(wait.row));
 }
 
-void NodeCommands::forget(const ClusterMember& member, Done done) {
-  node_.forget(member.id, [id = member.id, row = node_.row_of(member),
-                           done = std::move(done)](const Result<void>& forgotten) mutable {
-    if (forgotten) return done(to_response(NodeDetail{.row = row, .is_forgotten = true}));
+void NodeCommands::forget(const std::string& id, std::move_only_function<void(Result<NodeDetail>)> done) {
+  const ClusterViewPtr view = peers_.machines();
+  const ClusterMember* member = view->find(id);
+  const std::optional<ClusterMember> unlisted =
+      member == nullptr && node_.unlisted ? node_.unlisted(id) : std::nullopt;
+  if (unlisted) member = &*unlisted;
+  if (auto usable = check_target(id, member); !usable) return done(fail(usable.error()));
+  if (id == peers_.self())
+    return done(fail(Errc::conflict, "a node cannot forget itself: " + id,
+                     Value{{"hint",
+                            "stop the node (SIGTERM), then repeat the command with another node's address: "
+                            "--coord HOST:PORT"}}));
+  node_.forget(member->id, [id = member->id, row = node_.row_of(*member),
+                            done = std::move(done)](const Result<void>& forgotten) mutable {
+    if (forgotten) return done(NodeDetail{.row = row, .is_forgotten = true});
     if (forgotten.error().code() != Errc::conflict) return done(fail(forgotten.error()));
     done(fail(Errc::conflict, id + " is still a member of the cluster",
               Value{{"hint",

@@ -31,9 +31,8 @@
 
 namespace p2p {
 
-/// What an operator can do to a node: let it refuse new calls from outside, let it accept them again, or delete the record
-/// of a dead one.
-enum class NodeCommand : std::uint8_t { drain, resume, forget };
+/// What an operator can do to a node: let it refuse new calls from outside, or let it accept them again.
+enum class NodeCommand : std::uint8_t { drain, resume };
 
 struct NodeCommandRequest {
   NodeCommand command = NodeCommand::drain;
@@ -72,8 +71,10 @@ class NodeCommands {
   ~NodeCommands();
 
   /// `done` gets the node's row with `running_calls`, perhaps inside this call, or an error: node_not_found; conflict when
-  /// the node cannot be forgotten or is stopping; or why it cannot be reached.
+  /// the node is stopping; or why it cannot be reached.
   void run(const std::string& id, const NodeCommandRequest& request, Done done);
+  /// Deletes the record of a node that is dead or has left; conflict for any other.
+  void forget(const std::string& id, std::move_only_function<void(Result<NodeDetail>)> done);
   /// Called when gossip reports changes.
   void cluster_changed(const ClusterViewPtr& view);
   /// Ends all waiting: local commands with the node's row, forwarded ones with `unavailable`. Later commands
@@ -100,7 +101,7 @@ class NodeCommands {
   void run_here(const NodeCommandRequest& request, Done done);
   void drain_with_forecast(const ClusterMember& member, const NodeCommandRequest& request, Done done);
   void forward(const std::string& id, const NodeCommandRequest& request, Done done);
-  void forget(const ClusterMember& member, Done done);
+  [[nodiscard]] Result<void> check_target(const std::string& id, const ClusterMember* member) const;
   void on_response(std::uint64_t number, bool drain, Result<Value> response);
   void wait_for_gossip(GossipWaiter wait);
   void stop_waiting(std::uint64_t number);

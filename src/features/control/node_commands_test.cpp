@@ -54,6 +54,11 @@ class NodeCommandsTest : public testing::Test {
     commands_.run(id, {what, wait, std::move(by)},
                   [&response](Result<Value> result) { response = std::move(result); });
   }
+  void forget(Response& response, const std::string& id) {
+    commands_.forget(id, [&response](const Result<NodeDetail>& row) {
+      response = row ? Result<Value>(to_response(*row)) : fail(row.error());
+    });
+  }
   static std::string row(const std::string& id, const std::string& state) {
     return json::dump(Value{{"node_id", id}, {"state", state}, {"running_calls", 0}});
   }
@@ -144,7 +149,7 @@ TEST_F(NodeCommandsTest, no_command_is_sent_to_a_member_with_an_invalid_id_but_i
     run(response_, id, NodeCommand::drain);
     ASSERT_TRUE(response_.has_value()) << id;
     EXPECT_EQ(response_->error().code(), Errc::node_not_found) << id;
-    run(other_, id, NodeCommand::forget);
+    forget(other_, id);
     EXPECT_EQ(forgotten_.back(), id);
   }
   EXPECT_TRUE(requests_.empty());
@@ -222,7 +227,7 @@ TEST_F(NodeCommandsTest, a_stop_completes_all_pending_commands) {
 TEST_F(NodeCommandsTest, forgetting_a_node_that_disappears_meanwhile_succeeds) {
   next_view_ = view_;
   view_ = std::make_shared<const ClusterView>();  // what a second read would return
-  run(response_, "web-1", NodeCommand::forget);
+  forget(response_, "web-1");
   ASSERT_TRUE(response_.has_value());
   EXPECT_EQ((**response_)["forgotten"], Value(true));
   EXPECT_EQ(forgotten_, std::vector<std::string>{"web-1"});
@@ -230,12 +235,12 @@ TEST_F(NodeCommandsTest, forgetting_a_node_that_disappears_meanwhile_succeeds) {
 
 TEST_F(NodeCommandsTest, a_live_or_unknown_node_cannot_be_forgotten) {
   may_forget_ = fail(Errc::conflict, "alive");
-  run(response_, "web-1", NodeCommand::forget);
+  forget(response_, "web-1");
   EXPECT_EQ(response_->error().code(), Errc::conflict);
   EXPECT_NE(response_->error().detail()["hint"].as_string().find("drain web-1"), std::string::npos);
-  run(response_, "here", NodeCommand::forget);
+  forget(response_, "here");
   EXPECT_EQ(response_->error().code(), Errc::conflict);
-  run(response_, "nobody", NodeCommand::forget);
+  forget(response_, "nobody");
   EXPECT_EQ(response_->error().code(), Errc::node_not_found);
   EXPECT_EQ(forgotten_, std::vector<std::string>{"web-1"});
 }

@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "model/documents/fields.hpp"
+
 namespace p2p {
 namespace {
 
@@ -31,15 +33,25 @@ std::string unchecked_text(const AuditTestimony& testimony) {
                                      "so records deleted from its end would go unnoticed";
 }
 
-Value with_testimony(Value result, const AuditTestimony& testimony) {
-  result.set("witnesses", Array(testimony.witnesses.begin(), testimony.witnesses.end()));
-  if (testimony.knows_earlier_installation) result.set("earlier_installation", true);
-  if (std::string unchecked = unchecked_text(testimony); !unchecked.empty())
-    result.set("unchecked", std::move(unchecked));
-  return result;
+AuditCoverage coverage_of(const AuditTestimony& testimony) {
+  return {testimony.witnesses, testimony.knows_earlier_installation, unchecked_text(testimony)};
 }
 
 }  // namespace
+
+constexpr std::array audit_coverage_fields{
+    field<&AuditCoverage::witnesses>("witnesses"),
+    field<&AuditCoverage::knows_earlier_installation>("earlier_installation").omit_empty(),
+    field<&AuditCoverage::unchecked>("unchecked", "Why the end of the log could not be confirmed")
+        .omit_empty()};
+constinit const DocumentType AuditCoverage::document = document_type<AuditCoverage>(audit_coverage_fields);
+
+constexpr std::array acknowledged_faults_fields{field<&AcknowledgedFaults::node_id>("node_id"),
+                                                field<&AcknowledgedFaults::faults>("acknowledged").required(),
+                                                field<&AcknowledgedFaults::has_more>("has_more"),
+                                                embedded<&AcknowledgedFaults::coverage>()};
+constinit const DocumentType AcknowledgedFaults::document =
+    document_type<AcknowledgedFaults>(acknowledged_faults_fields);
 
 Result<Value> AuditChecks::verify() {
   auto asked = std::make_shared<std::promise<AuditTestimony>>();
@@ -55,7 +67,10 @@ Result<Value> AuditChecks::verify() {
   Result<AuditVerdict> verdict = parts_.audit.verify(testimony.heads);
   if (!verdict) return fail(std::move(verdict.error()));
   parts_.executor.post([this, settled = verdict->settled] { parts_.witnesses.settle(settled); });
-  return with_testimony(verdict->document(), testimony);
+  Value result = verdict->document();
+  const Value coverage = to_response(coverage_of(testimony));
+  for (const auto& [name, value] : coverage.as_object()) result.set(name, value);
+  return result;
 }
 
 void AuditChecks::witness(const std::string& node, const Value& report, const Done& done) {
@@ -87,7 +102,7 @@ void AuditChecks::finish_report(const Result<AuditHeads>& heads) {
   done(Value{{"heads", audit_heads_document(*heads)}});
 }
 
-void AuditChecks::acknowledge(AuditEvent event, std::string reason, Done done) {
+void AuditChecks::acknowledge(AuditEvent event, std::string reason, Acknowledged done) {
   parts_.witnesses.ask([this, event = std::move(event), reason = std::move(reason),
                         done = std::move(done)](const AuditTestimony& testimony) {
     const auto finish = [=, this](const Result<AuditVerdict>& verdict) {
@@ -102,22 +117,21 @@ void AuditChecks::acknowledge(AuditEvent event, std::string reason, Done done) {
 
 void AuditChecks::record_acknowledgement(AuditEvent event, const std::string& reason,
                                          const AuditTestimony& testimony, const Result<AuditVerdict>& verdict,
-                                         Done done) {
+                                         Acknowledged done) {
   event.outcome = verdict ? "ok" : errc_name(verdict.error().code());
   if (verdict) event.params = verdict->acknowledgement(reason);
   parts_.audit.record(event, [this, testimony, verdict, done = std::move(done)](bool written) {
     if (!verdict) return done(fail(verdict.error()));
     if (!written) return done(fail(audit_unavailable(parts_.audit)));
-    Value faults = Value::array();
+    std::vector<std::string> faults;
+    faults.reserve(verdict->faults.size());
     for (const AuditBreak& fault : verdict->faults) faults.push_back(fault.text());
     const bool has_more = verdict->faults.size() == AuditVerdict::max_faults;
     std::vector<AuditLink> links;
     links.reserve(testimony.heads.size());
     for (const WitnessedHead& head : testimony.heads) links.push_back(head.link);
     parts_.witnesses.settle(has_more ? verdict->settled : links);
-    done(with_testimony(
-        Value{{"node_id", parts_.peers.self()}, {"acknowledged", std::move(faults)}, {"has_more", has_more}},
-        testimony));
+    done(AcknowledgedFaults{parts_.peers.self(), std::move(faults), has_more, coverage_of(testimony)});
   });
 }
 

@@ -10,14 +10,32 @@
 #include <string>
 
 #include "audit/node_audit.hpp"
+#include "model/documents/document.hpp"
 #include "records/audit_witnesses.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
 
+/// How far the witnesses confirm the end of the log.
+struct AuditCoverage {
+  std::vector<std::string> witnesses{};
+  bool knows_earlier_installation = false;
+  std::string unchecked{};
+  static const DocumentType document;
+};
+
+struct AcknowledgedFaults {
+  std::string node_id{};
+  std::vector<std::string> faults{};
+  bool has_more = false;
+  AuditCoverage coverage{};
+  static const DocumentType document;
+};
+
 class AuditChecks {
  public:
   using Done = std::function<void(Result<Value>)>;
+  using Acknowledged = std::function<void(const Result<AcknowledgedFaults>&)>;
 
   struct Parts {
     Executor& executor;
@@ -40,7 +58,7 @@ class AuditChecks {
   /// Remembers the head that `node` reports. `done` gets all heads of that node once they are on disk.
   void witness(const std::string& node, const Value& report, const Done& done);
   /// Verifies this node's log, and records `event` with the faults that it has found.
-  void acknowledge(AuditEvent event, std::string reason, Done done);
+  void acknowledge(AuditEvent event, std::string reason, Acknowledged done);
 
  private:
   /// Each node has one report under way, unless it has given up waiting for the response.
@@ -55,7 +73,7 @@ class AuditChecks {
   void store_next_report();
   void finish_report(const Result<AuditHeads>& heads);
   void record_acknowledgement(AuditEvent event, const std::string& reason, const AuditTestimony& testimony,
-                              const Result<AuditVerdict>& verdict, Done done);
+                              const Result<AuditVerdict>& verdict, Acknowledged done);
 
   Parts parts_;
   /// The first is being stored. After a command on the whole fleet, they would otherwise occupy all threads of the pool.
