@@ -295,5 +295,12 @@ TEST(DeploymentPlan, any_sequence_of_changes_does_what_its_plans_say_and_nothing
   }
 }
 
+TEST(DeploymentRequestBody, an_unknown_member_is_refused_unless_it_is_null) {
+  const PlannedCluster cluster("a");
+  EXPECT_TRUE(cluster.plan('1', "", Value{{"zone", nullptr}, {"batch", nullptr}}));
+  EXPECT_THAT(cluster.plan('1', "", Value{{"zone", 1}}).error().message(),
+              testing::StartsWith("zone: unknown field"));
+}
+
 }  // namespace
 }  // namespace p2p

@@ -63,7 +63,8 @@ constinit const DocumentType DeploymentRequest::document = document_type<Deploym
     {.request_name = "DeploymentRequest",
      .rules = {.unknown_member = Errc::invalid_params,
                .unknown_text = "{0}: unknown field or invalid value; the fields are {1}",
-               .null_is_absent = true}});
+               .null_is_absent = true,
+               .ignores_unknown_nulls = true}});
 
 constexpr std::array deployment_rollback_fields{
     field<&DeploymentRollback::is_dry_run>("dry_run",

@@ -136,7 +136,7 @@ class DocumentDecoder {
       if (!is_request()) {
         if (type.unknown == nullptr) return refuse("unknown_member", member, "unknown member");
         type.unknown(object).push_back({position, key, value});
-      } else if (!rules_.ignores_unknown) {
+      } else if (!rules_.ignores_unknown && !(rules_.ignores_unknown_nulls && value.is_null())) {
         const std::string names = known.empty() ? "no members" : fmt::to_string(fmt::join(known, ", "));
         Error error(rules_.unknown_member,
                     fmt::format(fmt::runtime(rules_.unknown_text), member.text(), names),

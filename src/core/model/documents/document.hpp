@@ -73,6 +73,7 @@ struct RequestRules {
   const char* unknown_text = "unknown member {0}; expected {1}";
   bool ignores_unknown = false;
   bool null_is_absent = false;
+  bool ignores_unknown_nulls = false;
   bool hints_at_members = false;  ///< the detail `hint` names the nearest known member, or else all
 };
 
