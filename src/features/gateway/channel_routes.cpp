@@ -148,7 +148,7 @@ void add_channel_routes(NodeContext& node, OpenChannels& channels) {
                .summary = "List the open shells, file transfers and forwarded connections that pass through this node",
                .parameters = {{"node", "channel_node"}},
                .response = R"({"type": "object", "required": ["channels"], "properties": {
-                 "channels": {"type": "array", "items": {"type": "object"}}}})",
+                 "channels": {"type": "array", "items": {"$ref": "#/components/schemas/Channel"}}}})",
                .errors = {Errc::unavailable}}},
       // OpenAPI cannot describe what follows an upgrade; docs/protocol/channels.md does.
       {.verb = "GET", .pattern = "/channels/{node}/{kind}",

@@ -337,9 +337,7 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
        .query = {"node", "limit", "cursor"},
        .doc = {.id = "getJobPackages", .tag = "Administration", .summary = "List the packages of a patch job",
                .parameters = {{"id", "job_id"}, {"node", "job_node"}},
-               .response = R"({"type": "object", "required": ["packages", "complete"], "properties": {
-                 "packages": {"type": "array", "items": {"type": "object"}}, "complete": {"type": "boolean"},
-                 "next_cursor": {"type": ["string", "null"]}}})",
+               .response = "JobPackages",
                .errors = {Errc::not_found, Errc::node_not_found, Errc::invalid_params}}},
       {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = job_policy,
        .doc = {.id = "cancelJob", .tag = "Administration", .summary = "Cancel a job on all nodes",

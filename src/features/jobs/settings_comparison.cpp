@@ -59,10 +59,9 @@ void add_settings_comparison(NodeContext& node) {
        .policy = {.min_role = Role::admin, .scope = "read:cluster"},
        .doc = {.id = "compareConfig", .tag = "Cluster", .summary = "Compare the settings of nodes",
                .description = "`keys` has each distinct entry of `GET /config` once, with its `nodes`. `failed` lists the nodes that could not be read.",
-               .body = R"({"type": "object", "properties": {"select": {"type": "object"}}})",
+               .body = R"({"type": "object", "properties": {"select": {"$ref": "#/components/schemas/Selector"}}})",
                .example = R"({"select": {"role": "coordinator"}})",
-               .response = R"({"type": "object", "required": ["keys", "failed"], "properties": {
-                 "keys": {"type": "array", "items": {"type": "object"}}, "failed": {"type": "array", "items": {"type": "object"}}}})",
+               .response = "SettingsComparison",
                .errors = {Errc::invalid_params, Errc::node_not_found}}}});
   // clang-format on
 }

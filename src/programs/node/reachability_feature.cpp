@@ -27,10 +27,7 @@ class ReachabilityFeature final : public Feature {
        .doc = {.id = "checkReachability", .tag = "Cluster",
                .summary = "Check whether this node and the others can reach each other",
                .description = "Takes a few seconds.",
-               .response = R"({"type": "object", "required": ["node_id", "address", "nodes"], "properties": {
-                 "node_id": {"type": "string"}, "address": {"type": "string"},
-                 "nodes": {"type": "array", "items": {"type": "object"}},
-                 "omitted": {"type": "integer"}, "dial_out": {"type": "boolean"}}})"}},
+               .response = "Reachability"}},
     });
     // clang-format on
   }

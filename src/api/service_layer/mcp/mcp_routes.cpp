@@ -167,9 +167,9 @@ std::vector<Route> mcp_routes() {
        .doc = {.id = "callMcp", .tag = "Calls", .summary = "Model Context Protocol",
                .description = "Streamable HTTP. The tools are the methods, jobs and facts that the token "
                               "may use.",
-               .body = R"({"type": "object"})",
+               .body = R"({"type": "object", "additionalProperties": true})",
                .example = R"({"jsonrpc": "2.0", "id": 1, "method": "tools/list"})",
-               .response = R"({"type": "object"})",
+               .response = R"({"type": "object", "additionalProperties": true})",
                .other_statuses = {{202, "The request contained only notifications"}}}},
   };
   // clang-format on

@@ -110,9 +110,13 @@ Value request_body(const RouteDoc& doc) {
   return Value{{"content", Value{{std::string(doc.body_media), std::move(media)}}}};
 }
 
-Value success(const RouteDoc& doc) {
-  Value content{{std::string(doc.media),
-                 Value{{"schema", schema_value(doc.response, doc.response_type, DocumentForm::response)}}}};
+Value success(const Route& route) {
+  const RouteDoc& doc = route.doc;
+  Value schema = schema_value(doc.response, doc.response_type, DocumentForm::response);
+  // A named schema includes these members itself.
+  if (schema["type"] == Value("object") && std::ranges::count(route.query, "where") > 0)
+    schema.set("allOf", Value::array({component("schemas", "WhereReport")}));
+  Value content{{std::string(doc.media), Value{{"schema", std::move(schema)}}}};
   if (doc.streams) {
     content.set("application/x-ndjson", Value{{"schema", component("schemas", "Lines")}});
     content.set("text/event-stream", Value{{"schema", component("schemas", "Events")}});
@@ -140,7 +144,7 @@ Value responses(const Route& route, bool needs_token) {
   if (route.doc.response.empty() && route.doc.response_type == nullptr)
     all.set("204", Value{{"description", "Done"}});
   else
-    all.set("200", success(route.doc));
+    all.set("200", success(route));
   for (const auto& [status, description] : route.doc.other_statuses) {
     Value response{{"description", description}};
     if (status != 204) response.set("content", all["200"]["content"]);

@@ -82,7 +82,7 @@ std::vector<Route> openapi_routes() {
        .query = {"service"},
        .doc = {.id = "getOpenApi", .tag = "Services", .summary = "Get this OpenAPI document",
                .parameters = {{"service", "described_service"}},
-               .response = R"({"type": "object", "description": "An OpenAPI 3.1 document"})",
+               .response = R"({"type": "object", "additionalProperties": true, "description": "An OpenAPI 3.1 document"})",
                .errors = {Errc::service_not_found}}},
   };
   // clang-format on

@@ -44,7 +44,8 @@ std::vector<Route> cache_routes() {
                .description = "The body selects the results to remove: those of one `method` (add `params` "
                               "for one result), of one `service`, of the methods with a `tag`, or `all`.",
                .body = R"({"type": "object", "properties": {"method": {"type": "string"},
-                 "params": {"type": "object"}, "service": {"type": "string"}, "tag": {"type": "string"},
+                 "params": {"type": "object", "additionalProperties": true},
+                 "service": {"type": "string"}, "tag": {"type": "string"},
                  "all": {"type": "boolean"}}})",
                .example = R"({"service": "system"})", .response = "Broadcast", .streams = true,
                .errors = {Errc::invalid_params, Errc::audit_unavailable}}},

@@ -125,9 +125,10 @@ std::vector<Route> rpc_routes() {
        .policy = policies::call,
        .doc = {.id = "callLocalMethod", .tag = "Calls", .summary = "Call a method on this node",
                .description = "The body contains the parameters.",
-               .body = R"({"type": "object", "description": "Parameters by name"})", .example = R"({})",
+               .body = R"({"type": "object", "additionalProperties": true, "description": "Parameters by name"})",
+               .example = R"({})",
                .response = R"({"type": "object", "required": ["result", "success"],
-                 "properties": {"result": {}, "success": {"type": "boolean", "const": true}}})",
+                 "properties": {"result": {"description": "Any JSON"}, "success": {"type": "boolean", "const": true}}})",
                .is_call = true}},
   };
   // clang-format on

@@ -166,9 +166,8 @@ std::vector<Route> status_routes() {
        .doc = {.id = "getConfig", .tag = "Cluster",
                .summary = "List this node's settings and where each value was set",
                .response = R"({"type": "object", "required": ["keys"], "properties": {
-                 "keys": {"type": "array", "items": {"type": "object", "required": ["key", "origin"],
-                 "properties": {"key": {"type": "string"}, "value": {}, "origin": {"type": "string"},
-                 "default": {}, "reload": {"type": "boolean"}}}}}})"}},
+                 "keys": {"type": "array", "items": {"$ref": "#/components/schemas/Setting"}},
+                 "total": {"type": "integer"}}})"}},
       {.verb = "GET", .pattern = "/errors/{name}", .handler = &error_page, .policy = policies::everyone,
        .doc = {.id = "getError", .tag = "Health", .summary = "Explain an error and how to fix it",
                .parameters = {{"name", "error_name"}}, .response = "ErrorMeaning",
