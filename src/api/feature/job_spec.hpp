@@ -15,6 +15,7 @@
 
 #include "fleet/fan_out.hpp"
 #include "model/audit_event.hpp"
+#include "model/documents/document.hpp"
 
 namespace p2p {
 
@@ -32,10 +33,14 @@ struct CommandJob {
 struct RebootJob {
   std::optional<std::string> check{};  ///< a command line that must succeed after the boot
   std::optional<bool> if_needed{};
+
+  static const DocumentType document;
 };
 
 struct UnitJob {
   std::string name{}, action{};
+
+  static const DocumentType document;
 };
 
 struct UpgradeJob {
@@ -46,6 +51,8 @@ struct UpgradeJob {
   std::chrono::seconds keep{};  ///< how long a machine offers the packages to others
   bool checks_machines = true;  ///< only a dry run or a retry may go without
   bool is_prepared = false;     ///< the machines are checked, and their order is chosen
+
+  static const DocumentType document;
 };
 
 struct PatchJob {
@@ -54,6 +61,8 @@ struct PatchJob {
   bool preview = false;   ///< changes nothing, and prints what would be installed
   std::optional<std::string> check{};
   std::chrono::milliseconds reboot_timeout = std::chrono::minutes(10);  ///< for the reboot and the check
+
+  static const DocumentType document;
 };
 
 struct ConfigJob {

@@ -15,7 +15,8 @@ std::vector<std::string> node_capabilities(const NodeRow& row) {
 constexpr std::array node_metadata_fields{
     field<&NodeMetadata::started_at>("started_at", "When the node's process started, in RFC 3339"),
     field<&NodeMetadata::version>("version", "The release of p2p_admin; empty if unknown"),
-    field<&NodeMetadata::protocol_level>("protocol_level", "The version of the node-to-node protocol"),
+    field<&NodeMetadata::protocol_level>("protocol_level", "The version of the node-to-node protocol")
+        .absent_in_older_releases(),
     field<&NodeMetadata::instance>("instance", "Changes with each start of the node")
         .absent_in_older_releases()};
 constinit const DocumentType NodeMetadata::document = document_type<NodeMetadata>(node_metadata_fields, {});
@@ -43,9 +44,12 @@ constexpr std::array node_row_fields{
     field<&NodeRow::catalogue>("catalog", "The hash of its catalogue of methods").omit_empty(),
     field<&NodeRow::is_catalogue_known>("catalog_known", "Whether the responding node has that catalogue")
         .omit_empty(),
-    field<&NodeRow::hostname>("hostname", "The full host name of the node's machine"),
-    field<&NodeRow::in_inventory>("in_inventory", "Whether commands report it as missing when it is off"),
-    field<&NodeRow::is_ephemeral>("ephemeral", "Whether it is expected to disappear"),
+    field<&NodeRow::hostname>("hostname", "The full host name of the node's machine")
+        .absent_in_older_releases(),
+    field<&NodeRow::in_inventory>("in_inventory", "Whether commands report it as missing when it is off")
+        .absent_in_older_releases(),
+    field<&NodeRow::is_ephemeral>("ephemeral", "Whether it is expected to disappear")
+        .absent_in_older_releases(),
     field<&NodeRow::labels>("labels", "Set by an administrator").absent_in_older_releases(),
     field<&NodeRow::dials_out>("dial_out", "Only for a machine that dials out, as are the next three")
         .omit_empty(),

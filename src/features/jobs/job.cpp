@@ -64,6 +64,24 @@ std::string runbook_title(const RunbookUse& runbook) {
   return title;
 }
 
+std::optional<std::string> unless_empty(std::string_view text) {
+  if (text.empty()) return std::nullopt;
+  return std::string(text);
+}
+
+JobOptions shown_options(const JobSpec& spec) {
+  JobOptions options{.runbook = spec.runbook.name,
+                     .first = spec.first,
+                     .wait_offline = spec.wait_offline,
+                     .allows_outage = spec.allows_outage,
+                     .is_forced = spec.is_forced,
+                     .waits_for_jobs = spec.waits_for_jobs,
+                     .keeps_available = spec.keeps_available,
+                     .ignores_services = spec.ignores_services};
+  if (!spec.runbook.name.empty()) options.params = spec.runbook.params;
+  return options;
+}
+
 }  // namespace
 
 std::string_view JobNode::outcome() const noexcept {
@@ -96,67 +114,64 @@ bool JobNode::add_warnings(const std::vector<std::string>& texts) {
   return warnings.size() > before;
 }
 
-Value JobNode::to_value() const {
-  Value document{{"node_id", id},
-                 {"status", node_statuses[static_cast<std::size_t>(status)]},
-                 {"outcome", has_ended() ? Value(outcome()) : Value()},
-                 {"return_code", return_code ? Value(*return_code) : Value()},
-                 {"duration_ms", duration_ms},
-                 {"last_line", last_line.empty() ? Value() : Value(last_line)},
-                 {"error", error.empty() ? Value() : Value(error)},
-                 {"output_bytes", output_bytes},
-                 {"protocol_level", protocol_level}};
-  if (certainty == Certainty::was_off) document.set("was_off", true);
-  if (certainty == Certainty::lost) document.set("may_still_run", true);
-  if (absence != Absence::none) document.set("waited_for", true);
-  if (is_awaited()) document.set("offline", true);
-  if (is_beside_job) document.set("beside_job", true);
-  if (goes_alone) document.set("alone", true);
-  if (status == JobNodeStatus::waiting && !waits_for.empty() && !is_awaited())
-    document.set("waits_for", waits_for);
-  if (!services.empty()) document.set("services", Array(services.begin(), services.end()));
-  if (!warnings.empty()) document.set("warnings", string_array(warnings));
-  if (!call.is_null()) document.set("call", call);
-  if (lacks_output()) document.set("output_dropped", true);
-  if (accepts_input && !has_ended()) document.set("accepts_input", true);
-  return document;
+JobNodeRow JobNode::row() const {
+  return {.id = id,
+          .status = std::string(node_statuses[static_cast<std::size_t>(status)]),
+          .outcome = unless_empty(outcome()),
+          .return_code = return_code,
+          .duration_ms = duration_ms,
+          .last_line = unless_empty(last_line),
+          .error = unless_empty(error),
+          .output_bytes = output_bytes,
+          .protocol_level = protocol_level,
+          .was_off = certainty == Certainty::was_off,
+          .may_still_run = certainty == Certainty::lost,
+          .was_awaited = absence != Absence::none,
+          .is_awaited = is_awaited(),
+          .is_beside_job = is_beside_job,
+          .goes_alone = goes_alone,
+          .waits_for = status == JobNodeStatus::waiting && !is_awaited() ? waits_for : "",
+          .services = {services.begin(), services.end()},
+          .warnings = warnings,
+          .call = call,
+          .lacks_output = lacks_output(),
+          .accepts_input = accepts_input && !has_ended()};
 }
 
-Value JobRecord::to_value(bool with_nodes) const {
-  const auto count = [&](auto is) { return std::ranges::count_if(nodes, is); };
-  Value document{
-      {"job_id", id},
-      {"command", text()},
-      {"status", job_statuses[static_cast<std::size_t>(status)]},
-      {"node_id", node_id},
-      {"by", by.subject},
-      {"started_at", started_at},
-      {"ended_at", ended_at.empty() ? Value() : Value(ended_at)},
-      {"total_count", nodes.size()},
-      {"success_count", count([](const JobNode& each) { return each.status == JobNodeStatus::done; })},
-      {"failed_count", count([](const JobNode& each) { return each.has_failed(); })},
-      {"unknown_count", count([](const JobNode& each) { return each.outcome() == "unknown"; })},
-      {"stopped_by", stopped_by.empty() ? Value() : Value(stopped_by)},
-      {"retry_of", spec.retry_of.empty() ? Value() : Value(spec.retry_of)},
-      {"protocol_level", protocol_level}};
-  describe(document);
-  if (spec.wait_offline)
-    document.set("wait_offline_until", rfc3339(awaits_until()))
-        .set("offline_count", count([](const JobNode& each) { return each.is_awaited(); }));
-  if (const auto warned = count([](const JobNode& each) { return !each.warnings.empty(); }); warned > 0)
-    document.set("warning_count", warned);
-  if (is_automatic()) document.set("automatic", true);
-  if (takeovers > 0) document.set("takeovers", takeovers);
-  if (!by.rules.empty()) document.set("rules", Array(by.rules.begin(), by.rules.end()));
-  if (attempt > 0) document.set("attempt", attempt);
-  if (!successor.empty()) document.set("successor", successor);
-  if (is_restored) document.set("restored", true);
-  if (with_nodes && !earlier_outcomes.empty())
-    document.set("earlier_outcomes", outcomes_value(earlier_outcomes));
-  if (!with_nodes) return document;
-  Value rows = Value::array();
-  for (const JobNode& each : nodes) rows.push_back(each.to_value());
-  return std::move(document.set("nodes", std::move(rows)));
+JobSummary JobRecord::summary(bool with_nodes) const {
+  const auto count = [&](auto is) { return static_cast<std::uint64_t>(std::ranges::count_if(nodes, is)); };
+  JobSummary job{
+      .id = id,
+      .command = text(),
+      .status = std::string(job_statuses[static_cast<std::size_t>(status)]),
+      .node_id = node_id,
+      .by = by.subject,
+      .started_at = started_at,
+      .ended_at = unless_empty(ended_at),
+      .total_count = nodes.size(),
+      .success_count = count([](const JobNode& each) { return each.status == JobNodeStatus::done; }),
+      .failed_count = count(&JobNode::has_failed),
+      .unknown_count = count([](const JobNode& each) { return each.outcome() == "unknown"; }),
+      .stopped_by = unless_empty(stopped_by),
+      .retry_of = unless_empty(spec.retry_of),
+      .protocol_level = protocol_level,
+      .work = description(),
+      .warning_count = count([](const JobNode& each) { return !each.warnings.empty(); }),
+      .is_automatic = is_automatic(),
+      .takeovers = takeovers,
+      .rules = by.rules,
+      .attempt = attempt,
+      .successor = successor,
+      .is_restored = is_restored};
+  if (spec.wait_offline) {
+    job.awaits_until = awaits_until();
+    job.offline_count = count(&JobNode::is_awaited);
+  }
+  if (!with_nodes) return job;
+  job.earlier_outcomes = earlier_outcomes;
+  job.nodes.reserve(nodes.size());
+  for (const JobNode& each : nodes) job.nodes.push_back(each.row());
+  return job;
 }
 
 std::string JobRecord::text() const {
@@ -166,36 +181,27 @@ std::string JobRecord::text() const {
 
 Value JobRecord::shown_request() const { return hides_text() ? runbook_request(spec) : saved_request(spec); }
 
-void JobRecord::add_options(Value& document) const {
-  if (!spec.runbook.name.empty())
-    document.set("runbook", spec.runbook.name).set("params", spec.runbook.params);
-  if (!spec.first.empty()) document.set("first", string_array(spec.first));
-  if (spec.wait_offline) document.set("wait_offline_ms", spec.wait_offline->count());
-  if (spec.allows_outage) document.set("allow_outage", true);
-  if (spec.is_forced) document.set("force", true);
-  if (spec.waits_for_jobs) document.set("wait_jobs", true);
-  if (spec.keeps_available) document.set("keep_available", true);
-  if (spec.ignores_services) document.set("ignore_services", true);
-}
-
-void JobRecord::describe(Value& document) const {
+JobDescription JobRecord::description() const {
   const JobKind& kind = kind_of(spec);
   std::string title =
       shortened(spec.runbook.name.empty() ? kind.title(spec) : runbook_title(spec.runbook), max_title);
   std::ranges::replace(title, '\n', ' ');
-  document.set("kind", kind.name()).set("title", std::move(title));
-  if (!spec.name.empty()) document.set("name", spec.name);
-  if (spec.is_attached) document.set("attached", true);
-  kind.describe(*this, document);
-  for (auto& [member, value] : document.make_object())
-    if (hides_text() && member == kind.name() && value.is_object())
-      std::erase_if(value.make_object(), [](const Member& each) { return each.first == "check"; });
-  add_options(document);
+  JobDescription work{.kind = std::string(kind.name()),
+                      .title = std::move(title),
+                      .name = spec.name,
+                      .is_attached = spec.is_attached,
+                      .options = shown_options(spec)};
+  kind.describe(*this, work);
+  if (hides_text() && work.reboot) work.reboot->check.reset();
+  if (hides_text() && work.patch) work.patch->check.reset();
+  return work;
 }
 
 Value JobRecord::audit_params() const {
   Value params{{"nodes", nodes.size()}};
-  add_options(params);
+  for (const Value options = to_response(shown_options(spec));
+       const auto& [member, value] : options.as_object())
+    params.set(member, value);
   kind_of(spec).audit(spec, params);
   if (spec.env.size() > 0) params.set("env", env_names(spec));
   return params;
@@ -209,16 +215,16 @@ std::vector<std::string> JobRecord::node_ids() const {
 }
 
 Value JobNode::to_saved() const {
-  Value row = to_value();
+  Value saved = to_response(row());
   if (!gaps.empty()) {
     Value pairs = Value::array();
     for (const auto& [begin, end] : gaps) pairs.push_back(Value::array({begin, end}));
-    row.set("gaps", std::move(pairs)).set("only_gaps", !has_dropped_output);
+    saved.set("gaps", std::move(pairs)).set("only_gaps", !has_dropped_output);
   }
-  if (tunnels > 0) row.set("tunnels", tunnels);
-  if (lines > 0) row.set("lines", lines);
-  if (!instance.empty()) row.set("instance", instance);
-  return row;
+  if (tunnels > 0) saved.set("tunnels", tunnels);
+  if (lines > 0) saved.set("lines", lines);
+  if (!instance.empty()) saved.set("instance", instance);
+  return saved;
 }
 
 Value JobRecord::saved_state() const {
@@ -237,7 +243,7 @@ Value JobRecord::saved_state() const {
 }
 
 Value JobRecord::to_saved(bool with_nodes) const {
-  Value saved = to_value(false), rows = Value::array();
+  Value saved = to_response(summary(false)), rows = Value::array();
   for (const Value state = saved_state(); const auto& [member, value] : state.as_object())
     saved.set(member, value);
   for (std::size_t i = 0; with_nodes && i < nodes.size(); ++i) rows.push_back(nodes[i].to_saved());

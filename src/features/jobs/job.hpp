@@ -1,4 +1,4 @@
-// JobRecord: a JobSpec on chosen nodes, and how far it is on each of them. The document of GET /jobs/{id}.
+// JobRecord: a JobSpec on chosen nodes, and how far it is on each of them. Clients get its JobSummary.
 //
 // Data and rules without I/O. Threads: one.
 #pragma once
@@ -14,6 +14,7 @@
 
 #include "base/clock.hpp"
 #include "jobs/job_request.hpp"
+#include "jobs/job_summary.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {
@@ -65,7 +66,7 @@ struct JobNode {
 
   /// Returns whether one of them is new.
   bool add_warnings(const std::vector<std::string>& texts);
-  [[nodiscard]] Value to_value() const;
+  [[nodiscard]] JobNodeRow row() const;
   [[nodiscard]] Value to_saved() const;
   /// Applies a row {"node": ...} of the output, unless what was saved is newer.
   void apply_row(const Value& row);
@@ -106,9 +107,8 @@ struct JobRecord {
   bool owes_report = true;           ///< the NotificationSink has yet to learn of a failure
   std::uint64_t reported_count = 0;  ///< `unsuccessful_count` at the last report
 
-  [[nodiscard]] Value to_value(bool with_nodes) const;
-  /// Adds the members that the document and the plan share.
-  void describe(Value& document) const;
+  [[nodiscard]] JobSummary summary(bool with_nodes) const;
+  [[nodiscard]] JobDescription description() const;
   /// For lists: the beginning of the command or script.
   [[nodiscard]] std::string text() const;
   /// For clients. A user whom a rule lets run a runbook does not get its text.
@@ -156,9 +156,6 @@ struct JobRecord {
   [[nodiscard]] std::size_t reachable_count() const;
   [[nodiscard]] std::size_t batch_size() const { return batch_size(reachable_count()); }
   [[nodiscard]] std::size_t batch_size(std::size_t reachable) const;
-
- private:
-  void add_options(Value& document) const;
 };
 
 /// The node at which a job was started; empty when this is no id of a job.

@@ -21,17 +21,16 @@ constexpr std::size_t max_job_key = 255;
 std::string short_hash(const Value& value) { return hex(as_text(sha256(json::dump(value)))).substr(0, 32); }
 
 /// A runbook's batch also limits its jobs together, or one job per machine would bypass it.
-Result<void> check_runbook_batch(const JobRecord& job, const Value& others) {
+Result<void> check_runbook_batch(const JobRecord& job, const JobSummaries& others) {
   std::uint64_t machines = job.nodes.size();
-  for (const Value& other : others.as_array()) {
-    if (other["runbook"] != Value(job.spec.runbook.name) || other["status"] != Value("running")) continue;
-    const std::uint64_t left = unsigned_in(other["total_count"]) - unsigned_in(other["success_count"]) -
-                               unsigned_in(other["failed_count"]) - unsigned_in(other["offline_count"]);
+  for (const JobSummary& other : others) {
+    if (other.work.options.runbook != job.spec.runbook.name || !other.is_running()) continue;
+    const std::uint64_t left = other.unfinished_count();
     machines += left;
     if (left > 0 && machines > job.batch_size())
       return fail(
           Errc::conflict,
-          "runbook " + job.spec.runbook.name + ": its job " + text_in(other["job_id"]) +
+          "runbook " + job.spec.runbook.name + ": its job " + other.id +
               " is still running, and another one would exceed its batch; try again when it has ended");
   }
   return {};
@@ -102,10 +101,13 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
   void finish(Result<Value> result) {
     reserved_.reset();
-    if (result && !warnings_.empty()) remarks_.set("warnings", string_array(warnings_));
-    for (const auto& [member, value] : remarks_.as_object()) {
-      if (result) result->set(member, value);
-      if (!result && member != "repeated") result.error().with(member, value);
+    if (result && !warnings_.empty()) remarks_.warnings = warnings_;
+    if (result) {
+      remarks_.add_to(*result);
+    } else {
+      remarks_.is_repeated = false;
+      for (const Value details = to_response(remarks_); const auto& [member, value] : details.as_object())
+        result.error().with(member, value);
     }
     const auto waiting = intake_.busy_keys_.extract(key_);
     done_(std::move(result));
@@ -136,13 +138,13 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
       return finish(fail(Errc::conflict,
                          "key: it has started job " + claim.job + " with another request; use a new key",
                          Value{{"job_id", claim.job}}));
-    remarks_ = Value{{"repeated", true}};
+    remarks_ = {.is_repeated = true};
     if (jobs_.has(claim.job)) return finish(jobs_.find(claim.job));
     ask_keepers(parts_.peers, parts_.leadership, *origin_.by, "get_job", Value{{"job", claim.job}},
                 then([this, claim](const KeeperResponses& found) {
                   if (!found.results.empty()) return finish(found.results.front());
-                  for (Value& shared : jobs_.shared_documents())
-                    if (shared["job_id"] == Value(claim.job)) return finish(std::move(shared));
+                  for (const JobSummary& shared : jobs_.shared_summaries())
+                    if (shared.id == claim.job) return finish(to_response(shared));
                   look_again(claim);
                 }));
   }
@@ -179,8 +181,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     if (std::as_const(spec_.select)["where"].is_null()) return select_by_runbook_facts();
     parts_.resolve_where(*origin_.by, spec_.select, then([this](const Value& resolved) {
       spec_.select = resolved["select"];
-      remarks_.set("lacking", resolved["lacking"]).set("stale_facts", resolved["stale_facts"]);
-      if (const Value* doubts = resolved.find("where_warnings")) remarks_.set("where_warnings", *doubts);
+      remarks_.facts = readable_part<FactRemarks>(resolved);
       select_by_runbook_facts();
     }));
   }
@@ -219,7 +220,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     if (!reserved) return finish(fail(reserved.error()));
     reserved_ = *std::move(reserved);
     if (!traits_of(spec_).has_rivals) return claim_key();
-    list_others(then([this](const Value& others) {
+    list_others(then([this](const JobSummaries& others) {
       then([this] { claim_key(); })(spec_.runbook.name.empty() ? kind_of(spec_).check_rivals(spec_, others)
                                                                : check_runbook_batch(*reserved_, others));
     }));
@@ -234,13 +235,14 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void finish_dry_run(JobRecord& job) {
-    if (Value secrets = forecast_job_vars(jobs_.calls(), job); !secrets.is_null())
-      remarks_.set("secrets", std::move(secrets));
-    if (!traits_of(spec_).restarts_nodes || !parts_.forecast_restart) return finish(plan_document(job));
-    parts_.forecast_restart(job, then([this, plan = plan_document(job)](std::vector<std::string> found) {
-                              std::ranges::move(found, std::back_inserter(warnings_));
-                              finish(plan);
-                            }));
+    remarks_.secrets = forecast_job_vars(jobs_.calls(), job);
+    if (!traits_of(spec_).restarts_nodes || !parts_.forecast_restart)
+      return finish(to_response(plan_document(job)));
+    parts_.forecast_restart(
+        job, then([this, plan = to_response(plan_document(job))](std::vector<std::string> found) {
+          std::ranges::move(found, std::back_inserter(warnings_));
+          finish(plan);
+        }));
   }
 
   [[nodiscard]] Result<JobRecord> authorised_plan() {
@@ -268,13 +270,11 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   /// Clients of release 1.2.0 choose the nodes of a retry themselves, so the choice is checked here.
   [[nodiscard]] Result<void> link_to_attempts(JobRecord& job) {
     const std::string &first = spec_.retry_of, keeper = first.substr(first.find('-') + 1);
-    const std::vector<Value> attempts = jobs_.attempts_of(first);
+    const JobSummaries attempts = jobs_.attempts_of(first);
     if (attempts.empty() && keeper != parts_.peers.self())
       return fail(Errc::conflict, "retry_of: a job can be retried only on the node that stores it, " + keeper,
                   Value{{"keeper", keeper}});
-    const auto is_own = [this](const Value& each) {
-      return jobs_.may_see(*origin_.by, text_in(each["job_id"]));
-    };
+    const auto is_own = [this](const JobSummary& each) { return jobs_.may_see(*origin_.by, each.id); };
     if (!jobs_.may_see(*origin_.by, first) && std::ranges::none_of(attempts, is_own))
       return fail(no_such_job(first));
     Result<RetryNodes> known = intake_.outcomes_of(first);
@@ -289,10 +289,10 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
                   Value{{"hint", "p2p_admin jobs retry " + first}});
     for (const std::string& id : known->unknown) job.earlier_outcomes.emplace(id, "unknown");
     for (const std::string& id : known->again) job.earlier_outcomes.emplace(id, "failed");
-    if (!attempts.empty() && attempts.back()["restored"] == Value(true))
+    if (!attempts.empty() && attempts.back().is_restored)
       warn_once("the job comes from a backup, so a retry that succeeded after the backup would be repeated");
-    for (const Value& attempt : attempts)
-      if (const JobRecord* const earlier = jobs_.record_of(text_in(attempt["job_id"]))) {
+    for (const JobSummary& attempt : attempts)
+      if (const JobRecord* const earlier = jobs_.record_of(attempt.id)) {
         expect_same_tunnels(*earlier, job);
         expect_same_services(*earlier, job);
       }
@@ -313,47 +313,47 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
           if (origin_.is_abandoned && origin_.is_abandoned())
             return finish(fail(Errc::cancelled, "the job was not started, because its client has gone"));
           spec_ = std::move(prepared.spec);
-          for (const auto& [member, value] : prepared.remarks.as_object()) remarks_.set(member, value);
+          remarks_.cancelled_jobs = std::move(prepared.cancelled_jobs);
           plan();
         }));
   }
 
-  void list_others(NodeDone done) {
+  void list_others(OtherJobs::Listed done) {
     // A user with a rule would see only her own jobs.
     const CallerPtr by =
         spec_.runbook.name.empty() ? origin_.by : automatic_caller("runbook:" + spec_.runbook.name);
-    ask_keepers(
-        parts_.peers, parts_.leadership, *by, "list_jobs", Value::object(),
-        then([this, reply = std::make_shared<NodeDone>(std::move(done))](const KeeperResponses& found) {
-          Array all = jobs_.list();
-          for (const Value& list : found.results)
-            if (list.is_array()) std::ranges::copy(list.as_array(), std::back_inserter(all));
-          for (Value& job : jobs_.shared_documents())
-            if (std::ranges::count(found.silent, text_in(job["node_id"])) > 0) all.push_back(std::move(job));
-          std::erase_if(
-              all, [this](const Value& job) { return reserved_ && job["job_id"] == Value(reserved_->id); });
-          for (const std::string& node : found.silent)
-            warn_once("the jobs of " + node + " could not be read, and are not taken into account");
-          (*reply)(Value(std::move(all)));
-        }));
+    ask_keepers(parts_.peers, parts_.leadership, *by, "list_jobs", Value::object(),
+                then([this, done = std::move(done)](const KeeperResponses& found) {
+                  JobSummaries all = jobs_.list();
+                  for (const Value& list : found.results)
+                    if (list.is_array())
+                      std::ranges::move(read_job_summaries(list.as_array()), std::back_inserter(all));
+                  for (JobSummary& job : jobs_.shared_summaries())
+                    if (std::ranges::count(found.silent, job.node_id) > 0) all.push_back(std::move(job));
+                  std::erase_if(
+                      all, [this](const JobSummary& job) { return reserved_ && job.id == reserved_->id; });
+                  for (const std::string& node : found.silent)
+                    warn_once("the jobs of " + node + " could not be read, and are not taken into account");
+                  done(std::move(all));
+                }));
   }
 
-  void cancel_other(const Value& job, NodeDone done) const {
-    const std::string keeper = text_in(job["node_id"]);
+  void cancel_other(const JobSummary& job, NodeDone done) const {
     CallRequest call;
     call.path = {"system", "cancel_job"};
-    call.target = keeper;
-    call.params = Value{{"job", job["job_id"]}};
+    call.target = job.node_id;
+    call.params = Value{{"job", job.id}};
     call.caller = with_job_method(*origin_.by, "cancel_job");
     parts_.peers.call(std::move(call), origin_.request.peer, std::move(done));
   }
 
-  void run_other(JobSpec spec, NodeDone done) {
+  void run_other(JobSpec spec, JobDone done) {
     JobOrigin origin{.by = origin_.by, .request = origin_.request};
     origin.request.call = 0;  // the request continues
     intake_.submit(std::move(spec), std::move(origin),
                    [&jobs = jobs_, done = std::move(done)](Result<Value> job) mutable {
-                     job ? jobs.when_ended(text_in((*job)["job_id"]), std::move(done)) : done(std::move(job));
+                     if (!job) return done(fail(job.error()));
+                     jobs.when_ended(text_in((*job)["job_id"]), std::move(done));
                    });
   }
 
@@ -395,7 +395,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   int lookups_ = 0;
   std::optional<Availability> copies_;
   std::shared_ptr<JobRecord> reserved_;
-  Value remarks_ = Value::object();  // further members of the response
+  JobRemarks remarks_;
   std::vector<std::string> warnings_;
 };
 

@@ -126,7 +126,7 @@ struct TestKeeper {
   }
   /// Of the newest job.
   [[nodiscard]] Value row(std::size_t index = 0) const {
-    return jobs->find(text_in(jobs->list().at(0)["job_id"]))["nodes"][index];
+    return jobs->find(jobs->list().at(0).id)["nodes"][index];
   }
 
   Runbook runbook{.name = "trim", .job = Value{{"command", "fstrim -a"}}};
@@ -247,7 +247,7 @@ struct CutOffJob : testing::Test {
     EXPECT_EQ(job["status"], Value("running"));
     EXPECT_EQ(job["failed_count"], Value(0));
     for (const Value& row : job["nodes"].as_array()) EXPECT_EQ(row["outcome"], Value());
-    EXPECT_EQ(keeper.jobs->list({}, "web-2").at(0)["nodes"][0]["outcome"], Value());
+    EXPECT_EQ(keeper.jobs->list({}, "web-2").at(0).nodes.at(0).outcome, std::nullopt);
     EXPECT_FALSE(logged_rows().contains("not_run"));
     EXPECT_THAT(keeper.reported, testing::IsEmpty());
   }
@@ -301,7 +301,7 @@ TEST(SharedJob, stores_and_reports_a_refused_start_while_other_machines_run) {
   const std::string id = text_in(keeper.submit(spec).value()["job_id"]);
   keeper.respond(fail(Errc::forbidden, "no"));
   EXPECT_EQ(keeper.jobs->find(id)["nodes"][1]["outcome"], Value("not_run"));
-  EXPECT_EQ(keeper.jobs->shared_documents().at(0)["nodes"][1]["outcome"], Value("not_run"));
+  EXPECT_EQ(keeper.jobs->shared_summaries().at(0).nodes.at(1).outcome, "not_run");
 }
 
 TEST(JobRetry, warns_that_a_restored_job_may_have_succeeded_since) {
@@ -378,7 +378,7 @@ TEST(UnitKind, a_lost_response_is_unknown_and_the_call_is_never_repeated) {
       },
       [](TestKeeper& keeper) { keeper.restart(); },
       [](TestKeeper& keeper) { keeper.respond(Value{{"return_code", -1}}); },
-      [](TestKeeper& keeper) { (void)keeper.jobs->cancel(text_in(keeper.jobs->list()[0]["job_id"])); }};
+      [](TestKeeper& keeper) { (void)keeper.jobs->cancel(keeper.jobs->list()[0].id); }};
   for (const auto& lose : losses) {
     TestKeeper keeper;
     ASSERT_TRUE(keeper.submit(restart_shop));
@@ -417,7 +417,7 @@ TEST(UnitKind, an_attached_job_starts_no_further_machine_without_its_client) {
                              .is_attached = true}));
   keeper.respond(Value{{"success", true}});
   keeper.pass(12s);
-  EXPECT_EQ(keeper.jobs->list()[0]["stopped_by"], Value("client"));
+  EXPECT_EQ(keeper.jobs->list()[0].stopped_by, "client");
   EXPECT_EQ(keeper.row(1)["outcome"], Value("not_run"));
   EXPECT_EQ(keeper.cluster.remote.nodes(), "web-1 ");
 }
@@ -425,23 +425,23 @@ TEST(UnitKind, an_attached_job_starts_no_further_machine_without_its_client) {
 TEST(RestartRule, a_hub_has_finished_when_its_tunnels_are_back_and_fails_if_they_stay_away) {
   for (const bool returns : {true, false}) {
     TestKeeper keeper;
-    Value& behind = { keeper.cluster.rows[2].dials_out = true;
-    keeper.cluster.rows[2].via = {"web-1"};
+    NodeRow& behind = keeper.cluster.rows[2];
+    behind.dials_out = true;
+    behind.via = {"web-1"};
+    ASSERT_TRUE(keeper.submit({.work = RebootJob()}));
+    behind.via.clear();
+    keeper.succeed();
+    keeper.pass(30s);
+    EXPECT_EQ(keeper.row()["status"], Value("running"));
+    if (returns) behind.via = {"web-1"};
+    keeper.pass(returns ? 2s : time_to_reconnect);
+    EXPECT_EQ(keeper.row()["outcome"], Value(returns ? "ok" : "failed"));
+    if (returns) continue;
+    ASSERT_TRUE(keeper.submit({.work = RebootJob(), .retry_of = keeper.jobs->list().at(0).id}));
+    keeper.succeed();
+    keeper.pass(time_to_reconnect + 2s);
+    EXPECT_EQ(keeper.row()["outcome"], Value("failed"));
   }
-  ASSERT_TRUE(keeper.submit({.work = RebootJob()}));
-  behind.set("via", nullptr);
-  keeper.succeed();
-  keeper.pass(30s);
-  EXPECT_EQ(keeper.row()["status"], Value("running"));
-  if (returns) behind.set("via", Value::array({"web-1"}));
-  keeper.pass(returns ? 2s : time_to_reconnect);
-  EXPECT_EQ(keeper.row()["outcome"], Value(returns ? "ok" : "failed"));
-  if (returns) continue;
-  ASSERT_TRUE(keeper.submit({.work = RebootJob(), .retry_of = text_in(keeper.jobs->list().at(0)["job_id"])}));
-  keeper.succeed();
-  keeper.pass(time_to_reconnect + 2s);
-  EXPECT_EQ(keeper.row()["outcome"], Value("failed"));
-}
 }  // namespace
 
 TEST(JobIntake, a_failure_is_reported_once_it_can_be_saved_also_after_a_restart) {
@@ -507,9 +507,9 @@ TEST(JobIntake, each_schedule_has_its_own_history_and_the_job_of_a_notification_
   }
   keeper.restart();
   keeper.pass();
-  const std::vector<Value> kept = keeper.jobs->list();
+  const JobSummaries kept = keeper.jobs->list();
   EXPECT_EQ(kept.size(), Jobs::max_kept_per_schedule + 3);
-  EXPECT_EQ(kept.back()["by"], Value("root"));
+  EXPECT_EQ(kept.back().by, "root");
   EXPECT_EQ(keeper.reported.size(), subjects.size() - 1);
 }
 
@@ -522,5 +522,5 @@ TEST(JobIntake, a_machine_is_in_maintenance_only_during_its_reboot) {
   EXPECT_THAT(keeper.jobs->machines_in_maintenance(), testing::IsEmpty());
 }
 
-}  // namespace p2p
+}  // namespace
 }  // namespace p2p

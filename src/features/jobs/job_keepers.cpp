@@ -98,7 +98,7 @@ struct JobCancel {
   }
 
   static void await_majority(const std::shared_ptr<JobCancel>& self, Result<Value> job) {
-    if (!job || (*job)["cancel_pending"].is_null()) return self->done(std::move(job));
+    if (!job || !readable_part<JobSummary>(*job).is_cancel_pending) return self->done(std::move(job));
     if (self->api.clock.now() >= self->deadline)
       return self->done(fail(
           Errc::unavailable,
@@ -109,8 +109,8 @@ struct JobCancel {
     self->api.node.peers().loop().post_at(self->api.clock.now() + pause, [self] {
       call_keeper(self->jobs, self->api, self->copy.request, "get_job", Value::object(),
                   [self](Result<Value> now) {
-                    const bool was_taken_over =
-                        now && (*now)["status"] == Value("running") && (*now)["stopped_by"].is_null();
+                    const JobSummary seen = now ? readable_part<JobSummary>(*now) : JobSummary();
+                    const bool was_taken_over = seen.is_running() && !seen.stopped_by;
                     was_taken_over ? send(self) : await_majority(self, std::move(now));
                   });
     });

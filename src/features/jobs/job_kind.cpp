@@ -42,10 +42,9 @@ bool has_unit_scope(const Caller& caller) {
          (caller.scopes.empty() || std::ranges::any_of(caller.scopes, permits));
 }
 
-bool is_visible_to_token(const Caller& caller, const Value& job) {
+bool is_visible_to_token(const Caller& caller, const JobSummary& job) {
   return check_command_scopes(caller) ||
-         (has_unit_scope(caller) && job["kind"] == Value(unit_kind().name()) &&
-          job["by"] == Value(caller.subject));
+         (has_unit_scope(caller) && job.work.kind == unit_kind().name() && job.by == caller.subject);
 }
 
 Result<CallerPtr> JobKind::admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,

@@ -45,14 +45,15 @@ struct JobTraits {
 
 /// What a kind may do before its job starts, with the rights of the job's user. `done` may run inside each call.
 struct OtherJobs {
-  std::function<void(NodeDone done)> list;  ///< an array of the documents of all coordinators' jobs
-  std::function<void(const Value& job, NodeDone done)> cancel;
-  std::function<void(JobSpec spec, NodeDone done)> run;  ///< the job's document once it has ended
+  using Listed = std::function<void(Result<JobSummaries> jobs)>;
+  std::function<void(Listed done)> list;  ///< the jobs of all coordinators
+  std::function<void(const JobSummary& job, NodeDone done)> cancel;
+  std::function<void(JobSpec spec, JobDone done)> run;  ///< `done` runs once the job has ended
 };
 
 struct PreparedJob {
   JobSpec spec;
-  Value remarks = Value::object();  ///< further members of the response
+  std::optional<std::vector<std::string>> cancelled_jobs{};  ///< by a rollback
 };
 
 class JobKind {
@@ -81,8 +82,8 @@ class JobKind {
   [[nodiscard]] virtual std::string title(const JobSpec& spec) const {
     return spec.name.empty() ? text(spec) : spec.name;
   }
-  /// Adds its members to the job's document or plan.
-  virtual void describe(const JobRecord& job, Value& document) const = 0;
+  /// Sets its members of the job's summary or plan.
+  virtual void describe(const JobRecord& job, JobDescription& work) const = 0;
   /// Adds what runs to the audit record of the start.
   virtual void audit(const JobSpec& spec, Value& params) const { write(spec, params); }
 
@@ -100,7 +101,8 @@ class JobKind {
     done(PreparedJob{plan.spec});
   }
   /// `jobs`: as from OtherJobs::list, without this one.
-  [[nodiscard]] virtual Result<void> check_rivals(const JobSpec& /*spec*/, const Value& /*jobs*/) const {
+  [[nodiscard]] virtual Result<void> check_rivals(const JobSpec& /*spec*/,
+                                                  const JobSummaries& /*jobs*/) const {
     return {};
   }
 
@@ -132,7 +134,7 @@ class JobKind {
 [[nodiscard]] Result<void> check_command_scopes(const Caller& caller);
 /// Whether they permit unit changes on some machine.
 [[nodiscard]] bool has_unit_scope(const Caller& caller);
-/// A token that may not run commands sees only the unit jobs of its user. `job`: a document.
-[[nodiscard]] bool is_visible_to_token(const Caller& caller, const Value& job);
+/// A token that may not run commands sees only the unit jobs of its user.
+[[nodiscard]] bool is_visible_to_token(const Caller& caller, const JobSummary& job);
 
 }  // namespace p2p

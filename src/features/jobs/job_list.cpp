@@ -1,7 +1,9 @@
 #include "jobs/job_list.hpp"
 
 #include <algorithm>
+#include <list>
 #include <ranges>
+#include <tuple>
 
 #include <fmt/ranges.h>
 
@@ -25,13 +27,18 @@ Result<std::vector<std::string>> listed_words(const Query& query, std::string_vi
 }
 
 /// Nodes of release 1.2.0 do not name it.
-std::string kind_of_document(const Value& job) {
-  if (job["kind"].is_string()) return job["kind"].as_string();
-  const Result<JobSpec> spec =
-      read_job_spec(job["reboot"].is_null() ? Value{{"command", job["command"]}, {"as", job["as"]}}
-                                            : Value{{"reboot", job["reboot"]}});
-  return std::string(kind_of(spec.value_or(JobSpec())).name());
+std::string kind_of_summary(const JobSummary& job) {
+  if (!job.work.kind.empty()) return job.work.kind;
+  if (job.work.reboot) return std::string(reboot_kind().name());
+  JobSpec spec{.work = CommandJob{.text = job.command, .account = job.work.account}};
+  upgrade_kind().recognise(spec);
+  return std::string(kind_of(spec).name());
 }
+
+struct ListedJob {
+  JobSummary summary;
+  Value original;  ///< may have members of a later release
+};
 
 struct JobFilter {
   std::vector<std::string> states, kinds;
@@ -49,29 +56,22 @@ struct JobFilter {
     return JobFilter{*of_state, *of_kind, rfc3339(*from), std::string(query.get("runbook")), by};
   }
 
-  [[nodiscard]] bool matches(const Value& job) const {
-    return (states.empty() || std::ranges::count(states, text_in(job["status"])) > 0) &&
-           (kinds.empty() || std::ranges::count(kinds, kind_of_document(job)) > 0) &&
-           (runbook.empty() || job["runbook"] == Value(runbook)) && text_in(job["started_at"]) >= since &&
+  [[nodiscard]] bool matches(const JobSummary& job) const {
+    return (states.empty() || std::ranges::count(states, job.status) > 0) &&
+           (kinds.empty() || std::ranges::count(kinds, kind_of_summary(job)) > 0) &&
+           (runbook.empty() || job.work.options.runbook == runbook) && job.started_at >= since &&
            is_visible_to_token(*caller, job);
   }
 };
 
 /// Running jobs are always listed, however old they are: the list is how users find them again.
-void keep_newest(Array& jobs, std::size_t limit) {
-  std::ranges::sort(jobs, std::greater(), [](const Value& job) {
-    return std::pair(job["started_at"].get<std::string>(), job["job_id"].get<std::string>());
-  });
-  const auto is_running = [](const Value& job) { return job["status"] == Value("running"); };
-  std::size_t room =
-      limit - std::min(limit, static_cast<std::size_t>(std::ranges::count_if(jobs, is_running)));
-  Array kept;
-  for (Value& job : jobs) {
-    if (!is_running(job) && room == 0) continue;
-    if (!is_running(job)) --room;
-    kept.push_back(std::move(job));
-  }
-  jobs = std::move(kept);
+void keep_newest(std::list<ListedJob>& jobs, std::size_t limit) {
+  const auto order = [](const ListedJob& job) { return std::tie(job.summary.started_at, job.summary.id); };
+  jobs.sort([&](const ListedJob& one, const ListedJob& other) { return order(one) > order(other); });
+  auto kept =
+      static_cast<std::size_t>(std::ranges::count_if(jobs, &JobSummary::is_running, &ListedJob::summary));
+  for (auto job = jobs.begin(); job != jobs.end();)
+    job = job->summary.is_running() || ++kept <= limit ? std::next(job) : jobs.erase(job);
 }
 
 }  // namespace
@@ -84,7 +84,7 @@ void respond_job_list(ApiContext& api, const Request& request, HttpExchange& exc
   const Result<JobFilter> filter = JobFilter::read(*query, api.clock.wall(), request.caller);
   if (!filter) return respond_error(api, request, exchange, filter.error());
   struct Found {
-    Array jobs;
+    std::list<ListedJob> jobs;
     std::size_t total = 0;
   };
   const auto found = std::make_shared<Found>();
@@ -96,13 +96,18 @@ void respond_job_list(ApiContext& api, const Request& request, HttpExchange& exc
       choose_nodes(all, api.node.known_nodes(), {}).ids,
       [found, limit = *limit, filter = *filter](FanOutRow& row) {
         if (!row.ok() || !row.result.is_array()) return;
-        std::erase_if(row.result.make_array(), [&](const Value& job) { return !filter.matches(job); });
-        found->total += row.result.size();
-        std::ranges::move(row.result.make_array(), std::back_inserter(found->jobs));
+        for (Value& original : row.result.make_array()) {
+          JobSummary job = readable_part<JobSummary>(original);
+          if (!filter.matches(job)) continue;
+          ++found->total;
+          found->jobs.push_back({std::move(job), std::move(original)});
+        }
         keep_newest(found->jobs, limit);  // many nodes may have some hundred each
       },
       [found, respond = responder(api, request, exchange)](Array accounts) {
-        respond(Value{{"jobs", Value(std::move(found->jobs))},
+        Array jobs;
+        for (ListedJob& job : found->jobs) jobs.push_back(std::move(job.original));
+        respond(Value{{"jobs", Value(std::move(jobs))},
                       {"total", found->total},
                       {"nodes", Value(std::move(accounts))}});
       });

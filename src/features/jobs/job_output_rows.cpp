@@ -134,7 +134,7 @@ void add_notice_row(const std::string& node, std::string_view text, std::string&
 }
 
 void add_state_row(const JobNode& node, std::string& rows) {
-  write_row(Value{{"node", node.to_value()}}, rows);
+  write_row(Value{{"node", to_response(node.row())}}, rows);
 }
 
 std::string shortened(std::string text, std::size_t max) {

@@ -13,28 +13,28 @@
 namespace p2p {
 namespace {
 
-Value planned_batches(const JobRecord& job) {
-  Array batches;
+std::vector<std::vector<std::string>> planned_batches(const JobRecord& job) {
+  std::vector<std::vector<std::string>> batches;
   const auto can_start = [](const JobNode& node) { return !node.has_ended() && !node.is_awaited(); };
   std::vector<std::string> first;
   for (const std::string& id : job.spec.first) {
     const auto node = std::ranges::find(job.nodes, id, &JobNode::id);
     if (node == job.nodes.end() || !can_start(*node) || std::ranges::count(first, id) > 0) continue;
     first.push_back(id);
-    batches.push_back(Value::array({id}));
+    batches.push_back({id});
   }
   const std::size_t size = job.batch_size();
   std::size_t room = 0;
   for (const JobNode& node : job.nodes) {
     if (!can_start(node) || std::ranges::count(first, node.id) > 0) continue;
     if (room == 0 || node.goes_alone) {
-      batches.push_back(Value::array());
+      batches.emplace_back();
       room = node.goes_alone ? 1 : size;
     }
     batches.back().push_back(node.id);
     --room;
   }
-  return Value(std::move(batches));
+  return batches;
 }
 
 }  // namespace
@@ -114,44 +114,38 @@ std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& 
   return warnings;
 }
 
-Value plan_document(const JobRecord& job) {
-  Value rows = Value::array();
-  for (const JobNode& each : job.nodes) rows.push_back(each.to_value());
-  const std::optional<Batch>& failures = job.spec.max_failures;
-  Value plan{{"dry_run", true},
-             {"command", job.text()},
-             {"total_count", job.nodes.size()},
-             {"batch_size", job.batch_size()},
-             {"max_failures", failures ? Value(failures->limit(job.reachable_count())) : Value()},
-             {"nodes", std::move(rows)},
-             {"batches", planned_batches(job)},
-             {"warnings", Value::array()},
-             {"request", job.shown_request()}};
-  job.describe(plan);
+JobPlan plan_document(const JobRecord& job) {
+  JobPlan plan{.command = job.text(),
+               .total_count = job.nodes.size(),
+               .batch_size = job.batch_size(),
+               .batches = planned_batches(job),
+               .request = job.shown_request(),
+               .work = job.description()};
+  plan.remarks.warnings.emplace();
+  if (job.spec.max_failures) plan.max_failures = job.spec.max_failures->limit(job.reachable_count());
+  for (const JobNode& each : job.nodes) plan.nodes.push_back(each.row());
   if (!job.nodes.empty() && job.nodes.back().goes_alone && job.nodes.back().id == job.node_id &&
       std::ranges::count(job.spec.first, job.node_id) == 0)
-    plan.set("last", job.node_id);
+    plan.last = job.node_id;
   return plan;
 }
 
 /// An attempt that did not run on a node says nothing new about it, and a success is final.
-Result<RetryNodes> nodes_to_retry(std::span<const Value> attempts) {
+Result<RetryNodes> nodes_to_retry(std::span<const JobSummary> attempts) {
   std::map<std::string, std::string> outcomes;
-  const auto note = [&](const std::string& id, const Value& outcome) {
-    if (std::string& known = outcomes[id]; known != "ok" && outcome != Value("not_run"))
-      known = text_in(outcome);
+  const auto note = [&](const std::string& id, const std::string& outcome) {
+    if (std::string& known = outcomes[id]; known != "ok" && outcome != "not_run") known = outcome;
   };
   std::uint64_t next_attempt = 0;
-  for (const Value& job : attempts) {
-    if (const std::string id = text_in(job["job_id"]); job["status"] == Value("running"))
+  for (const JobSummary& job : attempts) {
+    if (const std::string& id = job.id; job.is_running())
       return fail(Errc::conflict, "jobs retry: job " + id + " is still running",
                   Value{{"job_id", id}, {"hint", "wait for it to finish: p2p_admin jobs attach " + id}});
     // They stand in for attempts that are missing here. Those that are here may have learnt more since.
-    if (const Value& earlier = job["earlier_outcomes"];
-        earlier.is_object() && unsigned_in(job["attempt"]) != next_attempt)
-      for (const auto& [id, outcome] : earlier.as_object()) note(id, outcome);
-    for (const Value& node : job["nodes"].as_array()) note(text_in(node["node_id"]), node["outcome"]);
-    next_attempt = unsigned_in(job["attempt"]) + 1;
+    if (job.attempt != next_attempt)
+      for (const auto& [id, outcome] : job.earlier_outcomes) note(id, outcome);
+    for (const JobNodeRow& node : job.nodes) note(node.id, node.outcome.value_or(""));
+    next_attempt = job.attempt + 1;
   }
   RetryNodes nodes;
   for (const auto& [id, outcome] : outcomes)

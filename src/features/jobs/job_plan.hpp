@@ -28,14 +28,14 @@ namespace p2p {
 /// What would hold up its machines if their turn were now, or keep another coordinator from continuing it.
 [[nodiscard]] std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& machines);
 /// The response to a dry run. Its `batches` are how the machines would start if each took equally long.
-[[nodiscard]] Value plan_document(const JobRecord& job);
+[[nodiscard]] JobPlan plan_document(const JobRecord& job);
 
 struct RetryNodes {
   std::vector<std::string> again;      ///< the job has failed there, or has not run
   std::vector<std::string> unknown;    ///< it may have run there
   std::vector<std::string> succeeded;  ///< in any attempt
 };
-/// `attempts`: the documents of a job and of its retries, with their nodes, the oldest first. conflict while one is running.
-[[nodiscard]] Result<RetryNodes> nodes_to_retry(std::span<const Value> attempts);
+/// `attempts`: a job and its retries, with their nodes, the oldest first. conflict while one is running.
+[[nodiscard]] Result<RetryNodes> nodes_to_retry(std::span<const JobSummary> attempts);
 
 }  // namespace p2p

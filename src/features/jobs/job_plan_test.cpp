@@ -44,22 +44,22 @@ const std::string some_package(64, 'a');
 
 /// Prepares an upgrade among these other jobs. The check finds work on every machine but `refusing`.
 struct UpgradeScene {
-  Value jobs = Value::array();
+  JobSummaries jobs{};
   std::string refusing{}, cancelled{};
 
   Result<JobSpec> prepare(Value body, const std::vector<std::string>& ids, const JobMachines& machines) {
-    const OtherJobs others{[&](NodeDone done) { done(jobs); },
-                           [&](const Value& job, NodeDone done) {
-                             cancelled += text_in(job["job_id"]);
-                             done(job);
+    const OtherJobs others{[&](const OtherJobs::Listed& done) { done(jobs); },
+                           [&](const JobSummary& job, NodeDone done) {
+                             cancelled += job.id;
+                             done(to_response(job));
                            },
-                           [&](const JobSpec& check, NodeDone done) {
-                             Value nodes = Value::array();
+                           [&](const JobSpec& check, JobDone done) {
+                             std::vector<JobNodeRow> nodes;
                              for (const Value& id : check.select["nodes"].as_array())
-                               nodes.push_back(Value{{"node_id", id},
-                                                     {"status", id == Value(refusing) ? "failed" : "done"},
-                                                     {"last_line", "text"}});
-                             done(Value{{"nodes", nodes}});
+                               nodes.push_back({.id = id.as_string(),
+                                                .status = id == Value(refusing) ? "failed" : "done",
+                                                .last_line = "text"});
+                             done(JobSummary{.nodes = nodes});
                            }};
     if (body["upgrade"].is_null()) body.set("upgrade", Value{{"packages", Value::array({some_package})}});
     Result<JobSpec> result;
@@ -118,7 +118,7 @@ TEST(JobPlan, on_random_fleets_a_job_runs_as_planned_and_central_machines_restar
     JobRecord job = plan_job(spec.value(), ids, machines);
     job.id = "k7m2xq-c1";
     EXPECT_THAT(job.node_ids(), testing::UnorderedElementsAreArray(ids));
-    EXPECT_EQ(run_to_end(job, machines, nullptr), plan_document(job)["batches"]);
+    EXPECT_EQ(run_to_end(job, machines, nullptr), to_response(plan_document(job))["batches"]);
     (void)run_to_end(job, machines, &random);
   }
 }
@@ -126,17 +126,17 @@ TEST(JobPlan, on_random_fleets_a_job_runs_as_planned_and_central_machines_restar
 TEST(JobPlan, random_retries_never_repeat_a_success_and_take_an_unknown_outcome_only_on_request) {
   for (unsigned seed = 0; seed < 200; ++seed) {
     std::mt19937 random(seed);
-    std::vector<Value> attempts;
+    JobSummaries attempts;
     std::map<std::string, std::string> truth;
     for (std::vector<std::string> next = small_fleet; !next.empty();) {
-      Value nodes = Value::array();
+      std::vector<JobNodeRow> nodes;
       for (const std::string& id : next) {
         ASSERT_NE(truth[id], "ok") << seed;
         const std::string outcome = std::array{"ok", "failed", "unknown", "not_run"}[random() % 4];
         if (outcome != "not_run") truth[id] = outcome;
-        nodes.push_back(Value{{"node_id", id}, {"outcome", outcome}});
+        nodes.push_back({.id = id, .outcome = outcome});
       }
-      attempts.push_back(Value{{"nodes", nodes}});
+      attempts.push_back(JobSummary{.nodes = nodes});
       const RetryNodes open = nodes_to_retry(attempts).value();
       for (const std::string& id : next = open.again) ASSERT_NE(truth[id], "unknown") << seed;
       if (next.empty() || random() % 2 == 0)
@@ -147,11 +147,10 @@ TEST(JobPlan, random_retries_never_repeat_a_success_and_take_an_unknown_outcome_
 }
 
 TEST(JobPlan, a_retry_knows_the_outcomes_of_an_attempt_that_another_coordinator_keeps) {
-  const auto failed = [](const char* id) { return Value{{"node_id", id}, {"outcome", "failed"}}; };
-  const std::array attempts{Value{{"nodes", Value::array({failed("x"), failed("y"), failed("z")})}},
-                            Value{{"attempt", 2},
-                                  {"earlier_outcomes", Value{{"x", "ok"}, {"z", "unknown"}}},
-                                  {"nodes", Value::array({failed("y")})}}};
+  const auto failed = [](const char* id) { return JobNodeRow{.id = id, .outcome = "failed"}; };
+  const JobSummaries attempts{
+      {.nodes = {failed("x"), failed("y"), failed("z")}},
+      {.attempt = 2, .earlier_outcomes = {{"x", "ok"}, {"z", "unknown"}}, .nodes = {failed("y")}}};
   EXPECT_THAT(nodes_to_retry(attempts).value().again, testing::ElementsAre("y"));
 }
 
@@ -194,10 +193,11 @@ TEST(UpgradeKind, is_refused_after_a_failed_check_and_while_a_coordinator_is_off
 }
 
 TEST(UpgradeKind, a_running_upgrade_refuses_another_and_is_cancelled_by_a_rollback) {
-  UpgradeScene scene{Value::array({Value{{"job_id", "first"},
-                                         {"status", "running"},
-                                         {"total_count", 1},
-                                         {"command", command_of_upgrade({.packages = {some_package}})}}})};
+  UpgradeScene scene;
+  scene.jobs.push_back({.id = "first",
+                        .command = command_of_upgrade({.packages = {some_package}}),
+                        .status = "running",
+                        .total_count = 1});
   const JobMachines machines = fleet_of(small_fleet);
   EXPECT_THAT(scene.prepare(Value::object(), {"w1"}, machines).error().message(),
               HasSubstr("still upgrading"));

@@ -69,9 +69,9 @@ Result<JobRetryOptions> JobRetryOptions::read(const Value& body) {
 }
 
 Result<RetryNodes> JobIntake::outcomes_of(const std::string& first) const {
-  const std::vector<Value> attempts = parts_.jobs.attempts_of(first);
-  if (attempts.empty() || attempts.back()["successor"].is_null()) return nodes_to_retry(attempts);
-  const std::string successor = text_in(attempts.back()["successor"]);
+  const JobSummaries attempts = parts_.jobs.attempts_of(first);
+  if (attempts.empty() || attempts.back().successor.empty()) return nodes_to_retry(attempts);
+  const std::string& successor = attempts.back().successor;
   return fail(Errc::conflict, "jobs retry: another coordinator keeps the later attempt " + successor,
               Value{{"successor", successor}, {"hint", "p2p_admin jobs retry " + successor}});
 }
@@ -83,13 +83,13 @@ void JobIntake::retry(const std::string& id, const JobRetryOptions& options, Job
   const Result<RetryNodes> known = outcomes_of(job->first_attempt());
   if (!known) return done(fail(known.error()));
   std::vector<std::string> nodes = chosen_for_retry(*known, options);
-  const Value left = options.includes_unknown ? Value::array() : string_array(known->unknown);
+  const auto left = options.includes_unknown ? std::vector<std::string>() : known->unknown;
   if (nodes.empty())
     return done(Value{{"job_id", nullptr},
                       {"total_count", 0},
                       {"nodes", Value::array()},
                       {"batches", Value::array()},
-                      {"left_unknown", left}});
+                      {"left_unknown", string_array(left)}});
   if (options.ignores_services && !job->spec.runbook.name.empty() && origin.by->role != Role::admin)
     return done(fail(Errc::forbidden, "ignore_services: overriding a runbook requires the admin role",
                      Value{{"reason", "role"}}));
@@ -98,7 +98,7 @@ void JobIntake::retry(const std::string& id, const JobRetryOptions& options, Job
   spec->select = selection_of(nodes);
   start(*std::move(spec), std::move(nodes), std::move(origin),
         [left, done = std::move(done)](Result<Value> started) mutable {
-          if (started) started->set("left_unknown", left);
+          if (started) JobRemarks{.left_unknown = left}.add_to(*started);
           done(std::move(started));
         });
 }

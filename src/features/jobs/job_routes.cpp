@@ -70,7 +70,7 @@ RouteHandler within_scopes(const Jobs& jobs, RouteHandler handler) {
         call_keeper(jobs, api, request, "get_job", Value::object(),
                     [&api, &exchange, handler, all,
                      copy = std::make_unique<WholeRequestCopy>(request)](const Result<Value>& job) {
-                      if (job && is_visible_to_token(*copy->request.caller, *job))
+                      if (job && is_visible_to_token(*copy->request.caller, readable_part<JobSummary>(*job)))
                         return handler(api, copy->request, exchange);
                       respond_error(api, copy->request, exchange, job ? all.error() : job.error());
                     });
@@ -274,15 +274,15 @@ void job_packages(Jobs& jobs, ApiContext& api, const Request& request, HttpExcha
   const std::shared_ptr<PackageReading> self(new PackageReading{jobs, api, WholeRequestCopy(request),
                                                                 Value{{"after", after}, {"node", node}},
                                                                 responder(api, request, exchange)});
-  call_keeper(jobs, api, request, "get_job", Value::object(), [self, node, limit](Result<Value> job) {
-    if (!job) return self->respond(std::move(job));
-    if ((*job)["kind"] != Value("patch"))
+  call_keeper(jobs, api, request, "get_job", Value::object(), [self, node, limit](Result<Value> found) {
+    if (!found) return self->respond(std::move(found));
+    JobSummary job = readable_part<JobSummary>(*found);
+    if (job.work.kind != patch_kind().name())
       return self->respond(fail(Errc::invalid_params, "the job is not a patch job, so it lists no packages"));
-    const auto is_node = [&](const Value& row) { return row["node_id"] == Value(node); };
-    if (!node.empty() && std::ranges::none_of((*job)["nodes"].as_array(), is_node))
+    if (!node.empty() && std::ranges::count(job.nodes, node, &JobNodeRow::id) == 0)
       return self->respond(fail(Errc::node_not_found, "node: the job does not include this machine"));
     ReadRecord(self->copy.request, self->copy.request.path_params[0], self->params).write(self->api);
-    self->report.emplace(*std::move(job), node, static_cast<std::size_t>(limit));
+    self->report.emplace(std::move(job), node, static_cast<std::size_t>(limit));
     read_packages(self);
   });
 }
@@ -300,7 +300,9 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
                               "client disconnects. With `follow=1`, the job is the first line of the stream of its "
                               "output.",
                .parameters = {{"format", "job_format"}, {"reader", "job_reader"}},
-               .body = "JobRequest", .example = R"({"command": "uptime"})", .response = "Job",
+               .body = "JobRequest", .example = R"({"command": "uptime"})",
+               .response = R"({"anyOf": [{"$ref": "#/components/schemas/Job"}, {"$ref": "#/components/schemas/JobPlan"}]})",
+               .other_types = {&JobPlan::document},
                .errors = {Errc::invalid_params, Errc::node_not_found, Errc::overloaded, Errc::unavailable,
                           Errc::conflict, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/jobs/{id}/retry",
@@ -308,10 +310,12 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
        .doc = {.id = "retryJob", .tag = "Administration", .summary = "Run a job again where no attempt has succeeded",
                .description = "Returns the new job or its plan. `job_id` is null if there is nothing to retry.",
                .parameters = {{"id", "job_id"}}, .body = "JobRetry", .example = R"({"dry_run": true})",
-               .response = R"({"type": "object", "required": ["total_count", "nodes", "left_unknown"], "properties": {
-                 "job_id": {"type": ["string", "null"]}, "total_count": {"type": "integer"},
-                 "nodes": {"type": "array", "items": {"type": "object"}},
-                 "left_unknown": {"type": "array", "items": {"type": "string"}}}})",
+               .response = R"({"anyOf": [{"$ref": "#/components/schemas/Job"}, {"$ref": "#/components/schemas/JobPlan"},
+                 {"type": "object", "required": ["job_id", "total_count", "nodes", "batches", "left_unknown"], "properties": {
+                 "job_id": {"type": "null"}, "total_count": {"type": "integer"},
+                 "nodes": {"type": "array", "items": {"$ref": "#/components/schemas/JobNode"}},
+                 "batches": {"type": "array", "items": {"type": "array", "items": {"type": "string"}}},
+                 "left_unknown": {"type": "array", "items": {"type": "string"}}}}]})",
                .errors = {Errc::not_found, Errc::conflict, Errc::invalid_params, Errc::overloaded, Errc::unavailable,
                           Errc::audit_unavailable}}},
       {.verb = "GET", .pattern = "/jobs", .handler = &respond_job_list, .policy = job_policy,
@@ -325,7 +329,7 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
       {.verb = "GET", .pattern = "/jobs/{id}", .handler = bound(&show_job, jobs), .policy = job_policy,
        .query = {"request"},
        .doc = {.id = "getJob", .tag = "Administration", .summary = "Get a job and the progress of each node",
-               .parameters = {{"id", "job_id"}, {"request", "job_request"}}, .response = "Job",
+               .parameters = {{"id", "job_id"}, {"request", "job_request"}}, .response_type = &JobSummary::document,
                .errors = {Errc::not_found, Errc::node_not_found}}},
       {.verb = "GET", .pattern = "/jobs/{id}/output", .handler = bound(&job_output, jobs), .policy = job_policy,
        .query = {"after", "node", "follow", "format", "reader"},
@@ -341,7 +345,7 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
                .errors = {Errc::not_found, Errc::node_not_found, Errc::invalid_params}}},
       {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = job_policy,
        .doc = {.id = "cancelJob", .tag = "Administration", .summary = "Cancel a job on all nodes",
-               .parameters = {{"id", "job_id"}}, .response = "Job",
+               .parameters = {{"id", "job_id"}}, .response_type = &JobSummary::document,
                .errors = {Errc::not_found, Errc::node_not_found}}},
   };
   // clang-format on

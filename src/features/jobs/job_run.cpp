@@ -52,7 +52,7 @@ JobRun::JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_p
       is_end_published_(!job_.ended_at.empty() && job_.group.empty()) {
   for (std::size_t i = 0; i < job_.nodes.size(); ++i)  // the file does not say which ones were shared
     if (successor_may_differ(job_.nodes[i])) provisional_[i] = Sharing::unsent;
-  if (is_end_published_) feed_->end(document(true));
+  if (is_end_published_) feed_->end(to_response(summary(true)));
 }
 
 JobRun::~JobRun() { suspend(); }
@@ -159,20 +159,23 @@ void JobRun::remove_files() {
   if (!calls_.loop.run_blocking(remove)) remove();
 }
 
-Value JobRun::document(bool with_nodes) const {
-  Value document = job_.to_value(with_nodes);
-  hide_provisional_outcomes(document);
-  if (is_running()) document.set("status", "running").set("ended_at", nullptr);
+JobSummary JobRun::summary(bool with_nodes) const {
+  JobSummary shown = job_.summary(with_nodes);
+  hide_provisional_outcomes(shown);
+  if (is_running()) {
+    shown.status = "running";
+    shown.ended_at.reset();
+  }
   const bool has_lost_rows = !is_writing_ && log_->end() < job_.log_end;
-  document.set("output_complete", log_->begin() == log_->origin() && !has_lost_rows &&
-                                      std::ranges::none_of(job_.nodes, &JobNode::lacks_output));
-  if (job_.spec.env.size() > 0) document.set("env", env_names(job_.spec));
-  if (is_running() && job_.is_cancelled && !job_.group.empty() && !is_cancel_shared_)
-    document.set("cancel_pending", true);
+  shown.is_output_complete = log_->begin() == log_->origin() && !has_lost_rows &&
+                             std::ranges::none_of(job_.nodes, &JobNode::lacks_output);
+  if (job_.spec.env.is_object())
+    for (const Member& variable : job_.spec.env.as_object()) shown.env.push_back(variable.first);
+  shown.is_cancel_pending = is_running() && job_.is_cancelled && !job_.group.empty() && !is_cancel_shared_;
   if (is_running() && hooks_.shared != nullptr && !hooks_.shared->group().empty())
-    document.set("shared", job_.group == hooks_.shared->group() && !job_.is_joining);
-  if (!write_error_.empty()) document.set("write_error", write_error_);
-  return document;
+    shown.is_shared = job_.group == hooks_.shared->group() && !job_.is_joining;
+  shown.write_error = write_error_;
+  return shown;
 }
 
 void JobRun::after(Executor::TimerId& timer, std::chrono::milliseconds pause, std::function<void()> action) {
@@ -427,7 +430,7 @@ void JobRun::on_written(const Written& written, const std::vector<std::size_t>& 
     send_starts(starts);
   else
     unshared_.insert(unshared_.end(), starts.begin(), starts.end());
-  if (is_end_published_ && recovered_until_ > 0) feed_->end(document(true));
+  if (is_end_published_ && recovered_until_ > 0) feed_->end(to_response(summary(true)));
   feed_->wake();
   proceed();
   step();
@@ -477,7 +480,7 @@ void JobRun::publish_end() {
   is_end_published_ = true;
   for (std::size_t i = 0; i < commands_.size() && !traits_.runs_in_task; ++i)
     if (job_.nodes[i].certainty == Certainty::ran) commands_[i].reset();
-  feed_->end(document(true));
+  feed_->end(to_response(summary(true)));
   hooks_.on_ended(job_);
 }
 

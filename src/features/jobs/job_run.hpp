@@ -88,9 +88,9 @@ class JobRun final : private RemoteCommandListener {
   [[nodiscard]] bool is_running() const noexcept { return !is_end_published_; }
   [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
   [[nodiscard]] bool has_provisional_outcomes() const noexcept { return !provisional_.empty(); }
-  [[nodiscard]] Value document(bool with_nodes) const;
+  [[nodiscard]] JobSummary summary(bool with_nodes) const;
   /// The row of one node in `document`.
-  [[nodiscard]] Value shown_row(std::size_t index) const;
+  [[nodiscard]] JobNodeRow shown_row(std::size_t index) const;
   [[nodiscard]] const std::shared_ptr<JobFeed>& feed() const noexcept { return feed_; }
 
  private:
@@ -168,7 +168,7 @@ class JobRun final : private RemoteCommandListener {
   void on_shared(SharedJobs::Outcome outcome, const std::vector<std::size_t>& starts, bool is_last);
   [[nodiscard]] bool successor_may_differ(const JobNode& node) const;
   void show_shared_outcomes();
-  void hide_provisional_outcomes(Value& document) const;
+  void hide_provisional_outcomes(JobSummary& shown) const;
   void join_group();
   void leave_group();
   void give_up_unstarted(const std::vector<std::size_t>& starts);

@@ -106,8 +106,8 @@ void JobRun::show_shared_outcomes() {
   }
 }
 
-Value JobRun::shown_row(std::size_t index) const {
-  if (!provisional_.contains(index)) return job_.nodes[index].to_value();
+JobNodeRow JobRun::shown_row(std::size_t index) const {
+  if (!provisional_.contains(index)) return job_.nodes[index].row();
   JobNode node = job_.nodes[index];
   node.status = node.outcome() == "not_run" ? JobNodeStatus::waiting : JobNodeStatus::running;
   node.certainty = Certainty::ran;
@@ -115,20 +115,14 @@ Value JobRun::shown_row(std::size_t index) const {
   node.error.clear();
   node.call = Value();
   node.waits_for = "a majority of the coordinators has not confirmed its outcome";
-  return node.to_value();
+  return node.row();
 }
 
-void JobRun::hide_provisional_outcomes(Value& document) const {
-  std::int64_t failed = 0, unknown = 0;
+void JobRun::hide_provisional_outcomes(JobSummary& shown) const {
   for (const auto& [index, sharing] : provisional_) {
-    if (job_.nodes[index].has_failed()) ++failed;
-    if (job_.nodes[index].outcome() == "unknown") ++unknown;
-  }
-  for (auto& [member, value] : document.make_object()) {
-    if (member == "failed_count") value = value.as_int() - failed;
-    if (member == "unknown_count") value = value.as_int() - unknown;
-    if (member != "nodes") continue;
-    for (const auto& [index, sharing] : provisional_) value.make_array()[index] = shown_row(index);
+    if (job_.nodes[index].has_failed()) --shown.failed_count;
+    if (job_.nodes[index].outcome() == "unknown") --shown.unknown_count;
+    if (!shown.nodes.empty()) shown.nodes[index] = shown_row(index);
   }
 }
 

@@ -96,7 +96,7 @@ TEST(Job, skips_the_nodes_that_wait_when_more_have_failed_than_allowed) {
   EXPECT_EQ(job.stopped_by, "max_failures");
   EXPECT_TRUE(JobProgress(job).is_over());
   job.end("now");
-  const Value document = job.to_value(true);
+  const Value document = to_response(job.summary(true));
   EXPECT_EQ(document["status"], Value("failed"));
   EXPECT_EQ(document["failed_count"], Value(1));
   EXPECT_EQ(document["nodes"][2]["status"], Value("skipped"));

@@ -43,7 +43,7 @@ Result<Value> with_var_values(const CommandCalls& calls, const std::string& node
   return params.set("env", std::move(env)).set("secrets", std::move(secrets));
 }
 
-Value forecast_job_vars(const CommandCalls& calls, JobRecord& plan) {
+std::optional<std::vector<std::string>> forecast_job_vars(const CommandCalls& calls, JobRecord& plan) {
   const auto* const command = std::get_if<CommandJob>(&plan.spec.work);
   if (command == nullptr || command->vars.empty()) return {};
   std::set<std::string> secrets;
@@ -56,7 +56,7 @@ Value forecast_job_vars(const CommandCalls& calls, JobRecord& plan) {
     else
       node.leave_out(JobNodeStatus::failed, "not run: " + params.error().message());
   }
-  return Array(secrets.begin(), secrets.end());
+  return std::vector(secrets.begin(), secrets.end());
 }
 
 }  // namespace p2p

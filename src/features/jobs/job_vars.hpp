@@ -15,7 +15,8 @@ namespace p2p {
 /// which names the variable, nothing may be sent to the machine.
 [[nodiscard]] Result<Value> with_var_values(const CommandCalls& calls, const std::string& node, Value params);
 
-/// For a dry run: marks the machines that could not start now. Returns the names of the secrets; null without variables.
-[[nodiscard]] Value forecast_job_vars(const CommandCalls& calls, JobRecord& plan);
+/// For a dry run: marks the machines that could not start now. Returns the names of the secrets; nothing without variables.
+[[nodiscard]] std::optional<std::vector<std::string>> forecast_job_vars(const CommandCalls& calls,
+                                                                        JobRecord& plan);
 
 }  // namespace p2p

@@ -97,7 +97,7 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
   hooks.on_ended = [this](const JobRecord& ended) {
     if (parts_.record_end) parts_.record_end(ended);
     later([this, id = ended.id] {
-      if (end_listeners_.contains(id) && has(id)) tell_end(id, find(id));
+      if (end_listeners_.contains(id) && has(id)) tell_end(id, run_of(id).summary(true));
       remove_old();
     });
   };
@@ -310,14 +310,14 @@ std::vector<std::shared_ptr<const JobRecord>> Jobs::reserved() const {
   return jobs;
 }
 
-std::vector<Value> Jobs::attempts_of(const std::string& first) const {
-  std::multimap<std::uint64_t, Value> ordered;
+JobSummaries Jobs::attempts_of(const std::string& first) const {
+  std::multimap<std::uint64_t, JobSummary> ordered;
   for (const JobRun& run : std::views::reverse(runs_))
-    if (run.job().first_attempt() == first) ordered.emplace(run.job().attempt, run.document(true));
+    if (run.job().first_attempt() == first) ordered.emplace(run.job().attempt, run.summary(true));
   for (const auto& job : reserved())
-    if (job->first_attempt() == first) ordered.emplace(job->attempt, job->to_value(true));
+    if (job->first_attempt() == first) ordered.emplace(job->attempt, job->summary(true));
   const auto documents = std::views::values(ordered);
-  return std::vector<Value>(documents.begin(), documents.end());
+  return JobSummaries(documents.begin(), documents.end());
 }
 
 RestartingNodes Jobs::restarting(const std::string& except_job) {
@@ -330,10 +330,10 @@ RestartingNodes Jobs::restarting(const std::string& except_job) {
   return nodes;
 }
 
-void Jobs::when_ended(const std::string& job, NodeDone done) { end_listeners_.emplace(job, std::move(done)); }
+void Jobs::when_ended(const std::string& job, JobDone done) { end_listeners_.emplace(job, std::move(done)); }
 
-void Jobs::tell_end(const std::string& job, Result<Value> document) {
-  if (auto listener = end_listeners_.extract(job)) listener.mapped()(std::move(document));
+void Jobs::tell_end(const std::string& job, Result<JobSummary> ended) {
+  if (auto listener = end_listeners_.extract(job)) listener.mapped()(std::move(ended));
 }
 
 Result<void> Jobs::check_rights(const JobRecord& job, const std::string& node) const {
@@ -353,7 +353,7 @@ void Jobs::start(JobRecord job, std::function<void(Result<Value>)> done) {
   auto log = files_->new_log(job.id);
   JobRun& run = add(std::move(job), std::move(log));
   run.start([this, &run, done = std::move(done)](const Result<void>& saved) {
-    if (saved) return done(run.document(true));
+    if (saved) return done(to_response(run.summary(true)));
     JobRecord refused = run.job();
     for (JobNode& node : refused.nodes) node.leave_out(JobNodeStatus::skipped, {});
     refused.end({});
@@ -393,7 +393,7 @@ bool Jobs::is_job_of(const Caller& user, const std::string& job) const {
 
 bool Jobs::may_see(const Caller& user, const std::string& job) const {
   if (user.role != Role::admin && !is_job_of(user, job)) return false;
-  return check_command_scopes(user) || (has(job) && is_visible_to_token(user, run_of(job).document(false)));
+  return check_command_scopes(user) || (has(job) && is_visible_to_token(user, summary_of(job)));
 }
 
 const JobRecord* Jobs::record_of(const std::string& job) const {
@@ -419,26 +419,28 @@ void Jobs::check_visible(const Context& call, const std::string& job) const {
 }
 
 std::vector<Value> Jobs::list_visible(const Context& call, const std::string& node) const {
-  return list(*caller_behind(call), node);
+  std::vector<Value> all;
+  for (const JobSummary& job : list(*caller_behind(call), node)) all.push_back(to_response(job));
+  return all;
 }
 
-std::vector<Value> Jobs::list(const Caller& caller, const std::string& node) const {
-  std::vector<Value> all;
+JobSummaries Jobs::list(const Caller& caller, const std::string& node) const {
+  JobSummaries all;
   for (const auto& job : reserved())  // for a rival at another coordinator
     if (traits_of(job->spec).has_rivals && caller.rules.empty() && node.empty())
-      all.push_back(job->to_value(false));
+      all.push_back(job->summary(false));
   for (const JobRun& run : runs_) {
     const JobRecord& job = run.job();
     if (!caller.rules.empty() && !is_same_user(caller, job.by.subject, job.by.user_id)) continue;
     if (node.empty())
-      all.push_back(run.document(false));
+      all.push_back(run.summary(false));
     else if (const auto index = run.progress().find(node))
-      all.push_back(run.document(false).set("nodes", Value::array({run.shown_row(*index)})));
+      all.emplace_back(run.summary(false)).nodes = {run.shown_row(*index)};
   }
   return all;
 }
 
-Value Jobs::find(const std::string& job) const { return run_of(job).document(true); }
+Value Jobs::find(const std::string& job) const { return to_response(run_of(job).summary(true)); }
 
 Value Jobs::request_of(const std::string& job) const { return saved_request(run_of(job).job().spec); }
 
@@ -453,7 +455,7 @@ Value Jobs::cancel(const std::string& job, bool is_reported) {
                 "the job was not cancelled: the node that stores it is stopping; try again when that node "
                 "has restarted");
   run.cancel(is_reported);
-  return run.document(true);
+  return to_response(run.summary(true));
 }
 
 /// Nobody needs to be told that a person has cancelled a job, or a service its own.

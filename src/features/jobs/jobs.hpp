@@ -77,7 +77,7 @@ class Jobs final : public system_service::NodeJobs {
   /// Starts a job that was reserved. `done` gets its document once it is on disk; after an error nothing was started.
   void start(JobRecord job, std::function<void(Result<Value>)> done);
   /// `done` gets the document of a running job at its end, or an error if this node will not see that.
-  void when_ended(const std::string& job, NodeDone done);
+  void when_ended(const std::string& job, JobDone done);
   /// At most a second old. Valid until the next call of either function.
   [[nodiscard]] const JobMachines& machines();
   /// Renews them, and returns their rows.
@@ -101,15 +101,19 @@ class Jobs final : public system_service::NodeJobs {
   /// Null when this node does not keep it.
   [[nodiscard]] const JobRecord* record_of(const std::string& job) const;
   /// The running jobs of all coordinators, as their store has them.
-  [[nodiscard]] Array shared_documents() const { return shared_ ? shared_->documents() : Array(); }
+  [[nodiscard]] JobSummaries shared_summaries() const {
+    return shared_ ? shared_->summaries() : JobSummaries();
+  }
+  /// Of a job that this node `has`, without its nodes.
+  [[nodiscard]] JobSummary summary_of(const std::string& job) const { return run_of(job).summary(false); }
   /// The documents of a job and its retries, as far as this node keeps them, the oldest first.
-  [[nodiscard]] std::vector<Value> attempts_of(const std::string& first) const;
+  [[nodiscard]] JobSummaries attempts_of(const std::string& first) const;
 
   /// As JobSubmitter::machines_in_maintenance.
   [[nodiscard]] std::vector<std::string> machines_in_maintenance();
 
   /// All of them, or only her own for a caller whom a rule has admitted.
-  [[nodiscard]] std::vector<Value> list(const Caller& caller = {}, const std::string& node = {}) const;
+  [[nodiscard]] JobSummaries list(const Caller& caller = {}, const std::string& node = {}) const;
   [[nodiscard]] Value find(const std::string& job) const override;
   [[nodiscard]] Value request_of(const std::string& job) const override;
   [[nodiscard]] std::shared_ptr<system_service::JobRows> read(const std::string& job,
@@ -150,7 +154,7 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] std::string new_id();
   [[nodiscard]] RestartingNodes restarting(const std::string& except_job);
   [[nodiscard]] std::vector<std::shared_ptr<const JobRecord>> reserved() const;
-  void tell_end(const std::string& job, Result<Value> document);
+  void tell_end(const std::string& job, Result<JobSummary> ended);
 
   const Parts parts_;
   const std::string node_id_, folder_;
@@ -163,7 +167,7 @@ class Jobs final : public system_service::NodeJobs {
   std::set<std::string> changed_machines_;  // since the last tick
   Instant machines_valid_until_{}, next_report_{};
   std::vector<std::weak_ptr<const JobRecord>> reserved_;
-  std::map<std::string, NodeDone> end_listeners_;
+  std::map<std::string, JobDone> end_listeners_;
   mutable std::list<JobRun> runs_;                             // the newest first
   std::map<const void*, system_service::CommandHooks> hooks_;  // by instance of `system`
   bool is_stopping_ = false;

@@ -134,24 +134,23 @@ Providing<JobSubmitter> install_jobs(JobsContext& node) {
 }
 
 AuditRecord job_end_record(const JobRecord& job) {
-  const Value document = job.to_value(false);
+  const JobSummary summary = job.summary(false);
   Value failed = Value::array(), unknown = Value::array(), not_run = Value::array();
   for (const JobNode& node : job.nodes) {
     if (node.has_failed()) failed.push_back(node.id);
     if (node.has_failed() && node.outcome() == "not_run") not_run.push_back(node.id);
     if (node.outcome() == "unknown") unknown.push_back(node.id);
   }
-  Value outcome{
-      {"nodes", job.nodes.size()}, {"ok", document["success_count"]}, {"failed", std::move(failed)}};
+  Value outcome{{"nodes", job.nodes.size()}, {"ok", summary.success_count}, {"failed", std::move(failed)}};
   if (unknown.size() > 0) outcome.set("unknown", std::move(unknown));
-  if (const Value* warned = document.find("warning_count")) outcome.set("warnings", *warned);
+  if (summary.warning_count > 0) outcome.set("warnings", summary.warning_count);
   if (not_run.size() > 0) outcome.set("not_run", std::move(not_run));
   if (!job.spec.runbook.name.empty()) outcome.set("runbook", job.spec.runbook.name);
   AuditRecord record;
   set_actor(record, job.by);
   record.action = "job.end";
   record.object = job.id;
-  record.outcome = document["status"] == Value("done") ? "ok" : document["status"].as_string();
+  record.outcome = job.status == JobStatus::done ? "ok" : summary.status;
   record.set_params(outcome, true);
   return record;
 }

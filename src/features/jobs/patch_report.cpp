@@ -9,16 +9,15 @@ namespace {
 constexpr std::array<std::string_view, 6> package_states{"upgraded", "installed", "removed",
                                                          "held",     "failed",    "pending"};
 
-std::string patch_state_of(const Value& node) {
-  if (node["was_off"] == Value(true) || node["offline"] == Value(true)) return "off";
-  return node[node["outcome"].is_null() ? "status" : "outcome"].get<std::string>();
+std::string patch_state_of(const JobNodeRow& node) {
+  return node.was_off || node.is_awaited ? "off" : node.outcome.value_or(node.status);
 }
 
-std::string patch_note_of(const Value& node) {
+std::string patch_note_of(const JobNodeRow& node) {
   std::string note;
-  for (const char* member : {"error", "waits_for", "last_line"})
-    if (node[member].is_string()) note += (note.empty() ? "" : "; ") + node[member].as_string();
-  return note.empty() && node["status"] != Value("done") ? node["status"].get<std::string>() : note;
+  for (const std::string& part : {node.error.value_or(""), node.waits_for, node.last_line.value_or("")})
+    if (!part.empty()) note += (note.empty() ? "" : "; ") + part;
+  return note.empty() && node.status != "done" ? node.status : note;
 }
 
 }  // namespace
@@ -61,17 +60,15 @@ bool PatchReport::add(const Value& output) {
 }
 
 Value PatchReport::finish() {
-  bool is_complete =
-      !has_gap_ && job_["status"] != Value("running") && job_["output_complete"] == Value(true);
-  for (std::size_t i = 0; i < job_["nodes"].size(); ++i) {
-    const Value& node = job_["nodes"][i];
-    if (!node_.empty() && node["node_id"] != Value(node_)) continue;
-    if (node["outcome"] == Value("unknown")) is_complete = false;
+  bool is_complete = !has_gap_ && !job_.is_running() && job_.is_output_complete.value_or(false);
+  for (const JobNodeRow& node : job_.nodes) {
+    if (!node_.empty() && node.id != node_) continue;
+    if (node.outcome == "unknown") is_complete = false;
     if (next_cursor_.is_null())
-      add_row(node["node_id"], {.state = patch_state_of(node), .note = patch_note_of(node)});
+      add_row(node.id, {.state = patch_state_of(node), .note = patch_note_of(node)});
   }
-  return Value{{"job_id", job_["job_id"]},
-               {"status", job_["status"]},
+  return Value{{"job_id", job_.id},
+               {"status", job_.status},
                {"complete", is_complete},
                {"packages", Value(std::move(rows_))},
                {"next_cursor", next_cursor_}};

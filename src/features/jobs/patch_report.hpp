@@ -12,6 +12,8 @@
 
 #include <p2p/value.hpp>
 
+#include "jobs/job_summary.hpp"
+
 namespace p2p {
 
 /// Views into the line. An absent version or note is empty.
@@ -22,8 +24,8 @@ struct PackageLine {
 
 class PatchReport {
  public:
-  /// `job`: its document, which must be read before its output. `node`: only this machine, unless it is empty.
-  PatchReport(Value job, std::string node, std::size_t limit)
+  /// `job` must be read before its output. `node`: only this machine, unless it is empty.
+  PatchReport(JobSummary job, std::string node, std::size_t limit)
       : job_(std::move(job)), node_(std::move(node)), limit_(limit) {}
 
   /// Takes the next row of the job's output. Returns false when the page is full; add no more then.
@@ -33,7 +35,8 @@ class PatchReport {
  private:
   void add_row(const Value& node_id, const PackageLine& line);
 
-  Value job_, next_cursor_;
+  JobSummary job_;
+  Value next_cursor_;
   std::string node_;
   std::size_t limit_;
   Array rows_;

@@ -18,12 +18,14 @@ TEST(PatchReportTest, OnlyWholePackageLinesAreParsed) {
 
 TEST(PatchReportTest, SaysWhenPackagesMayBeMissing) {
   const Value job{{"status", "done"}, {"output_complete", true}};
-  const auto complete = [](const Value& of) { return Value(PatchReport(of, "", 9).finish()["complete"]); };
+  const auto complete = [](const Value& of) {
+    return Value(PatchReport(readable_part<JobSummary>(of), "", 9).finish()["complete"]);
+  };
   EXPECT_EQ(complete(job), Value(true));
   EXPECT_EQ(complete(Value(job).set("status", "running")), Value(false));
   EXPECT_EQ(complete(Value(job).set("output_complete", false)), Value(false));
   EXPECT_EQ(complete(Value(job).set("nodes", Value::array({Value{{"outcome", "unknown"}}}))), Value(false));
-  PatchReport report(job, "", 9);
+  PatchReport report(readable_part<JobSummary>(job), "", 9);
   report.add(Value{{"node_id", "web-1"}, {"text", "lost"}, {"dropped", 7}});
   const Value page = report.finish();
   EXPECT_EQ(page["complete"], Value(false));

@@ -98,11 +98,11 @@ const SharedJobs::Header* SharedJobs::header_of(const std::string& id) {
   return &header;
 }
 
-Array SharedJobs::documents() const {
-  Array jobs;
+JobSummaries SharedJobs::summaries() const {
+  JobSummaries jobs;
   for (const std::string& id : stored_ids())
     if (const Result<JobRecord> job = JobRecord::from_saved(stored_record(store_, id)))
-      jobs.push_back(job->to_value(true));
+      jobs.push_back(job->summary(true));
   return jobs;
 }
 

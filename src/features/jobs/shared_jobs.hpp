@@ -59,7 +59,7 @@ class SharedJobs {
   /// For a job that is in no group.
   [[nodiscard]] bool may_join(const JobRecord& job);
   /// The jobs as the store has them.
-  [[nodiscard]] Array documents() const;
+  [[nodiscard]] JobSummaries summaries() const;
   /// By the jobs of other coordinators.
   [[nodiscard]] RestartingNodes restarting();
   /// Differs after each start of that node.

@@ -6,6 +6,7 @@
 
 #include <p2p/value.hpp>
 
+#include "jobs/job_summary.hpp"
 #include "service_layer/route.hpp"
 
 namespace p2p {
@@ -13,7 +14,8 @@ namespace p2p {
 class Jobs;
 
 /// The row for a machine of the job that has an outcome. `failure` is the message if the job has no response from it.
-[[nodiscard]] Value unit_broadcast_row(const Value& node, const Value& job, std::string failure);
+[[nodiscard]] Value unit_broadcast_row(const JobNodeRow& node, std::string_view stopped_by,
+                                       std::string failure);
 
 /// The routes of /admin/broadcast/{id}. They also show or cancel a unit job, for those who may do that at /jobs/{id}.
 [[nodiscard]] std::vector<Route> unit_broadcast_routes(const Jobs& jobs, const RoutePolicy& policy_of_jobs);

@@ -80,7 +80,12 @@ class CommandKind final : public JobKind {
     return line;
   }
 
-  void describe(const JobRecord& job, Value& document) const override { add_mode(of(job.spec), document); }
+  void describe(const JobRecord& job, JobDescription& work) const override {
+    const CommandJob& command = of(job.spec);
+    work.account = command.account;
+    work.has_input = command.has_input;
+    work.vars = command.vars;
+  }
 
   void audit(const JobSpec& spec, Value& params) const override {
     const CommandJob& command = of(spec);

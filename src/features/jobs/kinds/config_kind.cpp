@@ -91,7 +91,7 @@ class ConfigJobKind final : public JobKind {
       value.is_null() ? unset += ' ' + key : set += ' ' + key + '=' + text_in(value);
     return "config" + (set.empty() ? "" : " set" + set) + (unset.empty() ? "" : " unset" + unset);
   }
-  void describe(const JobRecord& job, Value& document) const override { write(job.spec, document); }
+  void describe(const JobRecord& job, JobDescription& work) const override { work.config = of(job.spec); }
 
   /// The requests carry no token, so the scopes must permit commands on every machine.
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,

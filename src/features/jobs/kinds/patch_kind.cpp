@@ -59,13 +59,7 @@ class PatchKind final : public JobKind {
   }
 
   void write(const JobSpec& spec, Value& request) const override {
-    const PatchJob& patch = of(spec);
-    Value options{{"security", patch.security},
-                  {"reboot", patch.reboot},
-                  {"preview", patch.preview},
-                  {"reboot_timeout_ms", patch.reboot_timeout.count()}};
-    if (patch.check) options.set("check", *patch.check);
-    request.set("patch", std::move(options));
+    request.set("patch", to_request(of(spec)));
   }
 
   [[nodiscard]] std::string text(const JobSpec& spec) const override {
@@ -75,9 +69,10 @@ class PatchKind final : public JobKind {
            (patch.reboot ? ", reboot if needed" : "") + (patch.check ? ", and check: " + *patch.check : "");
   }
 
-  void describe(const JobRecord& job, Value& document) const override {
-    write(job.spec, document);
-    document.set("as", "root").set("timeout_ms", job.timeout().count());
+  void describe(const JobRecord& job, JobDescription& work) const override {
+    work.patch = of(job.spec);
+    work.account = "root";
+    work.timeout = job.timeout();
   }
 
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,

@@ -52,7 +52,9 @@ class RebootKind final : public JobKind {
     return check_shell_text(*check, "reboot.check");
   }
 
-  void write(const JobSpec& spec, Value& request) const override { request.set("reboot", options(of(spec))); }
+  void write(const JobSpec& spec, Value& request) const override {
+    request.set("reboot", to_request(of(spec)));
+  }
 
   [[nodiscard]] std::string text(const JobSpec& spec) const override {
     const RebootJob& reboot = of(spec);
@@ -60,28 +62,22 @@ class RebootKind final : public JobKind {
            (reboot.check ? ", and check: " + *reboot.check : "");
   }
 
-  void describe(const JobRecord& job, Value& document) const override {
-    write(job.spec, document);
-    document.set("timeout_ms", job.spec.timeout.value_or(default_timeout).count());
+  void describe(const JobRecord& job, JobDescription& work) const override {
+    work.reboot = of(job.spec);
+    work.timeout = job.spec.timeout.value_or(default_timeout);
   }
 
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
                                         const Rights::Nodes& nodes) const override {
     Result<CallerPtr> admitted = JobKind::admit(spec, rights, by, nodes);
     if (!admitted || !spec.runbook.name.empty()) return admitted;
-    return rights.admit_job(*admitted, {}, options(of(spec)), nodes);  // the check runs as root
+    return rights.admit_job(*admitted, {}, to_request(of(spec)), nodes);  // the check runs as root
   }
 
  private:
   static constexpr std::chrono::minutes default_timeout{10};
 
   static const RebootJob& of(const JobSpec& spec) { return std::get<RebootJob>(spec.work); }
-  static Value options(const RebootJob& reboot) {
-    Value members = Value::object();
-    if (reboot.check) members.set("check", *reboot.check);
-    if (reboot.if_needed) members.set("if_needed", *reboot.if_needed);
-    return members;
-  }
 };
 
 }  // namespace

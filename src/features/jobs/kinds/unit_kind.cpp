@@ -177,14 +177,14 @@ class UnitKind final : public JobKind {
   }
 
   void write(const JobSpec& spec, Value& request) const override {
-    request.set("unit", Value{{"name", of(spec).name}, {"action", of(spec).action}});
+    request.set("unit", to_request(of(spec)));
   }
   [[nodiscard]] std::string text(const JobSpec& spec) const override {
     return "unit " + of(spec).action + ' ' + of(spec).name;
   }
-  void describe(const JobRecord& job, Value& document) const override {
-    write(job.spec, document);
-    if (job.trace != TraceId()) document.set("trace_id", trace_text(job.trace));
+  void describe(const JobRecord& job, JobDescription& work) const override {
+    work.unit = of(job.spec);
+    if (job.trace != TraceId()) work.trace_id = trace_text(job.trace);
   }
 
   /// The token keeps its scopes, so each call is checked against them, as in a broadcast.

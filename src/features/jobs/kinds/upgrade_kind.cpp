@@ -21,18 +21,16 @@ bool share_a_package(const UpgradeJob& one, const UpgradeJob& other) {
 }
 
 /// A job that only waits for machines that are off does not compete.
-Result<void> check_competing_upgrades(const UpgradeJob& upgrade, const Value& jobs) {
-  for (const Value& job : jobs.as_array()) {
-    const std::optional<UpgradeJob> other = upgrade_in(text_in(job["command"]));
-    if (!other || !replaces_program(*other) || job["status"] != Value("running")) continue;
-    const std::string id = text_in(job["job_id"]);
+Result<void> check_competing_upgrades(const UpgradeJob& upgrade, const JobSummaries& jobs) {
+  for (const JobSummary& job : jobs) {
+    const std::optional<UpgradeJob> other = upgrade_in(job.command);
+    if (!other || !replaces_program(*other) || !job.is_running()) continue;
+    const std::string& id = job.id;
     if (other->action == "rollback" && share_a_package(upgrade, *other))
       return fail(Errc::conflict,
                   "the job " + id + " is still rolling these packages back, and would undo this upgrade",
                   Value{{"hint", "p2p_admin jobs cancel " + id}});
-    if (unsigned_in(job["total_count"]) > unsigned_in(job["success_count"]) +
-                                              unsigned_in(job["failed_count"]) +
-                                              unsigned_in(job["offline_count"]))
+    if (job.unfinished_count() > 0)
       return fail(Errc::conflict, "the job " + id + " is still upgrading machines",
                   Value{{"hint", "p2p_admin upgrade watch"}});
   }
@@ -62,8 +60,9 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
 
   UpgradeJob& upgrade() { return std::get<UpgradeJob>(result_.spec.work); }
 
-  NodeDone then(void (UpgradePreparation::*step)(const Value&)) {
-    return [self = shared_from_this(), step](const Result<Value>& result) {
+  template <class T>
+  std::function<void(const Result<T>&)> then(void (UpgradePreparation::*step)(const T&)) {
+    return [self = shared_from_this(), step](const Result<T>& result) {
       result ? (*self.*step)(*result) : self->done_(fail(result.error()));
     };
   }
@@ -101,7 +100,7 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
   }
 
   /// Machines that are off check themselves when they return.
-  void check_machines(const Value& jobs) {
+  void check_machines(const JobSummaries& jobs) {
     if (auto alone = check_competing_upgrades(upgrade(), jobs); !alone) return done_(fail(alone.error()));
     std::vector<std::string> live = nodes_;
     std::erase_if(live, [this](const std::string& id) { return !machines_[id].off_status.empty(); });
@@ -118,15 +117,13 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
   }
 
   /// A machine that has something to install prints it.
-  void on_checked(const Value& job) {
+  void on_checked(const JobSummary& job) {
     std::vector<std::string> outdated;
     std::map<std::string, std::vector<std::string>> failures;
-    for (const Value& node : job["nodes"].as_array()) {
-      const std::string id = text_in(node["node_id"]), line = text_in(node["last_line"]),
-                        error = text_in(node["error"]);
-      if (node["status"] != Value("done"))
-        failures[!error.empty() ? error : !line.empty() ? line : text_in(node["status"])].push_back(id);
-      if (!line.empty()) outdated.push_back(id);
+    for (const JobNodeRow& node : job.nodes) {
+      if (node.status != "done")
+        failures[node.error.value_or(node.last_line.value_or(node.status))].push_back(node.id);
+      if (node.last_line) outdated.push_back(node.id);
     }
     if (failures.empty()) return finish(outdated);
     std::string message = "no machine was changed, because the check has failed";
@@ -134,21 +131,20 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
     done_(fail(
         Errc::conflict, std::move(message),
         Value{
-            {"check_job", job["job_id"]},
+            {"check_job", job.id},
             {"hint", "check the package files, fix those machines, or leave them out with --node '!NAME'"}}));
   }
 
-  void find_what_to_undo(const Value& listed) {
-    Array jobs = listed.as_array();
-    std::ranges::sort(jobs, std::greater(), [](const Value& job) { return text_in(job["started_at"]); });
-    for (Value& job : jobs) {
-      const std::optional<UpgradeJob> other = upgrade_in(text_in(job["command"]));
+  void find_what_to_undo(const JobSummaries& listed) {
+    JobSummaries jobs = listed;
+    std::ranges::sort(jobs, std::greater(), &JobSummary::started_at);
+    for (JobSummary& job : jobs) {
+      const std::optional<UpgradeJob> other = upgrade_in(job.command);
       if (!other || other->action != "install") continue;
       if (upgrade().packages.empty()) upgrade().packages = other->packages;
       if (!share_a_package(upgrade(), *other)) continue;
-      if (result_.spec.name.empty()) result_.spec.name = text_in(job["name"]);
-      if (job["status"] == Value("running") && !result_.spec.is_dry_run)
-        unfinished_.push_back(std::move(job));
+      if (result_.spec.name.empty()) result_.spec.name = job.work.name;
+      if (job.is_running() && !result_.spec.is_dry_run) unfinished_.push_back(std::move(job));
     }
     if (upgrade().packages.empty())
       return done_(fail(Errc::not_found, "no upgrade is among the jobs of the reachable nodes",
@@ -159,11 +155,11 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
   /// They would install the packages again.
   void cancel_next(const Value& /*last*/) {
     if (cancelled_.size() == unfinished_.size()) {
-      result_.remarks.set("cancelled_jobs", cancelled_);
+      result_.cancelled_jobs = cancelled_;
       return finish({});
     }
-    const Value& job = unfinished_[cancelled_.size()];
-    cancelled_.push_back(job["job_id"]);
+    const JobSummary& job = unfinished_[cancelled_.size()];
+    cancelled_.push_back(job.id);
     others_.cancel(job, then(&UpgradePreparation::cancel_next));
   }
 
@@ -193,7 +189,8 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
   const JobMachines machines_;
   const OtherJobs others_;
   const JobKind::Prepared done_;
-  Array unfinished_, cancelled_;
+  JobSummaries unfinished_;
+  std::vector<std::string> cancelled_;
 };
 
 class UpgradeKind final : public JobKind {
@@ -273,14 +270,13 @@ class UpgradeKind final : public JobKind {
     return line;
   }
 
-  void describe(const JobRecord& job, Value& document) const override {
-    const UpgradeJob& upgrade = of(job.spec);
-    document.set("as", "root")
-        .set("upgrade", Value{{"action", upgrade.action}, {"packages", string_array(upgrade.packages)}});
-    if (upgrade.action != "rollback") return;
-    document.set("changed_count", std::ranges::count_if(job.nodes, [](const JobNode& node) {
-                   return node.last_line.starts_with("runs ");  // see packaging/upgrade/attempt.py
-                 }));
+  void describe(const JobRecord& job, JobDescription& work) const override {
+    work.account = "root";
+    work.upgrade = of(job.spec);
+    if (work.upgrade->action != "rollback") return;
+    work.changed_count = std::ranges::count_if(job.nodes, [](const JobNode& node) {
+      return node.last_line.starts_with("runs ");  // see packaging/upgrade/attempt.py
+    });
   }
 
   [[nodiscard]] bool needs_preparation(const JobSpec& spec) const override { return !of(spec).is_prepared; }
@@ -295,7 +291,7 @@ class UpgradeKind final : public JobKind {
                const Prepared& done) const override {
     std::make_shared<UpgradePreparation>(plan, machines, others, done)->begin();
   }
-  [[nodiscard]] Result<void> check_rivals(const JobSpec& spec, const Value& jobs) const override {
+  [[nodiscard]] Result<void> check_rivals(const JobSpec& spec, const JobSummaries& jobs) const override {
     return check_competing_upgrades(of(spec), jobs);
   }
 

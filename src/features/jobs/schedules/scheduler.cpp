@@ -25,8 +25,8 @@ bool awaits_pause(const ScheduleTable& table, const std::string& mark) {
   return !mark.empty() && std::ranges::count(table.restores, mark) == 0;
 }
 
-bool is_job_of_schedule(const Value& job, const std::string& name) {
-  return job["automatic"] == Value(true) && text_in(job["by"]) == "schedule:" + name;
+bool is_job_of_schedule(const JobSummary& job, const std::string& name) {
+  return job.is_automatic && job.by == "schedule:" + name;
 }
 
 std::string schedule_save_problem(const auto& saved) {
@@ -175,7 +175,7 @@ void Scheduler::adopt(ScheduleTable& table, const Schedules& schedules) const {
 
 std::vector<Scheduler::RunKey> Scheduler::decide(ScheduleTable& table, const Schedules& schedules) {
   std::vector<RunKey> claimed;
-  std::optional<Array> own_jobs;
+  std::optional<JobSummaries> own_jobs;
   for (auto& [name, state] : table.schedules) {
     ScheduleState::Moment moment{.now = now(), .obstacle = "no coordinator could start it in time"};
     const Result<Cron> cron = Cron::parse(state.expression, state.zone);
@@ -196,9 +196,9 @@ std::vector<Scheduler::RunKey> Scheduler::decide(ScheduleTable& table, const Sch
         std::exchange(state.writer, writer()) != writer() && !node_.leadership.store().is_shared();
     if (is_due) {
       if (!own_jobs) own_jobs = jobs_.list();
-      for (const Value& job : *own_jobs)  // one that was given up may have returned with its coordinator
-        if (job["status"] == Value("running") && is_job_of_schedule(job, name) && !moment.must_wait)
-          moment.running_job = text_in(job["job_id"]);
+      for (const JobSummary& job : *own_jobs)  // one that was given up may have returned with its coordinator
+        if (job.is_running() && is_job_of_schedule(job, name) && !moment.must_wait)
+          moment.running_job = job.id;
       if (moment.must_wait) moment.obstacle = "it was not known whether the previous run had ended";
       if (!knows_machines()) {
         moment.must_wait = true;
@@ -274,22 +274,21 @@ bool Scheduler::follow(const std::string& name, const ScheduleState& state, Sche
   if (run.warning.empty()) run.warning = watch.warning;
   if (!watch.error.empty()) return end("not_started", watch.error);
   if (run.job.empty()) run.job = watch.job;
-  const auto take = [&](const Value& job) {
-    const std::string id = text_in(job["job_id"]);
+  const auto take = [&](const JobSummary& job) {
+    const std::string& id = job.id;
     const std::int64_t delay =
-        WallTime::clock::to_time_t(parse_wall_time(text_in(job["started_at"])).value_or(WallTime())) -
-        run.decided;
+        WallTime::clock::to_time_t(parse_wall_time(job.started_at).value_or(WallTime())) - run.decided;
     if (run.job.empty() && is_job_of_schedule(job, name) && delay >= 0 && delay < max_seconds_to_submit &&
         std::ranges::count(state.runs, id, &ScheduledRun::job) == 0)
       run.job = id;  // its coordinator stopped before it had recorded the id
     if (id != run.job) return false;
-    run.result = text_in(job["status"]);
+    run.result = job.status;
     run.reason.clear();
     watch.seen = node_.clock.now();
     return true;
   };
   if (const JobRecord* const own = jobs_.record_of(run.job))  // its end may still be provisional
-    return take(own->ended_at.empty() ? own->to_value(false) : jobs_.find(run.job));
+    return take(own->ended_at.empty() ? own->summary(false) : jobs_.summary_of(run.job));
   if (node_.clock.now() >= watch.ask_at) {
     watch.ask_at = Instant::max();
     ask_for_job({name, run.due}, run.job);
@@ -310,11 +309,13 @@ void Scheduler::ask_for_job(const RunKey& key, const std::string& job) {
               [this, key, alive = std::weak_ptr(alive_)](const Result<KeeperResponses>& found) {
                 if (alive.expired() || !watches_.contains(key)) return;
                 watches_[key].ask_at = node_.clock.now() + std::chrono::seconds(2);
-                Array& jobs = watches_[key].foreign.emplace();
+                JobSummaries& jobs = watches_[key].foreign.emplace();
                 if (!found) return;
                 for (const Value& result : found->results)
                   for (const Value& each : result.is_array() ? result.as_array() : Array(1, result))
-                    if (is_job_of_schedule(each, key.first)) jobs.push_back(each);
+                    if (JobSummary seen = readable_part<JobSummary>(each);
+                        is_job_of_schedule(seen, key.first))
+                      jobs.push_back(std::move(seen));
               });
 }
 

@@ -43,7 +43,8 @@ class Scheduler {
     Instant seen;                           ///< when its job was last found
     bool is_submitting = false;             ///< by this node
     std::string job{}, error{}, warning{};  ///< the result of that
-    std::optional<Array> foreign{};  ///< the last response of the other nodes, while its job is not here
+    std::optional<JobSummaries>
+        foreign{};  ///< the last response of the other nodes, while its job is not here
     Instant ask_at{};
   };
   using RunKey = std::pair<std::string, std::int64_t>;  // a name and a due time

@@ -19,13 +19,14 @@ namespace {
 
 constexpr std::int64_t planning_level = 9;
 
-Result<Value> cluster_rows(P2PClient& client) {
+Result<NodeRows> cluster_rows(P2PClient& client) {
   const Result<Value> list = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
-  return list ? (*list)["nodes"] : list;
+  if (!list) return fail(list.error());
+  return read_node_rows((*list)["nodes"]);
 }
 
 /// Releases without hubs lack the route.
-Result<JobMachines> machines_with_hubs(P2PClient& client, const Value& rows) {
+Result<JobMachines> machines_with_hubs(P2PClient& client, const NodeRows& rows) {
   const Result<Value> hubs = client.get("/cluster/hubs");
   if (hubs) return JobMachines(rows, node_ids_in((*hubs)["hubs"]));
   if (hubs.error().code() == Errc::not_found) return JobMachines(rows);
@@ -46,7 +47,7 @@ Result<Value> submit_older_reboot(P2PClient& client, Value body) {
   const Result<Value> plan = post_older_form(client, body, true);
   if (!plan) return fail(plan.error());
   if ((*plan)["batch_size"] == Value(1)) return post_older_form(client, body, false);
-  const Result<Value> rows = cluster_rows(client);
+  const Result<NodeRows> rows = cluster_rows(client);
   const Result<JobMachines> machines = rows ? machines_with_hubs(client, *rows) : fail(rows.error());
   if (!machines && machines.error().code() != Errc::forbidden) return fail(machines.error());
   if (!machines) {
@@ -65,30 +66,33 @@ Result<Value> submit_older_reboot(P2PClient& client, Value body) {
 }
 
 OtherJobs jobs_over_http(P2PClient& client, Value& warnings) {
-  const auto list = [&client, &warnings](NodeDone done) {
+  const auto list = [&client, &warnings](const OtherJobs::Listed& done) {
     const Result<Value> all = client.get("/jobs?limit=1000");
-    if (!all) return done(all);
+    if (!all) return done(fail(all.error()));
     for (const Value& node : (*all)["nodes"].as_array())
       if (node["outcome"] != Value("ok"))
         warnings.push_back("the jobs of " + text_in(node["node_id"]) +
                            " could not be read, and are not taken into account");
-    done((*all)["jobs"]);
+    done(read_job_summaries((*all)["jobs"].as_array()));
   };
-  const auto cancel = [&client](const Value& job, NodeDone done) {
-    done(client.remove(job_path(text_in(job["job_id"]))));
+  const auto cancel = [&client](const JobSummary& job, NodeDone done) {
+    done(client.remove(job_path(job.id)));
   };
-  const auto run = [&client](const JobSpec& spec, NodeDone done) {
+  const auto run = [&client](const JobSpec& spec, JobDone done) {
     const Result<Value> job = post_older_form(client, saved_request(spec), false);
-    if (!job) return done(job);
+    if (!job) return done(fail(job.error()));
     const std::chrono::milliseconds longest = spec.timeout.value_or(std::chrono::hours(1));
     client.set_timeout(longest + time_for_request);
-    done(await_job(client, text_in((*job)["job_id"]), longest));
+    const Result<Value> ended = await_job(client, text_in((*job)["job_id"]), longest);
+    if (!ended) return done(fail(ended.error()));
+    done(readable_part<JobSummary>(*ended));
   };
   return {list, cancel, run};
 }
 
 /// Only a node can evaluate `where`.
-Result<std::vector<std::string>> nodes_of_upgrade(P2PClient& client, const JobSpec& spec, const Value& rows) {
+Result<std::vector<std::string>> nodes_of_upgrade(P2PClient& client, const JobSpec& spec,
+                                                  const NodeRows& rows) {
   if (spec.select["where"].is_null()) return select_job_nodes(spec, rows);
   const Result<Value> plan = post_older_form(client, saved_request(spec), true);
   if (!plan) return fail(plan.error());
@@ -97,7 +101,7 @@ Result<std::vector<std::string>> nodes_of_upgrade(P2PClient& client, const JobSp
 
 Result<Value> submit_older_upgrade(P2PClient& client, const Value& body) {
   const Result<JobSpec> spec = read_job_spec(body);
-  const Result<Value> rows = spec ? cluster_rows(client) : fail(spec.error());
+  const Result<NodeRows> rows = spec ? cluster_rows(client) : fail(spec.error());
   const Result<JobMachines> machines = rows ? machines_with_hubs(client, *rows) : fail(rows.error());
   if (!machines) return fail(machines.error());
   const Result<std::vector<std::string>> nodes = nodes_of_upgrade(client, *spec, *rows);
@@ -110,7 +114,7 @@ Result<Value> submit_older_upgrade(P2PClient& client, const Value& body) {
   if (!prepared) return fail(prepared.error());
   Result<Value> job = post_older_form(client, saved_request(prepared->spec), spec->is_dry_run);
   if (!job) return job;
-  for (const auto& [member, value] : prepared->remarks.as_object()) job->set(member, value);
+  JobRemarks{.cancelled_jobs = prepared->cancelled_jobs}.add_to(*job);
   return job->set("warnings", std::move(warnings));
 }
 
@@ -120,7 +124,7 @@ Result<Value> plan_older_unit(const Value& body) {
   if (!spec) return fail(spec.error());
   std::vector<std::string> nodes;
   if (auto read = read_job_texts(body["select"], "nodes", nodes); !read) return fail(read.error());
-  return plan_document(plan_job(*spec, nodes, JobMachines()));
+  return to_response(plan_document(plan_job(*spec, nodes, JobMachines())));
 }
 
 /// The documents of the first job and of its retries, the oldest first. Always includes `id`.
@@ -196,7 +200,7 @@ Result<Value> retry_on_older_node(P2PClient& client, const std::string& id, cons
                     client.address(), cell_text((*job)["node_id"])));
   const std::string first = (*job)["retry_of"].get<std::string>(id);
   const Result<Array> attempts = fetch_attempts(client, first, id);
-  Result<RetryNodes> open = attempts ? nodes_to_retry(*attempts) : fail(attempts.error());
+  Result<RetryNodes> open = attempts ? nodes_to_retry(read_job_summaries(*attempts)) : fail(attempts.error());
   if (!open) return fail(open.error());
   if (options["unknown"] == Value(true))
     std::ranges::copy(std::exchange(open->unknown, {}), std::back_inserter(open->again));
@@ -218,11 +222,10 @@ Result<Value> retry_on_older_node(P2PClient& client, const std::string& id, cons
 }
 
 Result<bool> can_run_unit_job(P2PClient& client, const Value& body) {
-  const Result<Value> rows = cluster_rows(client);
+  const Result<NodeRows> rows = cluster_rows(client);
   if (rows)
-    return std::ranges::none_of(rows->as_array(), [](const Value& row) {
-      return (row["self"] == Value(true) || row["role"] == Value("coordinator")) && !is_off(row) &&
-             protocol_level_of(row) < planning_level;
+    return std::ranges::none_of(*rows, [](const NodeRow& row) {
+      return (row.is_self || row.is_coordinator()) && !row.is_off() && row.level() < planning_level;
     });
   if (rows.error().code() != Errc::forbidden) return fail(rows.error());
   // An older node refuses a token for units before it reads the request.
@@ -239,7 +242,7 @@ Value batches_of_plan(const Value& plan) {
     if (row["status"] == Value("waiting") && row["offline"].is_null())
       job.nodes.push_back({.id = text_in(row["node_id"]),
                            .goes_alone = row["beside_job"] == Value(true) || row["node_id"] == plan["last"]});
-  const Value planned = plan_document(job);
+  const Value planned = to_response(plan_document(job));
   return planned["batches"];
 }
 
@@ -249,7 +252,7 @@ std::size_t changed_by_rollback(const Value& job) {
   record.spec.work = UpgradeJob{.action = "rollback"};
   for (const Value& row : job["nodes"].as_array())
     record.nodes.push_back({.id = text_in(row["node_id"]), .last_line = text_in(row["last_line"])});
-  return record.to_value(false)["changed_count"].get<std::size_t>();
+  return static_cast<std::size_t>(record.description().changed_count.value_or(0));
 }
 
 }  // namespace p2p

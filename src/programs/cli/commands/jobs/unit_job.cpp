@@ -96,7 +96,8 @@ class UnitJobReader {
 
   void show_node(const Value& node) {
     if (node["outcome"].is_null()) return;
-    show(unit_broadcast_row(node, job_, why_node_failed(node, job_)));
+    show(unit_broadcast_row(readable_part<JobNodeRow>(node), text_in(job_["stopped_by"]),
+                            why_node_failed(node, job_)));
   }
 
   void show(const Value& row) {
