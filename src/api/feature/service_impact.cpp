@@ -7,6 +7,8 @@
 #include <fmt/ranges.h>
 
 #include "feature/placements.hpp"
+#include "model/documents/fields.hpp"
+#include "service_layer/change_route.hpp"
 
 namespace p2p {
 namespace {
@@ -72,15 +74,10 @@ ServiceImpact impact_of(Availability known, const Disruption& change, const Clea
 /// One change: surveys the copies, claims those that it stops, and repeats the claims while it is being made.
 class Assessment : public std::enable_shared_from_this<Assessment> {
  public:
-  using Proceed = std::move_only_function<void(const ServiceImpact&, NodeDone)>;
+  using Done = std::move_only_function<void(AssessedImpact)>;
 
-  Assessment(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
-             Proceed proceed)
-      : node_(node),
-        placements_(placements),
-        question_(std::move(question)),
-        done_(std::move(done)),
-        proceed_(std::move(proceed)) {}
+  Assessment(const NodeContext& node, Placements& placements, ImpactQuestion question, Done done)
+      : node_(node), placements_(placements), question_(std::move(question)), done_(std::move(done)) {}
 
   void begin() {
     Availability placed = with_all_copies_ready(placements_.availability(began_));
@@ -157,7 +154,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   }
 
   void conclude() {
-    NodeDone respond = std::exchange(done_, nullptr);
+    Done respond = std::exchange(done_, nullptr);
     if (!respond) return;
     const ImpactOptions& options = question_.options;
     if (node_.peers.revocations().is_revoked(*options.by))
@@ -168,56 +165,86 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
     if (!question_.remark.empty())
       for (const ServiceLoss& loss : losses_of(with_all_copies_ready(known_), question_.change))
         impact.warnings.push_back(loss.service + ": " + question_.remark);
-    auto changing = std::make_shared<int>();
-    changing_ = changing;
+    impact.is_dry_run = options.is_dry_run;
+    auto held = std::make_shared<const ServiceImpact>(std::move(impact));
+    changing_ = held;
     repeat_claims();
-    proceed_(impact, [impact, is_dry_run = options.is_dry_run, changing = std::move(changing),
-                      respond = std::move(respond)](Result<Value> result) mutable {
-      changing.reset();
-      if (!result) return respond(std::move(result));
-      if (is_dry_run) result->set("dry_run", true);
-      if (!impact.losses.empty()) result->set("service_losses", loss_rows(impact));
-      if (!impact.warnings.empty())
-        result->set("warnings", Array(impact.warnings.begin(), impact.warnings.end()));
-      respond(std::move(result));
-    });
+    respond(std::move(held));
   }
 
   const NodeContext& node_;
   Placements& placements_;
   const ImpactQuestion question_;
   const Instant began_ = node_.clock.now();
-  NodeDone done_;  // null once it is concluded
-  Proceed proceed_;
+  Done done_;  // null once it is concluded
   Availability known_;
   bool is_surveyed_ = false;
   Clearance clearance_;
-  std::weak_ptr<const void> changing_;  // until `proceed_` has responded
+  std::weak_ptr<const void> changing_;  // until the change has ended
 };
 
+constexpr std::array service_impact_fields{
+    field<&ServiceImpact::is_dry_run>("dry_run").omit_empty(),
+    computed<&loss_rows>("service_losses").schema("ServiceLosses").omit_empty(),
+    field<&ServiceImpact::warnings>("warnings").omit_empty()};
+
+bool is_impact_flag_set(const Query& query, std::string_view name) {
+  return query.get(name) == "1" || query.get(name) == "true";
+}
+
+Result<void> check_impact_flags(const Query& query) {
+  for (const char* name : {"dry_run", "keep_available"})
+    if (query.has(name) && !is_impact_flag_set(query, name) && query.get(name) != "0" &&
+        query.get(name) != "false")
+      return fail(Errc::invalid_request, std::string(name) + ": expected true or false");
+  return {};
+}
+
+ImpactOptions impact_options_in(const Query& query, const Request& request) {
+  return {is_impact_flag_set(query, "dry_run"), is_impact_flag_set(query, "keep_available"), request.caller};
+}
+
 }  // namespace
+
+constinit const DocumentType ServiceImpact::document = document_type<ServiceImpact>(service_impact_fields);
 
 std::optional<ImpactOptions> ImpactOptions::read(ApiContext& api, const Request& request,
                                                  HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return std::nullopt;
-  ImpactOptions options{.by = request.caller};
-  for (const auto& [name, flag] :
-       {std::pair{"dry_run", &options.is_dry_run}, {"keep_available", &options.keeps_available}}) {
-    const std::string_view text = query->get(name);
-    *flag = text == "1" || text == "true";
-    if (*flag || !query->has(name) || text == "0" || text == "false") continue;
-    respond_error(api, request, exchange,
-                  Error(Errc::invalid_request, std::string(name) + ": expected true or false"));
-    return std::nullopt;
-  }
-  return options;
+  const Result<void> valid = check_impact_flags(*query);
+  if (valid) return impact_options_in(*query, request);
+  respond_error(api, request, exchange, valid.error());
+  return std::nullopt;
+}
+
+Result<void> ImpactOptions::prepare(ChangeCall& call) {
+  call.is_dry_run = of(call).is_dry_run;
+  return check_impact_flags(call.query);
+}
+
+ImpactOptions ImpactOptions::of(const ChangeCall& call) {
+  return impact_options_in(call.query, call.request);
+}
+
+void reserve_impact(const NodeContext& node, Placements& placements, ImpactQuestion question,
+                    std::move_only_function<void(AssessedImpact)> done) {
+  std::make_shared<Assessment>(node, placements, std::move(question), std::move(done))->begin();
 }
 
 void assess_impact(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed) {
-  std::make_shared<Assessment>(node, placements, std::move(question), std::move(done), std::move(proceed))
-      ->begin();
+  reserve_impact(
+      node, placements, std::move(question),
+      [done = std::move(done), proceed = std::move(proceed)](const AssessedImpact& impact) mutable {
+        if (!impact) return done(fail(impact.error()));
+        proceed(**impact, [held = *impact, respond = std::move(done)](Result<Value> result) mutable {
+          const Value report = to_response(*std::exchange(held, nullptr));
+          if (result)
+            for (const auto& [name, value] : report.as_object()) result->set(name, value);
+          respond(std::move(result));
+        });
+      });
 }
 
 }  // namespace p2p

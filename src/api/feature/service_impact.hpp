@@ -7,10 +7,11 @@
 #pragma once
 
 #include "feature/feature.hpp"
-#include "fleet/availability.hpp"
+#include "feature/impact_report.hpp"
 
 namespace p2p {
 
+class ChangeCall;
 class Placements;
 
 struct ImpactOptions {
@@ -20,11 +21,9 @@ struct ImpactOptions {
   /// From the query parameters `dry_run` and `keep_available`. If one is invalid, it responds and returns nothing.
   [[nodiscard]] static std::optional<ImpactOptions> read(ApiContext& api, const Request& request,
                                                          HttpExchange& exchange);
-};
-
-struct ServiceImpact {
-  std::vector<ServiceLoss> losses{};
-  std::vector<std::string> warnings{};
+  /// The same for a change_route. `prepare` checks them and marks a dry run; the handler then gets them from `of`.
+  [[nodiscard]] static Result<void> prepare(ChangeCall& call);
+  [[nodiscard]] static ImpactOptions of(const ChangeCall& call);
 };
 
 struct ImpactQuestion {
@@ -42,5 +41,26 @@ struct ImpactQuestion {
 /// is asked, and `proceed` runs inside this call. Otherwise the writer reserves the copies until `proceed` has responded.
 void assess_impact(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed);
+
+/// The copies stay reserved as long as the pointer is held.
+using AssessedImpact = Result<std::shared_ptr<const ServiceImpact>>;
+void reserve_impact(const NodeContext& node, Placements& placements, ImpactQuestion question,
+                    std::move_only_function<void(AssessedImpact)> done);
+
+/// `assess_impact` for a document `Out` that embeds a member `impact`. `proceed` gets the callback for its result.
+template <class Out, class Done, class Proceed>
+void assess_change(const NodeContext& node, Placements& placements, ImpactQuestion question, Done done,
+                   Proceed proceed) {
+  reserve_impact(
+      node, placements, std::move(question),
+      [done = std::move(done), proceed = std::move(proceed)](AssessedImpact impact) mutable {
+        if (!impact) return done(Result<Out>(fail(impact.error())));
+        proceed([held = *std::move(impact), respond = std::move(done)](Result<Out> result) mutable {
+          if (result) result->impact = *held;
+          held.reset();
+          respond(std::move(result));
+        });
+      });
+}
 
 }  // namespace p2p

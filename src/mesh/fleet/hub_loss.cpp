@@ -43,10 +43,7 @@ std::string HubLoss::text() const {
 
 void HubLoss::add_to(Value& response) const {
   if (hubs.empty()) return;
-  response.set("hub_loss", Value{{"hubs", Array(hubs.begin(), hubs.end())},
-                                 {"stranded", Array(stranded.begin(), stranded.end())},
-                                 {"disconnected", Array(disconnected.begin(), disconnected.end())},
-                                 {"message", text()}});
+  response.set("hub_loss", to_response(*this));
 }
 
 }  // namespace p2p

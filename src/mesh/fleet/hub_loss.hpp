@@ -25,6 +25,12 @@ struct HubLoss {
   [[nodiscard]] std::string text() const;
   /// Adds the member `hub_loss` if there are `hubs`.
   void add_to(Value& response) const;
+  /// For the member `hub_loss` of a document.
+  [[nodiscard]] std::optional<HubLoss> if_any() const {
+    return hubs.empty() ? std::nullopt : std::optional(*this);
+  }
+
+  static const DocumentType document;
 };
 
 /// The first twenty names, and how many more there are.

@@ -27,6 +27,7 @@
 #include "fleet/leadership.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_store.hpp"
+#include "model/documents/document.hpp"
 
 namespace p2p {
 
@@ -74,6 +75,7 @@ struct Confirmations {
   std::vector<std::string> unreachable{};        ///< all that have not confirmed, sorted
   std::map<std::string, std::string> unsaved{};  ///< those of them that use it but cannot save it, and why
   std::set<std::string> slow{};  ///< those of them that are alive, but have not responded in time
+  static const DocumentType document;
 };
 
 /// The part of ReplicatedTable that does not depend on the type of the table.
