@@ -39,7 +39,7 @@ constexpr std::array job_node_fields{
                                  "For example, that a service had no ready copy during the restart")
         .omit_empty(),
     field<&JobNodeRow::call>("call", "In a unit job: the machine's row, as in a broadcast")
-        .schema(R"({"type": "object", "additionalProperties": true})")
+        .schema("NodeResult")
         .omit_empty(),
     field<&JobNodeRow::lacks_output>("output_dropped",
                                      "Part of its output was lost before the job could store it")
