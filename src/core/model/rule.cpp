@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "model/maintenance.hpp"
 #include "model/rule_terms.hpp"
@@ -19,7 +18,6 @@ using rule_terms::is_made_of;
 constexpr std::array<std::string_view, 10> action_words{"run",  "shell", "cp",    "forward", "reboot",
                                                         "logs", "unit:", "call:", "deploy:", "runbook:"};
 constexpr std::string_view packaged_account = "p2p_admin";
-constexpr std::int64_t highest_port = 65535;
 
 /// The methods that `call:system/*` opens, and that show or change the work of others.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 6> far_reaching_methods{{
@@ -79,27 +77,6 @@ Result<void> check_rule_account(const WantedAction& act, const std::string& acco
   if (!is_made_of(account, "._-@$\\"))
     return invalid_rule("--as: expected the name of one Unix account, such as postgres");
   return {};
-}
-
-bool read_rule_terms(const Value& list, std::vector<std::string>& terms) {
-  if (list.is_null()) return true;
-  if (!list.is_array() || list.size() > Rule::max_terms) return false;
-  for (const Value& term : list.as_array()) {
-    if (!term.is_string()) return false;
-    terms.push_back(term.as_string());
-  }
-  return true;
-}
-
-bool read_rule_ports(const Value& list, std::vector<std::uint16_t>& ports) {
-  if (list.is_null()) return true;
-  if (!list.is_array() || list.size() > Rule::max_terms) return false;
-  for (const Value& port : list.as_array()) {
-    if (port.kind() != Value::Kind::integer || port.as_int() < 1 || port.as_int() > highest_port)
-      return false;
-    ports.push_back(static_cast<std::uint16_t>(port.as_int()));
-  }
-  return true;
 }
 
 }  // namespace
@@ -216,36 +193,6 @@ std::vector<std::string> Rule::warnings() const {
     if (covers({.action = Action::call, .object = std::string(method)}))
       all.push_back(fmt::format("this rule lets its user call {}, which {}", method, effect));
   return all;
-}
-
-Value Rule::to_value() const {
-  return {{"action", action},
-          {"nodes", Value(Array(nodes.begin(), nodes.end()))},
-          {"labels", Value(Array(labels.begin(), labels.end()))},
-          {"as", account.empty() ? Value() : Value(account)},
-          {"ports", Value(Array(ports.begin(), ports.end()))}};
-}
-
-Result<Rule> Rule::read(const Value& document) {
-  Rule rule;
-  const Value &action = document["action"], &account = document["as"];
-  if (!action.is_string()) return invalid_rule("action: expected a string, such as run or unit:nginx");
-  if (!account.is_null() && !account.is_string())
-    return invalid_rule("as: expected the name of a Unix account");
-  rule.action = action.as_string();
-  if (account.is_string()) rule.account = account.as_string();
-  if (!read_rule_terms(document["nodes"], rule.nodes) || !read_rule_terms(document["labels"], rule.labels))
-    return invalid_rule(fmt::format("nodes and labels: expected lists of at most {} strings", max_terms));
-  if (!read_rule_ports(document["ports"], rule.ports))
-    return invalid_rule(
-        fmt::format("ports: expected a list of at most {} numbers from 1 to 65535", max_terms));
-  const std::string words =
-      fmt::format("{} {} {} {} {}", rule.action, rule.account, fmt::join(rule.nodes, ","),
-                  fmt::join(rule.labels, ","), fmt::join(rule.ports, ","));
-  if (words.size() > max_bytes)
-    return invalid_rule(fmt::format(
-        "the rule is longer than {} bytes; select its machines with a glob or a label", max_bytes));
-  return rule;
 }
 
 }  // namespace p2p

@@ -1,8 +1,8 @@
 // Rule: allows one user one action on some machines, under one account. Rules add to the user's role and never deny.
 // `Rule::allows` is the only function that decides whether a rule applies.
 //
-//   const Result<Rule> rule = Rule::read({{"action", "unit:nginx"}, {"labels", Value::array({"team=shop"})}});
-//   rule->allows({.action = Action::unit, .object = "nginx.service"}, {"web-1", {{"team", "shop"}}});
+//   const Rule rule{.action = "unit:nginx", .labels = {"team=shop"}};
+//   rule.allows({.action = Action::unit, .object = "nginx.service"}, {"web-1", {{"team", "shop"}}});
 //
 // Pure. Threads: any.
 #pragma once
@@ -53,6 +53,7 @@ struct Rule {
   WallTime created{};
   std::string created_by{};
   std::optional<WallTime> expires{};  ///< each node then drops it from its Rights
+  UnknownMembers unknown{};
 
   /// None for an action of a later release, which allows nothing here.
   [[nodiscard]] std::optional<Action> kind() const;
@@ -77,10 +78,11 @@ struct Rule {
   /// Whether its user can take over the node on the machines that it selects.
   [[nodiscard]] bool amounts_to_root() const;
 
-  /// The members action, nodes, labels, as and ports.
-  [[nodiscard]] Value to_value() const;
-  /// Reads these members, and checks only their types and sizes. invalid_params.
-  [[nodiscard]] static Result<Rule> read(const Value& document);
+  /// invalid_params if the access table could not store it.
+  [[nodiscard]] Result<void> check_size() const;
+  /// Part of reading its stored form, in which the expiry is a prefix of the action.
+  [[nodiscard]] Result<void> validate();
+  static const DocumentType document;
 };
 
 /// Up to 56 of a-z, 0-9, '_' and '-', beginning with a letter. With its prefix, that fits the name of an MCP tool.

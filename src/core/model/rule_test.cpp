@@ -87,9 +87,13 @@ TEST(Rule, one_for_methods_of_system_names_those_that_reach_the_work_of_others) 
 }
 
 TEST(Rule, its_size_is_limited) {
-  EXPECT_FALSE(Rule::read({{"action", "unit:" + std::string(Rule::max_bytes, 'a')}}));
-  EXPECT_FALSE(Rule::read({{"action", "logs"}, {"nodes", Array(Rule::max_terms + 1, "a")}}));
-  EXPECT_FALSE(Rule::read({{"action", "forward"}, {"ports", Value::array({65536})}}));
+  const auto read = [](Value row) {
+    return from_stored<Rule>(row.set("id", "a").set("created", 0).set("by", "ann"));
+  };
+  EXPECT_TRUE(read({{"action", "forward"}, {"ports", Value::array({65535})}}));
+  EXPECT_FALSE(read({{"action", "unit:" + std::string(Rule::max_bytes, 'a')}}));
+  EXPECT_FALSE(read({{"action", "logs"}, {"nodes", Array(Rule::max_terms + 1, "a")}}));
+  EXPECT_FALSE(read({{"action", "forward"}, {"ports", Value::array({65536})}}));
 }
 
 }  // namespace

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "auth/unreadable_rows.hpp"
+
 namespace p2p {
 namespace {
 
@@ -17,8 +19,12 @@ bool has_item(const std::vector<Item>& items, const Item& item) {
 
 template <class Item>
 void add_missing(std::vector<Item>& items, const std::vector<Item>& others) {
-  for (const Item& item : others)
-    if (!has_item(items, item)) items.push_back(item);
+  for (const Item& item : others) {
+    if (const auto same = std::ranges::find(items, item); same != items.end())
+      merge_unknown_members(same->unknown, item.unknown);
+    else
+      items.push_back(item);
+  }
 }
 
 /// The same person, and not another user of this name.
@@ -59,7 +65,7 @@ std::vector<std::string> drop_ended_grants(AccessTable& table, const AccessTable
     const auto is_key_ended = [&](const ApiKey& key) {
       const bool is_there =
           same != nullptr && std::ranges::find(same->api_keys, key.id, &ApiKey::id) != same->api_keys.end();
-      return has_item(other.removed_api_keys, key.id) ||
+      return has_item(other.removed_api_keys, {key.id}) ||
              (!is_there && was_dropped_by_earlier_release(key.added, table, other));
     };
     const bool is_ended = is_ended_by(other, user, table);
@@ -76,7 +82,7 @@ std::vector<std::string> drop_ended_grants(AccessTable& table, const AccessTable
 
 void drop_removed_rules(AccessTable& table, const AccessTable& other) {
   for (User& user : table.users)
-    std::erase_if(user.rules, [&](const Rule& rule) { return has_item(other.removed_rules, rule.id); });
+    std::erase_if(user.rules, [&](const Rule& rule) { return has_item(other.removed_rules, {rule.id}); });
   add_missing(table.removed_rules, other.removed_rules);
 }
 
@@ -86,10 +92,12 @@ void merge_by(std::vector<Item>& items, const std::vector<Item>& others, std::st
               Combine combine) {
   for (const Item& other : others) {
     const auto same = std::ranges::find(items, other.*key, key);
-    if (same == items.end())
+    if (same == items.end()) {
       items.push_back(other);
-    else
-      combine(*same, other);
+      continue;
+    }
+    combine(*same, other);
+    merge_unknown_members(same->unknown, other.unknown);
   }
 }
 
@@ -113,6 +121,7 @@ void add_revocations(AccessTable& table, const AccessTable& other) {
              node.epoch.merge(same.epoch);
            });
   for (const AccessTable::SpentToken& use : other.spent_tokens) table.add_use(use);
+  add_unreadable_revocations(table, other);
   if (other.roster.is_newer_than(table.roster)) table.roster = other.roster;
   if (other.authority.serial > table.authority.serial) table.authority = other.authority;
   if (other.hub_list.serial > table.hub_list.serial) table.hub_list = other.hub_list;
@@ -137,6 +146,7 @@ void add_keys(MergedTable& merged, User& user, const User& same) {
 void add_rules(MergedTable& merged, User& user, const User& same) {
   for (const Rule& rule : same.rules) {
     if (const auto own = std::ranges::find(user.rules, rule.id, &Rule::id); own != user.rules.end()) {
+      merge_unknown_members(own->unknown, rule.unknown);
       if (own->expires == rule.expires) continue;
       const WallTime earlier =
           std::min(own->expires.value_or(WallTime::max()), rule.expires.value_or(WallTime::max()));
@@ -149,7 +159,7 @@ void add_rules(MergedTable& merged, User& user, const User& same) {
     if (fits)
       user.rules.push_back(rule);
     else
-      merged.table.removed_rules.push_back(rule.id);
+      merged.table.removed_rules.push_back({rule.id});
     merged.notes.push_back(fmt::format("the rule {} of {} {}", rule.id, user.name,
                                        fits ? "was restored"
                                             : "is removed, because the user has too many rules (to keep it, "
@@ -167,6 +177,7 @@ void add_users(MergedTable& merged, const std::vector<User>& others, WallTime no
     } else if (known->created == user.created) {
       add_keys(merged, *known, user);
       add_rules(merged, *known, user);
+      merge_unknown_members(known->unknown, user.unknown);
     } else {
       table.removed_users.push_back({user.name, user.created});
       table.end_tokens_of(user.name, now);
@@ -255,6 +266,27 @@ void merge_keys(AccessTable& table, const AccessTable& own, const AccessTable& o
     table.gossip_keys = {other.gossip_keys.front(), own.gossip_keys.front()};
 }
 
+template <class Item, class Key>
+void add_unknown_of_rows(std::vector<Item>& items, const std::vector<Item>& others, Key key) {
+  for (const Item& other : others) {
+    if (other.unknown.empty()) continue;
+    if (const auto same = std::ranges::find(items, std::invoke(key, other), key); same != items.end())
+      merge_unknown_members(same->unknown, other.unknown);
+  }
+}
+
+/// For the parts that a merge takes from only one of the tables.
+void add_unknown_members(AccessTable& table, const AccessTable& other) {
+  merge_unknown_members(table.unknown, other.unknown);
+  merge_unknown_members(table.roster.unknown, other.roster.unknown);
+  merge_unknown_members(table.authority.unknown, other.authority.unknown);
+  merge_unknown_members(table.hub_list.unknown, other.hub_list.unknown);
+  add_unknown_of_rows(table.roster.members, other.roster.members, &AccessTable::Coordinator::node_id);
+  add_unknown_of_rows(table.hub_list.members, other.hub_list.members, &AccessTable::Hub::node_id);
+  add_unknown_of_rows(table.token_keys, other.token_keys, &AccessTable::VerificationKey::key);
+  add_unknown_of_rows(table.spent_tokens, other.spent_tokens, std::identity());
+}
+
 /// Whether `table` has the revocations of `other`, as far as it cannot have dropped them since.
 bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
   const auto has_all = [](const auto& own, const auto& others, const auto& is_known) {
@@ -266,7 +298,7 @@ bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
   };
   const auto same_until = std::ranges::mismatch(other.spent_tokens, table.spent_tokens).in1;
   return has_all(table.removed_api_keys, other.removed_api_keys,
-                 [&](const std::string& id) { return has_item(table.removed_api_keys, id); }) &&
+                 [&](const auto& key) { return has_item(table.removed_api_keys, key); }) &&
          has_all(table.spent_tokens, std::ranges::subrange(same_until, other.spent_tokens.end()),
                  [&](const auto& use) { return table.has_use(use); }) &&
          has_all(table.revoked_tokens, other.revoked_tokens,
@@ -285,7 +317,7 @@ bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
 bool includes(const AccessTable& table, const AccessTable& other) {
   if (table.version <= other.version || table.version_of(other.last_writer()) < other.version) return false;
   // The history cannot tell restored tables of earlier releases apart, nor two copies of a running coordinator.
-  const auto is_removed_rule = [&](const Rule& rule) { return has_item(other.removed_rules, rule.id); };
+  const auto is_removed_rule = [&](const Rule& rule) { return has_item(other.removed_rules, {rule.id}); };
   const auto is_still_user = [&](const User& user) {
     return has_recorded_removal(other, user) || std::ranges::any_of(user.rules, is_removed_rule);
   };
@@ -322,7 +354,7 @@ MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const
       merged.notes.push_back(fmt::format("the user {} stays removed", user.name));
   for (const User& user : own.users)
     for (const Rule& rule : user.rules)
-      if (has_item(other.removed_rules, rule.id))
+      if (has_item(other.removed_rules, {rule.id}))
         merged.notes.push_back(fmt::format("the rule {} of {} stays removed", rule.id, user.name));
   for (const AccessTable::RemovedNode& node : table.removed_nodes)
     if (node.epoch.current != own.node_epoch(node.node_id))
@@ -334,6 +366,8 @@ MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const
   add_users(merged, granted.users, now);
   undo_token_uses(merged, uses_of_spent_tokens(merged, own, other, series_uses), now);
   merge_keys(table, own, other, now);
+  add_unknown_members(table, own);
+  add_unknown_members(table, other);
   return merged;
 }
 

@@ -23,6 +23,7 @@ struct MergedTable {
   std::vector<std::string> notes;  ///< for administrators: who has lost or regained access by the merge
 };
 
+/// Both must pass `check_mergeable` (unreadable_rows.hpp).
 /// `own`: the table of the coordinator that merges, whose changes count as the later ones. `writer`: as in
 /// AccessTable::begin_version. If the two use different keys, the result makes the coordinator replace them.
 /// `series_uses`: the single uses behind the series of `own`, each with its mark as `series`, `uses`, `node_id` and `epoch`.

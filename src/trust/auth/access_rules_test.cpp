@@ -94,7 +94,7 @@ TEST(AccessRules, an_expiry_is_stored_as_an_unknown_action_and_a_merge_keeps_the
   ASSERT_TRUE(limited.add_rule("eve", rule));
   const Value stored = json::parse(limited.serialise().reveal()).value();
   ASSERT_EQ(stored["users"][0]["rules"].size(), 1U);
-  EXPECT_EQ(Rule::read(stored["users"][0]["rules"][0]).value().kind(), std::nullopt);
+  EXPECT_EQ(Rule{.action = stored["users"][0]["rules"][0]["action"].as_string()}.kind(), std::nullopt);
   limited = AccessTable::parse(limited.serialise().reveal()).value();
   EXPECT_TRUE(limited.users.at(0).rules.at(0).is_like(rule));
   for (const MergedTable& merged : {merge_tables(permanent, limited, "merger", rules_day),

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "auth/jwt_parts.hpp"
+#include "auth/unreadable_rows.hpp"
 #include "base/digest.hpp"
 
 namespace p2p {
@@ -24,6 +25,15 @@ std::unexpected<Error> full(std::string_view what, std::size_t most) {
 
 std::unexpected<Error> no_user(std::string_view name) {
   return fail(Errc::not_found, fmt::format("no user {}", name.substr(0, 64)));
+}
+
+/// Such a row must not be changed, and a second one of its name could hide either from the release that reads both.
+std::unexpected<Error> has_unreadable_row(std::string_view name) {
+  return fail(
+      Errc::conflict,
+      fmt::format(
+          "{:.64} has a row in the access table that this release cannot read; upgrade the coordinator",
+          name));
 }
 
 User* find(std::vector<User>& users, std::string_view name) {
@@ -93,6 +103,7 @@ const User* AccessTable::find_user_of_key(std::string_view public_key) const noe
 }
 
 const User* AccessTable::find_user_of_api_key(std::string_view id, const Secret& secret, WallTime now) const {
+  if (may_revoke(removed_api_keys.skipped, "id", id)) return nullptr;
   const std::string hash = hex(as_text(sha256(secret.reveal())));
   for (const User& user : users)
     for (const ApiKey& key : user.api_keys)
@@ -128,13 +139,25 @@ std::uint64_t AccessTable::node_epoch(std::string_view node_id) const noexcept {
   return removed == nullptr ? 0 : removed->epoch.current;
 }
 
+bool AccessTable::is_locked_out(std::string_view subject) const noexcept {
+  return has_row_named(users.skipped, "name", subject) ||
+         may_revoke(revoked_subjects.skipped, "subject", subject) ||
+         may_revoke(removed_users.skipped, "name", subject);
+}
+
 bool AccessTable::is_revoked(const TokenOrigin& token) const noexcept {
   const auto is_listed = [this](std::string_view id) {
     return std::ranges::any_of(revoked_tokens,
-                               [id](const RevokedToken& one) { return id.starts_with(one.id); });
+                               [id](const RevokedToken& one) { return id.starts_with(one.id); }) ||
+           std::ranges::any_of(revoked_tokens.skipped,
+                               [id](const KeptValue& row) { return id.starts_with(name_in(row, "id")); });
   };
   if (is_listed(token.id) || std::ranges::any_of(token.ancestors, is_listed)) return true;
-  if (std::ranges::find_first_of(token.rules, removed_rules) != token.rules.end()) return true;
+  for (const std::string& rule : token.rules)
+    if (std::ranges::count(removed_rules, rule, &RemovedId::id) > 0 ||
+        may_revoke(removed_rules.skipped, "id", rule))
+      return true;
+  if (is_locked_out(token.subject)) return true;
   const RevokedSubject* const revoked = find_revoked_subject(token.subject);
   if (revoked == nullptr || token.epoch == revoked->epoch.current) return false;
   if (is_comparable(revoked->epoch, token.epoch)) return true;
@@ -144,6 +167,7 @@ bool AccessTable::is_revoked(const TokenOrigin& token) const noexcept {
 
 bool AccessTable::is_removed(std::string_view node_id, WallTime issued,
                              std::optional<std::uint64_t> epoch) const noexcept {
+  if (may_revoke(removed_nodes.skipped, "node_id", node_id)) return true;
   const RemovedNode* const removed = find_removed_node(node_id);
   if (removed == nullptr || epoch == removed->epoch.current) return false;
   return is_comparable(removed->epoch, epoch) || !removed->epoch.is_from_time() || issued <= removed->at;
@@ -151,6 +175,8 @@ bool AccessTable::is_removed(std::string_view node_id, WallTime issued,
 
 /// Coordinators that did not know of each other have counted down from the same number, so the uses are counted too.
 std::optional<int> AccessTable::uses_left(std::string_view token_id) const noexcept {
+  if (may_revoke(spent_tokens.skipped, "id", token_id) || may_revoke(stored_series.skipped, "id", token_id))
+    return 0;
   int uses = 0, least = 0, most = 0;
   for (const SpentToken& spent : spent_tokens) {
     if (spent.id != token_id) continue;
@@ -208,6 +234,7 @@ Result<void> AccessTable::add_user(User user) {
     return fail(Errc::invalid_params, "role: expected viewer, operator or admin");
   if (find_user(user.name) != nullptr)
     return fail(Errc::conflict, "the user " + user.name + " already exists");
+  if (has_row_named(users.skipped, "name", user.name)) return has_unreadable_row(user.name);
   if (users.size() >= max_users) return full("users; remove one before you add another", max_users);
   user.created = std::chrono::floor<std::chrono::seconds>(user.created);
   while (has_removed(user)) user.created += std::chrono::seconds(1);
@@ -248,7 +275,7 @@ Result<void> AccessTable::add_api_key(std::string_view user, ApiKey key) {
 Result<void> AccessTable::remove_api_key(std::string_view id, WallTime now) {
   for (User& user : users) {
     if (std::erase_if(user.api_keys, [id](const ApiKey& key) { return key.id == id; }) == 0) continue;
-    removed_api_keys.emplace_back(id);
+    removed_api_keys.push_back({std::string(id)});
     return revoke_subject(user.name, now);
   }
   return fail(Errc::not_found, "no API key " + std::string(id.substr(0, 64)));
@@ -273,8 +300,10 @@ Result<void> AccessTable::add_rule(std::string_view user, Rule rule) {
 
 Result<void> AccessTable::remove_rule(std::string_view id) {
   for (User& user : users) {
-    if (std::erase_if(user.rules, [id](const Rule& rule) { return rule.id == id; }) == 0) continue;
-    removed_rules.emplace_back(id);
+    const std::size_t removed = std::erase_if(user.rules, [id](const Rule& rule) { return rule.id == id; });
+    if (removed == 0 && has_row_named(user.rules.skipped, "id", id)) return has_unreadable_row(id);
+    if (removed == 0) continue;
+    removed_rules.push_back({std::string(id)});
     return {};
   }
   return fail(Errc::not_found, "no rule " + std::string(id.substr(0, 64)),
@@ -282,6 +311,8 @@ Result<void> AccessTable::remove_rule(std::string_view id) {
 }
 
 Result<void> AccessTable::remove_user(std::string_view name, WallTime now) {
+  if (has_row_named(users.skipped, "name", name) || has_row_named(revoked_subjects.skipped, "subject", name))
+    return has_unreadable_row(name);
   if (find_user(name) == nullptr) return no_user(name);
   if (find_revoked_subject(name) == nullptr && revoked_subjects.size() >= max_revoked)
     return full("users whose tokens were revoked; try again tomorrow, when old revocations have expired",
@@ -316,6 +347,7 @@ Result<void> AccessTable::revoke_subject(const std::string& subject, WallTime no
   if (!is_subject(subject))
     return fail(Errc::invalid_params,
                 "subject (user name): expected 1 to 512 bytes without control characters");
+  if (has_row_named(revoked_subjects.skipped, "subject", subject)) return has_unreadable_row(subject);
   if (find_revoked_subject(subject) == nullptr && revoked_subjects.size() >= max_revoked)
     return full("users whose tokens were revoked; try again tomorrow, when old revocations have expired",
                 max_revoked);
@@ -336,6 +368,7 @@ void AccessTable::end_tokens_of(const std::string& subject, WallTime now) {
 }
 
 Result<void> AccessTable::remove_node(const std::string& node_id, WallTime now) {
+  if (has_row_named(removed_nodes.skipped, "node_id", node_id)) return has_unreadable_row(node_id);
   if (find_removed_node(node_id) == nullptr && removed_nodes.size() >= max_removed)
     return full("removed machines, so no more can be removed",
                 max_removed);  // if one were forgotten, it could return

@@ -10,6 +10,8 @@
 //
 // Revocations are decided by epochs (epoch.hpp). Their times remain for nodes, tokens and certificates of earlier releases.
 //
+// Unknown members are kept, and do not count when rows are compared. unreadable_rows.hpp describes skipped rows.
+//
 // Limits: `max_*` below; `max_bytes` holds for all together.
 #pragma once
 
@@ -30,12 +32,17 @@
 
 namespace p2p {
 
+/// The enumerators of Role, for field tables.
+inline constexpr const char* role_words = "none|viewer|operator|admin|node";
+
 /// For programs that can only send a text. The coordinator exchanges it for a token.
 struct ApiKey {
   std::string id;           ///< 12 hexadecimal digits; no secret
   std::string secret_hash;  ///< hexadecimal SHA-256
   std::optional<WallTime> expires;
   std::uint64_t added = 0;  ///< the version of the table that added it; 0: an earlier release did
+  UnknownMembers unknown{};
+  static const DocumentType document;
 };
 
 struct User {
@@ -44,13 +51,16 @@ struct User {
   WallTime created{};               ///< in whole seconds; tells users of the same name apart
   std::vector<std::string> keys{};  ///< Ed25519 public keys, 32 bytes each: one for each machine of the user
   std::vector<ApiKey> api_keys{};
-  std::uint64_t added = 0;    ///< see ApiKey::added
-  std::vector<Rule> rules{};  ///< the oldest first
+  std::uint64_t added = 0;  ///< see ApiKey::added
+  RowList<Rule> rules{};    ///< the oldest first
+  UnknownMembers unknown{};
 
   /// For Caller::user_id.
   [[nodiscard]] std::int64_t id() const {
     return std::chrono::floor<std::chrono::seconds>(created).time_since_epoch().count();
   }
+  [[nodiscard]] Result<void> validate() const;
+  static const DocumentType document;
 };
 
 struct AccessTable {
@@ -72,10 +82,14 @@ struct AccessTable {
   struct Writer {
     std::string id;
     std::uint64_t version = 0;
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
   struct RevokedToken {
     std::string id;  ///< the claim `jti`, or its first 8 characters or more, as logs show them
     WallTime until;  ///< when the token expires anyway
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
   /// Only tokens of the current epoch are valid. Tokens without an epoch are revoked if they were issued until
   /// `issued_until`, and all of a removed user, since the clock of the node that issued one may be ahead.
@@ -84,6 +98,8 @@ struct AccessTable {
     WallTime issued_until, until;
     bool was_removed = false;
     Epoch epoch{};
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
   /// Only certificates of the current epoch are valid, which come from a later join.
   struct RemovedNode {
@@ -91,12 +107,25 @@ struct AccessTable {
     WallTime at;
     Epoch epoch{};
     bool is_forgotten = false;  ///< it is not expected back, and has not joined again
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
   struct RemovedUser {
     std::string name;
     WallTime created;
     std::uint64_t epoch = 0;  ///< that the removal began; tells two removals of the same user apart
-    bool operator==(const RemovedUser&) const = default;
+    UnknownMembers unknown{};
+    static const DocumentType document;
+    bool operator==(const RemovedUser& other) const {
+      return name == other.name && created == other.created && epoch == other.epoch;
+    }
+  };
+  /// Of an API key or a rule.
+  struct RemovedId {
+    std::string id;
+    UnknownMembers unknown{};
+    static const DocumentType document;
+    bool operator==(const RemovedId& other) const { return id == other.id; }
   };
   /// One use of a join or claim token, or its revocation.
   struct SpentToken {
@@ -110,18 +139,30 @@ struct AccessTable {
     /// Not empty: this row stands for `uses` uses of the token. Each has appended a random mark, all of the same length.
     std::string series{};
     int uses = 1;
-    bool operator==(const SpentToken&) const = default;
+    UnknownMembers unknown{};
+    static const DocumentType document;
+    bool operator==(const SpentToken& other) const {
+      return id == other.id && until == other.until && uses_left == other.uses_left &&
+             is_revoked == other.is_revoked && node_id == other.node_id && epoch == other.epoch &&
+             key == other.key && series == other.series && uses == other.uses;
+    }
   };
   struct VerificationKey {
     std::string key;                ///< Ed25519 public key, 32 bytes
     std::optional<WallTime> until;  ///< set when it was replaced: when the coordinator removes it
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
   struct Coordinator {
     std::string node_id;
     std::string address;  ///< IP:PORT
     std::uint64_t epoch =
         0;  ///< of its certificates when it joined; it stops being a coordinator when they are revoked
-    bool operator==(const Coordinator&) const = default;
+    UnknownMembers unknown{};
+    static const DocumentType document;
+    bool operator==(const Coordinator& other) const {
+      return node_id == other.node_id && address == other.address && epoch == other.epoch;
+    }
   };
   /// The coordinators of a cluster that has, or has had, more than one.
   struct Roster {
@@ -132,6 +173,8 @@ struct AccessTable {
     std::vector<Coordinator> members{};
     std::string group{};           ///< names their etcd group; a new one each time that they grow to three
     bool is_group_active = false;  ///< false: etcd is still starting, and the files of the writer count
+    UnknownMembers unknown{};
+    static const DocumentType document;
 
     [[nodiscard]] bool is_newer_than(const Roster& other) const noexcept {
       return term != other.term ? term > other.term : serial > other.serial;
@@ -145,6 +188,8 @@ struct AccessTable {
     /// The version of the table that began the current rotation; 0: there is none.
     std::uint64_t rotating_since = 0;
     std::vector<std::string> moved_keys{};  ///< the login keys whose machines have saved `certificates`
+    UnknownMembers unknown{};
+    static const DocumentType document;
 
     [[nodiscard]] bool is_rotating() const noexcept { return rotating_since != 0; }
   };
@@ -156,29 +201,39 @@ struct AccessTable {
     std::uint16_t port = 0;  ///< where it listens
     bool admits_users = false;
     std::uint64_t epoch = 0;  ///< as for a coordinator
-    bool operator==(const Hub&) const = default;
+    UnknownMembers unknown{};
+    static const DocumentType document;
+    bool operator==(const Hub& other) const {
+      return node_id == other.node_id && address == other.address && port == other.port &&
+             admits_users == other.admits_users && epoch == other.epoch;
+    }
   };
   struct HubList {
     static constexpr std::size_t max_members = 3;  ///< every node has a tunnel to each
     std::uint64_t serial = 0;                      ///< counts all changes
     std::vector<Hub> members{};
+    UnknownMembers unknown{};
+    static const DocumentType document;
   };
 
   std::uint64_t version = 0;
   std::vector<Writer> history{};  ///< empty: an earlier release wrote all versions
-  std::vector<User> users{};
-  std::vector<RemovedUser> removed_users{};
-  std::vector<std::string> removed_api_keys{};
-  std::vector<SpentToken> spent_tokens{};
-  std::vector<RevokedToken> revoked_tokens{};
-  std::vector<RevokedSubject> revoked_subjects{};
-  std::vector<RemovedNode> removed_nodes{};
+  RowList<User> users{};
+  RowList<RemovedUser> removed_users{};
+  RowList<RemovedId> removed_api_keys{};
+  RowList<SpentToken> spent_tokens{};
+  RowList<RevokedToken> revoked_tokens{};
+  RowList<RevokedSubject> revoked_subjects{};
+  RowList<RemovedNode> removed_nodes{};
   std::vector<VerificationKey> token_keys{};
   std::vector<std::string> gossip_keys{};  ///< 1 to 3 keys of 32 bytes; the first encrypts. Secret
-  std::vector<std::string> removed_rules{};
+  RowList<RemovedId> removed_rules{};
   Roster roster{};
   Authority authority{};
   HubList hub_list{};
+  /// Series are stored apart. In memory they are among the `spent_tokens`, and only skipped rows remain here.
+  RowList<SpentToken> stored_series{};
+  UnknownMembers unknown{};
 
   /// The members of `hub_list` that have not been removed from the cluster.
   [[nodiscard]] std::vector<Hub> hubs() const;
@@ -208,6 +263,8 @@ struct AccessTable {
   [[nodiscard]] std::uint64_t subject_epoch(std::string_view subject) const noexcept;
   [[nodiscard]] std::uint64_t node_epoch(std::string_view node_id) const noexcept;
 
+  /// Whether a row that this release cannot read refuses all credentials of this user.
+  [[nodiscard]] bool is_locked_out(std::string_view subject) const noexcept;
   /// Whether this token, or one with which it was obtained, was revoked, or a rule that it names was removed.
   [[nodiscard]] bool is_revoked(const TokenOrigin& token) const noexcept;
   /// Whether a certificate of this node is no longer accepted. Those of earlier releases have no `epoch`.
@@ -264,6 +321,9 @@ struct AccessTable {
   [[nodiscard]] Secret serialise() const;
   /// invalid_params when it is damaged or over a limit.
   [[nodiscard]] static Result<AccessTable> parse(std::string_view json);
+  /// Part of `parse`: derives what is not stored.
+  [[nodiscard]] Result<void> validate();
+  static const DocumentType document;
 };
 
 using AccessTablePtr = std::shared_ptr<const AccessTable>;

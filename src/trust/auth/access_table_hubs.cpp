@@ -30,9 +30,11 @@ Result<void> AccessTable::set_hub(Hub hub) {
     return fail(Errc::conflict, fmt::format("the cluster has {} hubs, which is the limit", members.size()),
                 Value{{"hint", "remove one first: p2p_admin hub rm NODE"}});
   hub.epoch = node_epoch(hub.node_id);
+  if (const std::optional<Hub> known = find_hub(hub.node_id)) hub.unknown = known->unknown;
   members.push_back(std::move(hub));
   std::ranges::sort(members, {}, &Hub::node_id);
-  hub_list = {hub_list.serial + 1, std::move(members)};
+  hub_list.members = std::move(members);
+  ++hub_list.serial;
   return {};
 }
 
@@ -41,7 +43,8 @@ Result<void> AccessTable::remove_hub(std::string_view node_id) {
   if (std::erase_if(members, [node_id](const Hub& hub) { return hub.node_id == node_id; }) == 0)
     return fail(Errc::not_found, fmt::format("{:.64} is not a hub", node_id),
                 Value{{"hint", "list them: p2p_admin hub ls"}});
-  hub_list = {hub_list.serial + 1, std::move(members)};
+  hub_list.members = std::move(members);
+  ++hub_list.serial;
   return {};
 }
 

@@ -38,7 +38,11 @@ Result<void> AccessTable::add_coordinator(Coordinator writer, const std::string&
     return fail(Errc::conflict,
                 "the first three coordinators are still starting etcd, so no further one can join yet",
                 Value{{"hint", "try again when 'p2p_admin coordinators' shows 3 of 3"}});
-  std::erase_if(members, [&](const Coordinator& each) { return each.node_id == writer.node_id; });
+  if (const auto known = std::ranges::find(members, writer.node_id, &Coordinator::node_id);
+      known != members.end()) {
+    writer.unknown = known->unknown;
+    members.erase(known);
+  }
   members.insert(members.begin(), std::move(writer));
   members.push_back({node_id, std::move(address), node_epoch(node_id)});
   roster.members = std::move(members);
@@ -69,7 +73,8 @@ Result<void> AccessTable::recover_with(const std::string& node_id, WallTime now)
     end_certificates_of(other.node_id, now);
     removed_nodes.back().is_forgotten = true;
   }
-  roster = {roster.term + 1, roster.serial + 1, {*own}};
+  roster = {
+      .term = roster.term + 1, .serial = roster.serial + 1, .members = {*own}, .unknown = roster.unknown};
   return {};
 }
 

@@ -96,7 +96,7 @@ TEST(AccessTable, a_removed_node_returns_with_a_later_certificate) {
 
 TEST(AccessTable, a_removal_by_an_earlier_release_is_judged_by_its_time) {
   AccessTable table;
-  table.removed_nodes = {{"web3", today, Epoch::from_time(today)}};
+  table.removed_nodes.push_back({"web3", today, Epoch::from_time(today)});
   EXPECT_TRUE(table.is_removed("web3", today, std::nullopt));
   EXPECT_FALSE(table.is_removed("web3", today + 1s, std::nullopt));
   EXPECT_TRUE(table.is_removed("web3", today + 1s, 0))
@@ -149,7 +149,8 @@ TEST(AccessTable, what_is_damaged_is_refused) {
   EXPECT_TRUE(AccessTable::parse(good));
   EXPECT_FALSE(AccessTable::parse("{}"));
   EXPECT_FALSE(AccessTable::parse("nothing"));
-  EXPECT_FALSE(without("\"role\":\"admin\"", "\"role\":\"root\""));
+  EXPECT_EQ(without("\"role\":\"admin\"", "\"role\":\"root\"").value().find_user("alice"), nullptr);
+  EXPECT_FALSE(without("\"revoked_tokens\":[]", "\"revoked_tokens\":{}"));
   EXPECT_FALSE(without("\"version\":7", "\"version\":-1"));
   EXPECT_FALSE(without("\"gossip_keys\":[", "\"gossip_keys\":[1,"));
   EXPECT_NE(without("\"format\":1", "\"format\":2").error().message().find("newer version"),

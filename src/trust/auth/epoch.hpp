@@ -16,6 +16,8 @@
 
 namespace p2p {
 
+struct DocumentType;
+
 struct Epoch {
   /// A merge with a table that is further behind begins a new epoch, which ends the current credentials too.
   static constexpr std::size_t max_earlier = 8;
@@ -34,6 +36,8 @@ struct Epoch {
   void advance(std::string_view cause);
   /// Ends what either has ended. The result does not depend on the order of the two.
   void merge(const Epoch& other);
+
+  static const DocumentType document;
 };
 
 }  // namespace p2p

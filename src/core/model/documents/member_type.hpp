@@ -119,25 +119,25 @@ constexpr MemberType container_member_type() {
   return type;
 }
 
-template <class T>
+template <class T, class Codec>
 Result<T> read_custom_member(const Value& given, [[maybe_unused]] std::string_view member) {
-  if constexpr (requires { MemberCodec<T>::read(given, member); })
-    return MemberCodec<T>::read(given, member);
+  if constexpr (requires { Codec::read(given, member); })
+    return Codec::read(given, member);
   else
-    return MemberCodec<T>::read(given);
+    return Codec::read(given);
 }
 
-template <class T>
+template <class T, class Codec = MemberCodec<T>>
 constexpr MemberType custom_member_type() {
   return {.kind = MemberType::Kind::custom,
           .read = [](const Value& given, std::string_view member, void* object) -> Result<void> {
-            Result<T> read = read_custom_member<T>(given, member);
+            Result<T> read = read_custom_member<T, Codec>(given, member);
             if (!read) return fail(std::move(read.error()));
             *static_cast<T*>(object) = *std::move(read);
             return {};
           },
-          .write = [](const void* object) { return MemberCodec<T>::write(*static_cast<const T*>(object)); },
-          .schema = MemberCodec<T>::schema};
+          .write = [](const void* object) { return Codec::write(*static_cast<const T*>(object)); },
+          .schema = Codec::schema};
 }
 
 template <class T>
