@@ -136,8 +136,7 @@ void AccessFeature::cluster_changed(const ClusterViewPtr& view, std::span<const 
 void AccessFeature::change_table(const AccessStore::Edit& edit, NodeDone done) {
   sync_->table().propose(
       edit, [done = std::make_shared<NodeDone>(std::move(done))](const Result<Confirmations>& confirmations) {
-        (*done)(confirmations ? Result<Value>(with_confirmations(Value::object(), *confirmations))
-                              : fail(confirmations.error()));
+        (*done)(confirmations ? Result<Value>(to_response(*confirmations)) : fail(confirmations.error()));
       });
 }
 
@@ -202,7 +201,8 @@ void AccessFeature::forget_machine(std::string id, std::move_only_function<void(
 
 std::string AccessFeature::introduction() {
   if (!enrolment_ || !node_.leadership.is_leader() || !store_->table()->users.empty()) return {};
-  const Result<Value> token = enrolment_->issue_join_token(Value::object(), {});
+  if (!store_->table()->users.skipped.empty()) return {};
+  const Result<IssuedJoinToken> token = enrolment_->issue_join_token({}, {});
   const Result<Secret> claim = enrolment_->issue_claim({}, first_login_lifetime, {});
   const std::string address = node_.advertised().text();
   if (!token || !claim) return "to add a machine, create a join token: p2p_admin token join\n";
@@ -213,7 +213,7 @@ std::string AccessFeature::introduction() {
       "p2p_admin token join --uses 40 --ttl 24h)\n"
       "log in:         p2p_admin login {0} --claim {3}\n"
       "                (from any machine; makes you an administrator; works once, within an hour)\n",
-      address, node_.facts.cluster_id.substr(0, 8), (*token)["token"].as_string(), claim->reveal());
+      address, node_.facts.cluster_id.substr(0, 8), token->token, claim->reveal());
 }
 
 Value AccessFeature::certificates() const {

@@ -17,12 +17,14 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds assertion_lifetime{60}, default_claim_ttl{3600};
-constexpr std::int64_t max_ttl_seconds = 366LL * 24 * 3600;
-
-std::string text_of(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
 
 std::unexpected<Error> refuse(std::string reason, std::string_view hint) {
   return fail(Errc::unauthenticated, std::move(reason), Value{{"hint", hint}});
+}
+
+std::unexpected<Error> locked_out() {
+  return refuse("this node cannot read a revocation that may apply to you",
+                "use a node of the newest release, and upgrade this one");
 }
 
 std::unexpected<Error> unknown_login_key() {
@@ -42,10 +44,6 @@ std::unexpected<Error> removed_meanwhile(const std::string& user) {
              "removed"}});
 }
 
-Value api_key_row(const ApiKey& key) {
-  return {{"id", key.id}, {"expires", key.expires ? Value(rfc3339(*key.expires)) : Value()}};
-}
-
 /// How far the other machine's clock is from this one's; empty when it is close enough.
 std::string clock_difference(const RawClaims& claims, WallTime now) {
   const double ahead = claims.iat - std::chrono::duration<double>(now.time_since_epoch()).count();
@@ -55,22 +53,6 @@ std::string clock_difference(const RawClaims& claims, WallTime now) {
 }
 
 }  // namespace
-
-Value with_confirmations(Value result, const Confirmations& confirmations) {
-  Value unreachable = Value::array();
-  for (const std::string& node : confirmations.unreachable) unreachable.push_back(node);
-  result.set("confirmed", confirmations.confirmed);
-  result.set("unreachable", std::move(unreachable));
-  Value slow = Value::array();
-  for (const std::string& node : confirmations.unreachable)
-    if (confirmations.slow.contains(node)) slow.push_back(node);
-  if (slow.size() > 0) result.set("slow", std::move(slow));
-  Value unsaved = Value::array();
-  for (const auto& [node, reason] : confirmations.unsaved)
-    unsaved.push_back(Value{{"node_id", node}, {"reason", reason}});
-  if (unsaved.size() > 0) result.set("unsaved", std::move(unsaved));
-  return result;
-}
 
 // ---------------------------------------------------------------- logging in
 
@@ -107,6 +89,7 @@ Result<CallerPtr> AccessControl::authenticate_api_key(std::string_view text, Wal
   if (user == nullptr)
     return refuse("the API key is unknown or has expired",
                   "an administrator can create one: p2p_admin user add NAME --api-key");
+  if (table->is_locked_out(user->name)) return locked_out();
   return caller_of(*user, "api-key", now);
 }
 
@@ -136,27 +119,24 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
     return fail(Errc::unauthenticated, "other audience", Value{{"audience", own}});
   if (auto first = used_assertions_.use(verified->jti, parts_.clock.now()); !first)
     return fail(std::move(first.error()));
+  if (table->is_locked_out(user->name)) return locked_out();
   return caller_of(*user, "key", now);
 }
 
 // ---------------------------------------------------------------- users
 
-Value AccessControl::users() const {
-  Value rows = Value::array();
-  for (const User& user : parts_.table.snapshot()->users) {
-    Value api_keys = Value::array();
-    for (const ApiKey& key : user.api_keys) api_keys.push_back(api_key_row(key));
-    rows.push_back(Value{{"name", user.name},
-                         {"role", role_name(user.role)},
-                         {"created", rfc3339(user.created)},
-                         {"keys", user.keys.size()},
-                         {"api_keys", std::move(api_keys)}});
+UserList AccessControl::users() const {
+  UserList list;
+  const AccessTablePtr table = parts_.table.snapshot();
+  for (const User& user : table->users) {
+    list.users.push_back({user.name, user.role, user.created, user.keys.size()});
+    for (const ApiKey& key : user.api_keys) list.users.back().api_keys.push_back({key.id, key.expires});
   }
-  return rows;
+  return list;
 }
 
 void AccessControl::change(const AccessStore::Edit& edit, Confirmed done) {
-  parts_.table.propose(edit, [this, done = std::move(done)](Result<Confirmations> confirmations) {
+  parts_.table.propose(edit, [this, done = std::move(done)](Result<Confirmations> confirmations) mutable {
     if (confirmations)
       std::erase_if(confirmations->unreachable,
                     [this](const std::string& node) { return removed_nodes_.contains(node); });
@@ -164,18 +144,18 @@ void AccessControl::change(const AccessStore::Edit& edit, Confirmed done) {
   });
 }
 
-void AccessControl::revoke(const AccessStore::Edit& edit, Value result, Done done) {
-  const auto whole = std::make_shared<Value>(std::move(result));
+void AccessControl::revoke(const AccessStore::Edit& edit, AccessChange result, Done done) {
+  const auto whole = std::make_shared<AccessChange>(std::move(result));
   change(
       [&](AccessTable& table) -> Result<void> {
         if (auto edited = edit(table); !edited) return edited;
-        const std::vector<std::string> ended = parts_.enrolment->revoke_dependent_tokens(table);
-        if (!ended.empty()) whole->set("ended_tokens", Array(ended.begin(), ended.end()));
+        whole->ended_tokens = parts_.enrolment->revoke_dependent_tokens(table);
         return {};
       },
-      [whole, done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
-        if (!confirmations) return (*done)(fail(confirmations.error()));
-        (*done)(with_confirmations(*whole, *confirmations));
+      [whole, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+        if (!confirmations) return done(fail(confirmations.error()));
+        whole->confirmations = *confirmations;
+        done(std::move(*whole));
       });
 }
 
@@ -187,18 +167,19 @@ Result<void> AccessControl::spend_token(const AccessTable::SpentToken& use, cons
 }
 
 void AccessControl::revoke_enrolment_token(const AccessTable::SpentToken& revocation, Done done) {
-  revoke([&](AccessTable& table) { return table.spend_token(revocation); }, {{"revoked", revocation.id}},
+  revoke([&](AccessTable& table) { return table.spend_token(revocation); }, {.revoked = revocation.id},
          std::move(done));
 }
 
-void AccessControl::claim(const Value& request, Done done) {
+void AccessControl::claim(const LoginRequest& request, AccessDone<GrantedLogin> done) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
-  parts_.enrolment->when_known(
-      request, [this, request, done = std::move(done)]() mutable { log_in(request, std::move(done)); });
+  parts_.enrolment->when_known(request.token_id, [this, request, done = std::move(done)]() mutable {
+    log_in(request, std::move(done));
+  });
 }
 
-void AccessControl::log_in(const Value& request, Done done) {
-  const auto key = from_base64url(text_of(request["public_key"]));
+void AccessControl::log_in(const LoginRequest& request, AccessDone<GrantedLogin> done) {
+  const auto key = from_base64url(request.public_key);
   std::string name;
   Role role = Role::admin;
   const auto edit = [&](AccessTable& table) -> Result<void> {
@@ -211,7 +192,7 @@ void AccessControl::log_in(const Value& request, Done done) {
     return table.add_key(name, key.value_or(""));
   };
   const auto is_possible = [&](const std::string& user) -> Result<void> {
-    name = user.empty() ? text_of(request["name"]) : user;
+    name = user.empty() ? request.name : user;
     AccessTable trial = *parts_.table.snapshot();
     if (user.empty() && trial.find_user(name) != nullptr)
       return fail(Errc::conflict, "the user " + name + " already exists; choose another name with --name");
@@ -219,8 +200,8 @@ void AccessControl::log_in(const Value& request, Done done) {
       return fail(Errc::unauthenticated, "the user " + name + " was removed");
     return edit(trial);
   };
-  Result<AccessTable::SpentToken> use = parts_.enrolment->use_claim(
-      text_of(request["token_id"]), Secret(text_of(request["secret"])), is_possible);
+  Result<AccessTable::SpentToken> use =
+      parts_.enrolment->use_claim(request.token_id, Secret(std::string(request.secret)), is_possible);
   if (!use) return done(fail(std::move(use.error())));
   use->key = key.value_or("");
   change(
@@ -230,96 +211,91 @@ void AccessControl::log_in(const Value& request, Done done) {
         return edited ? table.spend_token(*use) : edited;
       },
       [this, name, role, key = use->key,
-       done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
-        if (!confirmations && is_store_error(confirmations.error()))
-          return (*done)(fail(confirmations.error()));
+       done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+        if (!confirmations && is_store_error(confirmations.error())) return done(fail(confirmations.error()));
         if (!confirmations)
-          return (*done)(fail(partly_done(
+          return done(fail(partly_done(
               confirmations.error(),
               "you are not logged in, and the claim token is used up; ask an administrator for a new one")));
-        if (parts_.table.snapshot()->find_user_of_key(key) == nullptr)
-          return (*done)(removed_meanwhile(name));
-        Value login{{"user", name},
-                    {"role", role_name(role)},
-                    {"cluster_id", parts_.self.cluster_id},
-                    {"ca_certificate", parts_.enrolment->ca().certificate()}};
+        if (parts_.table.snapshot()->find_user_of_key(key) == nullptr) return done(removed_meanwhile(name));
+        GrantedLogin login{.user = name,
+                           .role = role,
+                           .cluster_id = parts_.self.cluster_id,
+                           .ca_certificate = parts_.enrolment->ca().certificate(),
+                           .confirmations = *confirmations};
         if (const AccessTablePtr table = parts_.table.snapshot(); table->authority.is_rotating())
-          login.set("ca_certificates", table->authority.certificates);
-        (*done)(with_confirmations(std::move(login), *confirmations));
+          login.ca_certificates = table->authority.certificates;
+        done(std::move(login));
       });
 }
 
-void AccessControl::add_user(const Value& request, const Caller& by, Done done) {
+void AccessControl::add_user(const UserRequest& request, const Caller& by, AccessDone<UserCredential> done) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
-  const Value& ttl = request["ttl_seconds"];
-  if (!ttl.is_null() &&
-      (ttl.kind() != Value::Kind::integer || ttl.as_int() < 1 || ttl.as_int() > max_ttl_seconds))
-    return done(fail(Errc::invalid_params, "ttl_seconds: expected a whole number from 1 to 31622400"));
-  const std::string name = text_of(request["name"]);
+  const std::string& name = request.name;
   const AccessTablePtr table = parts_.table.snapshot();
   const User* const known = table->find_user(name);
-  const bool has_role = !request["role"].is_null();
-  const Role role = has_role           ? role_of(text_of(request["role"]))
-                    : known != nullptr ? known->role
-                                       : Role::viewer;
+  const Role role = request.role ? role_of(*request.role) : known != nullptr ? known->role : Role::viewer;
   if (known != nullptr && known->role != role)
     return done(
         fail(Errc::conflict, fmt::format("{} already exists with the role {}", name, role_name(known->role)),
              Value{{"hint", "to change the role, remove the user first: p2p_admin user rm " + name}}));
-  if (known != nullptr) return add_credential(name, role, request, by, std::move(done));
-  change(
-      [user = User{.name = name, .role = role, .created = parts_.clock.wall()}](AccessTable& next) {
-        return next.add_user(user);
-      },
-      [this, name, role, request, by,
-       done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
-        if (!confirmations) return (*done)(fail(confirmations.error()));
-        add_credential(name, role, request, by, [name, done, of_user = *confirmations](Result<Value> issued) {
-          if (!issued)
-            return (*done)(fail(
-                partly_done(issued.error(),
-                            "the user " + name +
-                                " was added, but no claim token or API key was issued; run user add again")));
-          const bool is_accounted = issued->find("confirmed") != nullptr;
-          (*done)(is_accounted ? *std::move(issued) : with_confirmations(*std::move(issued), of_user));
-        });
-      });
+  if (known != nullptr) return add_credential(request, role, by, std::move(done));
+  change([user = User{.name = name, .role = role, .created = parts_.clock.wall()}](
+             AccessTable& next) { return next.add_user(user); },
+         [this, name, role, request, by,
+          done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+           if (!confirmations) return done(fail(confirmations.error()));
+           add_credential(
+               request, role, by,
+               [name, respond = std::move(done),
+                of_user = *confirmations](Result<UserCredential> issued) mutable {
+                 if (!issued)
+                   return respond(fail(partly_done(
+                       issued.error(),
+                       "the user " + name +
+                           " was added, but no claim token or API key was issued; run user add again")));
+                 if (!std::exchange(issued->has_changed_table, true)) issued->confirmations = of_user;
+                 respond(std::move(issued));
+               });
+         });
 }
 
 /// A claim token, with which the user logs in, or an API key.
-void AccessControl::add_credential(const std::string& name, Role role, const Value& request, const Caller& by,
-                                   Done done) {
+void AccessControl::add_credential(const UserRequest& request, Role role, const Caller& by,
+                                   AccessDone<UserCredential> done) {
+  const std::string& name = request.name;
   if (parts_.table.snapshot()->find_user(name) == nullptr) return done(removed_meanwhile(name));
   if (by.credential && parts_.table.snapshot()->is_revoked(*by.credential))
     return done(
         fail(Errc::forbidden,
              "your own token was revoked while this request ran, so no claim token or API key was created"));
-  const Value& ttl = request["ttl_seconds"];
-  const auto lifetime = ttl.is_null() ? default_claim_ttl : std::chrono::seconds(ttl.as_int());
-  Value result{{"name", name}, {"role", role_name(role)}};
-  if (request["api_key"] != Value(true)) {
+  const auto lifetime = request.lifetime.value_or(default_claim_ttl);
+  UserCredential result{name, role};
+  if (!request.wants_api_key) {
     const Result<Secret> claim = parts_.enrolment->issue_claim(name, lifetime, by);
     if (!claim) return done(fail(claim.error()));
-    result.set("claim", std::string(claim->reveal()));
-    result.set("expires_in", lifetime.count());
+    result.claim = claim->reveal();
+    result.expires_in = lifetime;
     return done(std::move(result));
   }
   const ApiKeyText text{hex(random_key(parts_.random).reveal().substr(0, 6)),
                         Secret(base64url(random_key(parts_.random).reveal())),
                         parts_.enrolment->ca().key_hash()};
   ApiKey key{text.id, hex(as_text(sha256(text.secret.reveal()))), {}};
-  if (!ttl.is_null()) key.expires = parts_.clock.wall() + lifetime;
-  result.set("api_key", std::string(text.text().reveal()));
-  result.set("expires", api_key_row(key)["expires"]);
+  if (request.lifetime) key.expires = parts_.clock.wall() + lifetime;
+  result.api_key = text.text().reveal();
+  result.expires = key.expires;
   change([name, key](AccessTable& next) { return next.add_api_key(name, key); },
          [this, name, id = key.id, result = std::move(result),
-          done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
-           if (!confirmations) return (*done)(fail(confirmations.error()));
+          done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+           if (!confirmations) return done(fail(confirmations.error()));
            const AccessTablePtr table = parts_.table.snapshot();
            const User* const user = table->find_user(name);
            if (user == nullptr || std::ranges::find(user->api_keys, id, &ApiKey::id) == user->api_keys.end())
-             return (*done)(removed_meanwhile(name));
-           (*done)(with_confirmations(result, *confirmations));
+             return done(removed_meanwhile(name));
+           result.has_changed_table = true;
+           result.confirmations = *confirmations;
+           done(std::move(result));
          });
 }
 
@@ -337,11 +313,11 @@ void AccessControl::remove_user(std::string_view name, bool also_last_admin, Don
         fail(Errc::conflict, user + " is the last administrator",
              Value{{"hint",
                     "add another administrator first, or run this command on the coordinator's machine"}}));
-  revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {{"name", user}},
+  revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {.name = user},
          std::move(done));
 }
 
-void AccessControl::add_rule(const User& user, Rule rule, Done done) {
+void AccessControl::add_rule(const User& user, Rule rule, AccessDone<RuleChange> done) {
   constexpr std::size_t id_bytes = 4;
   const AccessTablePtr table = parts_.table.snapshot();
   const auto has_id = [&rule](const User& each) {
@@ -350,34 +326,41 @@ void AccessControl::add_rule(const User& user, Rule rule, Done done) {
   // For a rule that exists, the table is published again, which shows the nodes that still lack it.
   const bool is_new = !has_id(user);
   while (is_new && (rule.id.empty() || std::ranges::any_of(table->users, has_id) ||
-                    std::ranges::count(table->removed_rules, rule.id) > 0))
+                    std::ranges::count(table->removed_rules, rule.id, &AccessTable::RemovedId::id) > 0))
     rule.id = hex(random_key(parts_.random).reveal().substr(0, id_bytes));
-  change([&](AccessTable& next) { return next.add_rule(user.name, rule); },
-         [this, user, rule, is_new,
-          done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
-           if (!confirmations) return (*done)(fail(confirmations.error()));
-           const AccessTablePtr now = parts_.table.snapshot();
-           const User* const holder = now->find_user(user.name);
-           if (holder == nullptr || holder->created != user.created)
-             return (*done)(removed_meanwhile(user.name));
-           (*done)(with_confirmations(
-               {{"rule", describe_rule(user, rule, *parts_.peers.machines())}, {"added", is_new}},
-               *confirmations));
-         });
+  change(
+      [&](AccessTable& next) { return next.add_rule(user.name, rule); },
+      [this, user, rule, is_new, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+        if (!confirmations) return done(fail(confirmations.error()));
+        const AccessTablePtr now = parts_.table.snapshot();
+        const User* const holder = now->find_user(user.name);
+        if (holder == nullptr || holder->created != user.created) return done(removed_meanwhile(user.name));
+        done(RuleChange{.row = describe_rule(user, rule, *parts_.peers.machines()),
+                        .is_added = is_new,
+                        .has_changed_table = true,
+                        .confirmations = *confirmations});
+      });
 }
 
-Result<Value> AccessControl::find_rule(const std::string& id) const {
+Result<RuleRow> AccessControl::find_rule(const std::string& id) const {
   const AccessTablePtr table = parts_.table.snapshot();
   for (const User& user : table->users)
     if (const auto rule = std::ranges::find(user.rules, id, &Rule::id); rule != user.rules.end())
-      return Value{{"rule", describe_rule(user, *rule, *parts_.peers.machines())}};
+      return describe_rule(user, *rule, *parts_.peers.machines());
   return fail(Errc::not_found, "no rule " + id);
 }
 
-void AccessControl::remove_rule(const std::string& id, Done done) {
+void AccessControl::remove_rule(const std::string& id, AccessDone<RuleChange> done) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
-  revoke([&id](AccessTable& next) { return next.remove_rule(id); }, find_rule(id).value_or(Value::object()),
-         std::move(done));
+  revoke([&id](AccessTable& next) { return next.remove_rule(id); }, {},
+         [row = find_rule(id).value_or(RuleRow()),
+          done = std::move(done)](const Result<AccessChange>& removed) mutable {
+           if (!removed) return done(fail(removed.error()));
+           done(RuleChange{.row = std::move(row),
+                           .ended_tokens = removed->ended_tokens,
+                           .has_changed_table = true,
+                           .confirmations = removed->confirmations});
+         });
 }
 
 /// Only access tokens are revoked by the beginning of their id.
@@ -389,16 +372,15 @@ std::string AccessControl::id_that_begins_with(std::string_view part) const {
   for (const User& user : table->users)
     for (const ApiKey& key : user.api_keys)
       if (continues(key.id)) return key.id;
-  const Value tokens = parts_.enrolment->tokens();
-  for (const Value& token : tokens.as_array())
-    if (continues(token["id"].as_string())) return token["id"].as_string();
+  for (const JoinTokenRow& token : parts_.enrolment->tokens())
+    if (continues(token.id)) return token.id;
   return {};
 }
 
-void AccessControl::revoke_tokens(const Value& request, Done done) {
+void AccessControl::revoke_tokens(const RevocationRequest& request, Done done) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
-  const std::string subject = text_of(request["subject"]), token = text_of(request["token"]);
-  std::string id = text_of(request["id"]);
+  const std::string &subject = request.subject, &token = request.token;
+  std::string id = request.id;
   if (!token.empty()) {
     const auto parts = split_token(token);
     const auto claims = parts ? read_token_claims(parts->claims) : fail(parts.error());
@@ -412,8 +394,8 @@ void AccessControl::revoke_tokens(const Value& request, Done done) {
     return done(fail(Errc::invalid_params,
                      id + " is only a prefix of the id of an API key, join token or claim token",
                      Value{{"hint", "p2p_admin token revoke " + whole}}));
-  Value result{{"revoked", subject.empty() ? id : subject}};
-  if (!subject.empty()) result.set("is_user", parts_.table.snapshot()->find_user(subject) != nullptr);
+  AccessChange result{.revoked = subject.empty() ? id : subject};
+  if (!subject.empty()) result.is_user = parts_.table.snapshot()->find_user(subject) != nullptr;
   const WallTime now = parts_.clock.wall();
   revoke(
       [subject, id, now](AccessTable& table) {

@@ -15,6 +15,7 @@
 
 #include "access/access_store.hpp"
 #include "access/access_sync.hpp"
+#include "access/documents/rules.hpp"
 #include "access/enrolment.hpp"
 #include "access/used_tokens.hpp"
 #include "base/clock.hpp"
@@ -25,8 +26,8 @@ namespace p2p {
 
 class AccessControl {
  public:
-  using Done = NodeDone;
-  using Confirmed = std::function<void(Result<Confirmations>)>;
+  using Done = AccessDone<AccessChange>;
+  using Confirmed = AccessDone<Confirmations>;
 
   struct Parts {
     ReplicatedTable<AccessStore>& table;
@@ -55,25 +56,24 @@ class AccessControl {
   /// The user who has sent it, or unauthenticated with the reason.
   [[nodiscard]] Result<CallerPtr> authenticate(std::string_view credential);
 
-  [[nodiscard]] Value users() const;
+  [[nodiscard]] UserList users() const;
   /// Exchanges a claim token for a login: adds the public key of the user's machine.
-  void claim(const Value& request, Done done);
+  void claim(const LoginRequest& request, AccessDone<GrantedLogin> done);
   /// The claim token that this may issue ends when the token of `by` is revoked.
-  void add_user(const Value& request, const Caller& by, Done done);
+  void add_user(const UserRequest& request, const Caller& by, AccessDone<UserCredential> done);
   /// The last administrator only if `also_last_admin`: then only the coordinator's own machine has access.
   void remove_user(std::string_view name, bool also_last_admin, Done done);
   [[nodiscard]] AccessTablePtr table() const { return parts_.table.snapshot(); }
   /// Gives `rule`, which has been checked, its id.
-  void add_rule(const User& user, Rule rule, Done done);
-  /// {"rule"}, as in the result of `remove_rule`.
-  [[nodiscard]] Result<Value> find_rule(const std::string& id) const;
+  void add_rule(const User& user, Rule rule, AccessDone<RuleChange> done);
+  [[nodiscard]] Result<RuleRow> find_rule(const std::string& id) const;
   /// Also ends the work that the rule has allowed.
-  void remove_rule(const std::string& id, Done done);
+  void remove_rule(const std::string& id, AccessDone<RuleChange> done);
   /// Ends tokens before they expire.
-  void revoke_tokens(const Value& request, Done done);
+  void revoke_tokens(const RevocationRequest& request, Done done);
   /// Ends a node's certificate, and changes the gossip key that it knows.
   void remove_node(const std::string& node_id, Done done);
-  void rotate_key(const Value& request, Done done);
+  void rotate_key(KeyRotationRequest::Key key, Done done);
   /// Replaces the gossip key. `first` is part of the first of the versions that this takes.
   void rotate_gossip_key(AccessStore::Edit first, Confirmed done);
 
@@ -108,16 +108,17 @@ class AccessControl {
   [[nodiscard]] Result<CallerPtr> authenticate_assertion(std::string_view assertion, WallTime now);
   [[nodiscard]] CallerPtr caller_of(const User& user, std::string amr, WallTime now) const;
   void end_node(const std::string& node_id, bool is_forgotten, Done done);
-  void log_in(const Value& request, Done done);
+  void log_in(const LoginRequest& request, AccessDone<GrantedLogin> done);
   /// The id of an API key, join or claim token that is longer than `part`; empty: none.
   [[nodiscard]] std::string id_that_begins_with(std::string_view part) const;
   void change(const AccessStore::Edit& edit, Confirmed done);
   /// A change that ends credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
   /// with the confirmations and `ended_tokens`.
-  void revoke(const AccessStore::Edit& edit, Value result, Done done);
+  void revoke(const AccessStore::Edit& edit, AccessChange result, Done done);
   void rotate_token_key(Done done);
   static void make_signing_key(AccessTable& table, const std::string& key, WallTime now);
-  void add_credential(const std::string& name, Role role, const Value& request, const Caller& by, Done done);
+  void add_credential(const UserRequest& request, Role role, const Caller& by,
+                      AccessDone<UserCredential> done);
 
   Parts parts_;
   UsedTokens used_assertions_{std::chrono::minutes(3)};
@@ -128,8 +129,5 @@ class AccessControl {
 
 /// How long a replaced key is needed: the longest life of a token, with the tolerance for clocks.
 inline constexpr std::chrono::hours longest_token_life{25};
-
-/// `result` with the members `confirmed`, `unreachable` and, if there are such nodes, `unsaved`.
-[[nodiscard]] Value with_confirmations(Value result, const Confirmations& confirmations);
 
 }  // namespace p2p

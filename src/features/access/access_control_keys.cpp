@@ -14,16 +14,14 @@ namespace {
 
 /// Releases without an inventory did not count machines that had been off for long. These are named apart, so that an
 /// upgrade alone does not turn a scheduled rotation into a partial failure.
-Value rotation_result(const char* key, Confirmations confirmations, const ClusterView& machines) {
-  Value unseen = Value::array();
+AccessChange rotation_result(const char* key, Confirmations confirmations, const ClusterView& machines) {
+  std::vector<std::string> unseen;
   for (const ClusterMember& machine : machines.members()) {
     if (!machine.is_missing() || machine.tag("inst") != Machine::unknown_instance) continue;
     std::erase(confirmations.unreachable, machine.id);
     unseen.push_back(machine.id);
   }
-  Value result = with_confirmations({{"key", key}}, confirmations);
-  if (unseen.size() > 0) result.set("off_since_upgrade", std::move(unseen));
-  return result;
+  return {.key = key, .confirmations = std::move(confirmations), .off_since_upgrade = std::move(unseen)};
 }
 
 }  // namespace
@@ -84,7 +82,7 @@ void AccessControl::rotate_gossip_key(AccessStore::Edit first, Confirmed done) {
 }
 
 void AccessControl::remove_node(const std::string& node_id, Done done) {
-  end_node(node_id, true, [this, node_id, done = std::move(done)](Result<Value> revoked) mutable {
+  end_node(node_id, true, [this, node_id, done = std::move(done)](Result<AccessChange> revoked) mutable {
     if (!revoked) return done(std::move(revoked));
     if (auto dropped = parts_.drop_machine(node_id); !dropped)
       return done(
@@ -117,16 +115,16 @@ void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done
         if (removed) table.removed_nodes.back().is_forgotten = is_forgotten;
         return removed;
       },
-      [this, node_id, done = std::make_shared<Done>(std::move(done))](Result<Confirmations> confirmations) {
+      [this, node_id, done = std::move(done)](Result<Confirmations> confirmations) mutable {
         if (!confirmations) {
           removed_nodes_.erase(node_id);
-          return (*done)(fail(confirmations.error()));
+          return done(fail(confirmations.error()));
         }
         replace_retired_signing_key();
         std::erase(confirmations->unreachable, node_id);
         confirmations->unsaved.erase(node_id);
         cluster_changed(parts_.peers.members());
-        (*done)(with_confirmations({{"node_id", node_id}, {"removed", true}}, *confirmations));
+        done(AccessChange{.node_id = node_id, .is_removed = true, .confirmations = *confirmations});
       });
 }
 
@@ -149,17 +147,14 @@ void AccessControl::forget_removed(const ClusterViewPtr& view) const {
   }
 }
 
-void AccessControl::rotate_key(const Value& request, Done done) {
+void AccessControl::rotate_key(KeyRotationRequest::Key key, Done done) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
-  const Value& which = request["key"];
-  if (which == Value("jwt")) return rotate_token_key(std::move(done));
-  if (which != Value("gossip")) return done(fail(Errc::invalid_params, "key: expected jwt or gossip"));
-  rotate_gossip_key(
-      [](AccessTable&) { return Result<void>(); },
-      [this, done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
-        if (!confirmations) return (*done)(fail(confirmations.error()));
-        (*done)(rotation_result("gossip", *confirmations, *parts_.peers.machines()));
-      });
+  if (key == KeyRotationRequest::Key::jwt) return rotate_token_key(std::move(done));
+  rotate_gossip_key([](AccessTable&) { return Result<void>(); },
+                    [this, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+                      if (!confirmations) return done(fail(confirmations.error()));
+                      done(rotation_result("gossip", *confirmations, *parts_.peers.machines()));
+                    });
 }
 
 /// `key` signs from now on; the others are accepted until their last token has expired.
@@ -190,14 +185,13 @@ void AccessControl::rotate_token_key(Done done) {
         make_signing_key(table, key, now);
         return {};
       },
-      [this, seed,
-       done = std::make_shared<Done>(std::move(done))](const Result<Confirmations>& confirmations) {
+      [this, seed, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
         --token_key_changes_;
-        if (!confirmations) return (*done)(fail(confirmations.error()));
+        if (!confirmations) return done(fail(confirmations.error()));
         if (auto used = parts_.use_signing_key(std::move(*seed)); !used)
-          return (*done)(fail(
+          return done(fail(
               partly_done(used.error(), "tokens are still signed with the old key; repeat the command")));
-        (*done)(rotation_result("jwt", *confirmations, *parts_.peers.machines()));
+        done(rotation_result("jwt", *confirmations, *parts_.peers.machines()));
       });
 }
 

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 struct AccessControlTest : testing::Test, test_access::Cluster {
   Value join_token(const Caller& by = {}) {
-    return node("web1").enrolment->issue_join_token(Value::object(), by).value()["token"];
+    return node("web1").enrolment->issue_join_token({}, by).value().token;
   }
   void cut_off_workers(bool is_cut = true) {
     node("web2").is_reachable = node("web3").is_reachable = !is_cut;
@@ -144,7 +144,7 @@ TEST_F(AccessControlTest, removing_a_node_changes_the_gossip_key_of_the_others) 
 
 TEST_F(AccessControlTest, a_new_signing_key_is_known_everywhere_before_it_is_used) {
   const auto rotated =
-      run([&](AccessControl& control, auto done) { control.rotate_key({{"key", "jwt"}}, done); });
+      run([&](AccessControl& control, auto done) { control.rotate_key(KeyRotationRequest::Key::jwt, done); });
   ASSERT_TRUE(rotated) << rotated.error().message();
   const std::string fresh = node("web1").signing_keys().public_key();
   const auto& keys = node("web2").store->table()->token_keys;
@@ -186,8 +186,8 @@ TEST_F(AccessControlTest, what_a_crash_has_interrupted_is_finished_after_the_nex
 TEST_F(AccessControlTest, keys_are_replaced_one_after_another) {
   int done = 0;
   for (int i = 0; i < 3; ++i)
-    node("web1").control->rotate_key({{"key", "gossip"}},
-                                     [&done](const Result<Value>& result) { done += result ? 1 : 0; });
+    node("web1").control->rotate_key(KeyRotationRequest::Key::gossip,
+                                     [&done](const Result<AccessChange>& result) { done += result ? 1 : 0; });
   loop.run_ready();
   EXPECT_EQ(done, 3);
   EXPECT_EQ(node("web2").store->table()->gossip_keys.size(), 1U);
@@ -225,7 +225,8 @@ TEST_F(AccessControlTest, a_removal_survives_a_restored_coordinator_that_has_rea
 TEST_F(AccessControlTest, a_restore_does_not_bring_back_a_retired_signing_key) {
   const std::string retired = node("web1").signing_keys().public_key();
   const Backup backup = back_up();
-  ASSERT_TRUE(run([&](AccessControl& control, auto done) { control.rotate_key({{"key", "jwt"}}, done); }));
+  ASSERT_TRUE(run(
+      [&](AccessControl& control, auto done) { control.rotate_key(KeyRotationRequest::Key::jwt, done); }));
   restore(backup);
   settle();
   const AccessTable::VerificationKey current = node("web2").table()->token_keys.back();
@@ -257,6 +258,38 @@ TEST_F(AccessControlTest, a_removed_machine_cannot_repeat_its_request_to_join) {
   ASSERT_TRUE(join(token, "db1")) << "the response may have been lost";
   ASSERT_TRUE(run([&](AccessControl& control, auto done) { control.remove_node("db1", done); }));
   EXPECT_EQ(join(token, "db1").error().code(), Errc::unauthenticated);
+}
+
+TEST(AccessRequests, a_member_of_the_wrong_type_is_ignored_only_where_releases_did_so) {
+  JoinRequest join;
+  std::vector<std::string> ignored;
+  ASSERT_TRUE(decode_document(JoinRequest::document, DocumentForm::request,
+                              {{"token_id", 1}, {"dial_out", "no"}, {"port", "80"}}, &join, &ignored));
+  EXPECT_EQ(ignored, (std::vector<std::string>{"token_id", "dial_out"}));
+  EXPECT_FALSE(join.dials_out.has_value());
+  EXPECT_EQ(join.port, 0);
+  EXPECT_TRUE(from_request<LoginRequest>(Value::object()));
+  EXPECT_FALSE(from_request<JoinTokenRequest>({{"no_calls", "true"}}));
+  EXPECT_FALSE(from_request<RuleRequest>({{"user", "eve"}, {"action", "logs"}, {"label", "env=lab"}}));
+}
+
+TEST_F(AccessControlTest, an_unreadable_revocation_is_enforced_and_reported_by_all_nodes) {
+  ASSERT_TRUE(claim(add_user({{"name", "eve"}}).value()["claim"], 'e'));
+  ASSERT_TRUE(node("web1").store->change([](AccessTable& table) {
+    table.revoked_subjects.skipped.push_back({.value = {{"subject", "eve"}, {"min_level", 999}}});
+    return Result<void>();
+  }));
+  ASSERT_TRUE(claim(add_user({{"name", "bob"}}).value()["claim"], 'b'));
+  for (const char* name : {"web1", "web2"}) {
+    EXPECT_FALSE(logs_in('e', "eve", name));
+    EXPECT_TRUE(logs_in('b', "bob", name));
+  }
+  EXPECT_TRUE(node("web2").sync->problems().at(0).reason.contains("a revocation refuses the user eve"));
+}
+
+TEST_F(AccessControlTest, a_change_whose_row_could_not_be_read_back_is_refused) {
+  EXPECT_FALSE(node("web1").store->change(
+      [](AccessTable& table) { return table.revoke_token("4fa1c07e", WallTime(-1s)); }));
 }
 
 TEST_F(AccessControlTest, wrong_requests_are_refused_with_a_reason) {

@@ -201,13 +201,17 @@ Result<void> AccessFeature::open_enrolment() {
            },
        .inventory = &*inventory_,
        .access_table = [this] { return store_->table(); },
-       .revoke = [this](const std::string& id, NodeDone done) { control_->revoke_node(id, std::move(done)); },
+       .revoke = [this](const std::string& id,
+                        Enrolment::Done done) { control_->revoke_node(id, std::move(done)); },
        .spend = [this](const AccessTable::SpentToken& use) { return control_->spend_token(use); },
-       .publish = [this](const AccessTable::SpentToken& revocation,
-                         NodeDone done) { control_->revoke_enrolment_token(revocation, std::move(done)); },
-       .check_coordinator = [this](
-                                const std::string& id,
-                                const Value& request) { return coordinators_->check_addition(id, request); },
+       .publish =
+           [this](const AccessTable::SpentToken& revocation, Enrolment::Done done) {
+             control_->revoke_enrolment_token(revocation, std::move(done));
+           },
+       .check_coordinator =
+           [this](const std::string& id, const JoinRequest* request) {
+             return coordinators_->check_addition(id, request);
+           },
        .add_coordinator = [this](const AccessTable::SpentToken& use,
                                  const Endpoint& address) { return coordinators_->add(use, address); },
        .store = etcd(),

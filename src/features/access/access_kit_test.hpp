@@ -211,18 +211,23 @@ class Cluster {
   template <class Start>
   Result<Value> run(Start start) {
     std::optional<Result<Value>> result;
-    start(*node("web1").control, [&](Result<Value> done) { result = std::move(done); });
+    start(*node("web1").control,
+          [&](const auto& done) { result = done ? Result<Value>(to_response(*done)) : fail(done.error()); });
     loop.run_ready();
     return result ? *result : fail(Errc::timeout, "no result");
   }
   Result<Value> add_user(const Value& request, const Caller& by = {}) {
-    return run([&](AccessControl& control, auto done) { control.add_user(request, by, done); });
+    return run([&](AccessControl& control, auto done) {
+      control.add_user(from_request<UserRequest>(request).value(), by, done);
+    });
   }
   Result<Value> remove_user(const std::string& name) {
     return run([&](AccessControl& control, auto done) { control.remove_user(name, true, done); });
   }
   Result<Value> revoke(const Value& request) {
-    return run([&](AccessControl& control, auto done) { control.revoke_tokens(request, done); });
+    return run([&](AccessControl& control, auto done) {
+      control.revoke_tokens(from_request<RevocationRequest>(request).value(), done);
+    });
   }
   Result<Value> claim(const Value& claim_text, char key, const char* name = nullptr) {
     const auto token = EnrolmentToken::parse(claim_text.as_string());
@@ -230,7 +235,9 @@ class Cluster {
                   {"secret", std::string(token->secret.reveal())},
                   {"public_key", base64url(user_keys(key).public_key())}};
     if (name != nullptr) request.set("name", name);
-    return run([&](AccessControl& control, auto done) { control.claim(request, done); });
+    return run([&](AccessControl& control, auto done) {
+      control.claim(from_request<LoginRequest>(request).value(), done);
+    });
   }
   Result<Value> join(const Value& token_text, const std::string& name) {
     const auto token = EnrolmentToken::parse(token_text.as_string());
@@ -239,7 +246,8 @@ class Cluster {
                         {"node_id", name},
                         {"certificate_request", certificate_request_}};
     return run([&](AccessControl&, auto done) {
-      node("web1").enrolment->join(request, Endpoint::parse("10.0.0.6", 40'000).value(), done);
+      node("web1").enrolment->join(from_request<JoinRequest>(request).value(),
+                                   Endpoint::parse("10.0.0.6", 40'000).value(), done);
     });
   }
 

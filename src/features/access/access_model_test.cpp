@@ -120,10 +120,9 @@ class AccessModel {
       case Kind::claim:
       case Kind::join_token: break;
     }
-    const Value listed = node.enrolment ? node.enrolment->tokens() : Value::array();
-    return std::ranges::any_of(listed.as_array(), [&](const Value& token) {
-      return token["id"] == Value(held.id) && token["uses_left"] != Value(0);
-    });
+    return node.enrolment && std::ranges::any_of(node.enrolment->tokens(), [&](const JoinTokenRow& token) {
+             return token.id == held.id && token.uses_left != 0;
+           });
   }
 
   /// Runs a removal on the coordinator. If it succeeds, it ends the credentials that match and the tokens from them.
@@ -175,7 +174,7 @@ class AccessModel {
     hold({Kind::token, parent.name, token.text, token.jti, node.clock.wall(), 0, at, parent.ended_by}, &node);
   }
   void issue_join_token() {
-    const Value token = coordinator().enrolment->issue_join_token(Value::object(), {}).value();
+    const Value token = to_response(coordinator().enrolment->issue_join_token({}, {}).value());
     hold({Kind::join_token, {}, token["token"].as_string(), token["id"].as_string()});
   }
   void join() {

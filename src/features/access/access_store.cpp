@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "auth/access_merge.hpp"
+#include "auth/unreadable_rows.hpp"
 #include "base/digest.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/network_files.hpp"
@@ -123,7 +124,8 @@ Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) con
   Result<Secret> document = sign(table.authority.is_rotating() && outgoing_ca_ ? *outgoing_ca_ : *ca_, table);
   if (!document) return fail(std::move(document.error()));
   Result<AccessTable> read = verify(document->reveal());
-  if (!read || document->size() > AccessTable::max_bytes)
+  if (!read || document->size() > AccessTable::max_bytes ||
+      unreadable_rows(*read).size() > unreadable_rows(table).size())
     return fail(Errc::too_large,
                 "the access table (users and revocations) is full; remove users, or try again tomorrow, when "
                 "old revocations have expired");
@@ -197,6 +199,8 @@ Result<bool> AccessStore::accept(std::string_view document) {
 }
 
 Result<std::vector<std::string>> AccessStore::merge() {
+  if (auto possible = check_mergeable(copies_.front().table, copies_.back().table); !possible)
+    return fail(std::move(possible.error()));
   MergedTable merged =
       merge_tables(copies_.front().table, copies_.back().table, writer_, clock_.wall(), series_uses());
   merged.table.drop_expired(clock_.wall());

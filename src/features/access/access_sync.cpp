@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "auth/unreadable_rows.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -124,6 +125,8 @@ std::vector<FeatureProblem> AccessSync::problems() const {
     all.push_back(make_problem(ProblemCode::access_merged, {merge_report(merge_notes_)}));
   if (!store_.save_error().empty())
     all.push_back(make_problem(ProblemCode::access_not_saved, {store_.save_error()}));
+  if (const std::string rows = unreadable_rows_text(*store_.table()); !rows.empty())
+    all.push_back(make_problem(ProblemCode::access_rows_unreadable, {rows}));
   return all;
 }
 

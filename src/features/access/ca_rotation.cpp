@@ -18,13 +18,6 @@ namespace {
 
 constexpr std::int64_t rotation_level = 7;  // the protocol level from which nodes follow a new CA
 
-Value unmoved_row(std::string_view kind, const std::string& name, const std::string& key = {}) {
-  return {{"id", fmt::format("{}/{}{}{}", kind, name, key.empty() ? "" : "/", key)},
-          {"kind", kind},
-          {"name", name},
-          {"key", key.empty() ? Value() : Value(key)}};
-}
-
 /// They would otherwise stay listed, and work with clients that do not check the CA.
 void end_unmoved_credentials(AccessTable& table) {
   const AccessTable::Authority& authority = table.authority;
@@ -33,20 +26,20 @@ void end_unmoved_credentials(AccessTable& table) {
                   [&](const std::string& key) { return std::ranges::count(authority.moved_keys, key) == 0; });
     const auto is_old = [&](const ApiKey& key) { return key.added < authority.rotating_since; };
     for (const ApiKey& key : user.api_keys)
-      if (is_old(key)) table.removed_api_keys.push_back(key.id);
+      if (is_old(key)) table.removed_api_keys.push_back({key.id});
     std::erase_if(user.api_keys, is_old);
   }
 }
 
 /// TLS checks the CA only for new connections, and running work does not check its token's signature again.
-Result<void> revoke_cut_off(AccessTable& table, const Array& rows, WallTime now) {
+Result<void> revoke_cut_off(AccessTable& table, const std::vector<Unmoved>& rows, WallTime now) {
   std::set<std::string> users;
-  for (const Value& row : rows) {
-    const std::string& name = row["name"].as_string();
+  for (const Unmoved& row : rows) {
+    const std::string& name = row.name;
     Result<void> revoked;
-    if (row["kind"] != Value("machine")) {
+    if (row.kind != Unmoved::Kind::machine) {
       if (users.insert(name).second) revoked = table.revoke_subject(name, now);
-    } else if (row["running"] == Value(true) || table.removed_nodes.size() < AccessTable::max_removed / 2) {
+    } else if (row.is_running.value_or(false) || table.removed_nodes.size() < AccessTable::max_removed / 2) {
       // Removals are kept for ever, so machines that are off, and have no connections, must not use up their room.
       revoked = table.remove_node(name, now);
     }
@@ -57,11 +50,11 @@ Result<void> revoke_cut_off(AccessTable& table, const Array& rows, WallTime now)
 
 using MachinesByLabels = std::map<Labels, std::set<std::string>>;
 
-MachinesByLabels labels_of_cut_off(const Inventory& inventory, const Array& rows) {
+MachinesByLabels labels_of_cut_off(const Inventory& inventory, const std::vector<Unmoved>& rows) {
   MachinesByLabels all;
-  for (const Value& row : rows)
-    if (const Machine* const machine = inventory.find(row["name"].as_string());
-        machine != nullptr && row["kind"] == Value("machine"))
+  for (const Unmoved& row : rows)
+    if (const Machine* const machine = inventory.find(row.name);
+        machine != nullptr && row.kind == Unmoved::Kind::machine)
       all[inventory.labels_of(*machine)].insert(machine->name);
   all.erase(Labels());
   return all;
@@ -163,17 +156,18 @@ Result<void> CaRotation::check_beginning() const {
 }
 
 /// Whoever has the CA's key also has the key that signs tokens, so that is replaced first.
-void CaRotation::begin(NodeDone done) {
+void CaRotation::begin(AccessDone<CaStatus> done) {
   if (auto possible = check_beginning(); !possible) return done(fail(std::move(possible.error())));
   is_changing_ = true;
-  parts_.control.rotate_key(Value{{"key", "jwt"}},
-                            [this, done = std::move(done)](Result<Value> rotated) mutable {
+  parts_.control.rotate_key(KeyRotationRequest::Key::jwt,
+                            [this, done = std::move(done)](const Result<AccessChange>& rotated) mutable {
                               is_changing_ = false;
-                              rotated ? add_ca(std::move(done)) : done(std::move(rotated));
+                              if (!rotated) return done(fail(rotated.error()));
+                              add_ca(std::move(done));
                             });
 }
 
-void CaRotation::add_ca(NodeDone done) {
+void CaRotation::add_ca(AccessDone<CaStatus> done) {
   const WallTime now = parts_.node.clock.wall();
   const Result<void> possible = check_beginning();
   const Result<ClusterCa> next =
@@ -184,26 +178,26 @@ void CaRotation::add_ca(NodeDone done) {
     return done(fail(std::move(written.error())));
   parts_.table.propose(
       [&](AccessTable& table) {
-        table.authority = {table.authority.serial + 1,
-                           parts_.tls.ca_certificate() + *cross + next->certificate(), table.version};
+        table.authority = {.serial = table.authority.serial + 1,
+                           .certificates = parts_.tls.ca_certificate() + *cross + next->certificate(),
+                           .rotating_since = table.version,
+                           .unknown = table.authority.unknown};
         return Result<void>();
       },
       [this, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
-        done(confirmations ? Result<Value>(with_confirmations(status(), *confirmations))
-                           : fail(confirmations.error()));
+        done(confirmations ? Result<CaStatus>(status_after(*confirmations)) : fail(confirmations.error()));
       });
 }
 
 // ---------------------------------------------------------------- who has moved
 
-Result<Value> CaRotation::mark_moved(const Caller& user, const Value& request) {
+Result<CaMoveResponse> CaRotation::mark_moved(const Caller& user, const CaMoveRequest& request) {
   const AccessTablePtr table = parts_.store.table();
-  const std::string key =
-      request["public_key"].is_string() ? from_base64url(request["public_key"].as_string()).value_or("") : "";
+  const std::string key = from_base64url(request.public_key).value_or("");
   const User* const owner = table->find_user_of_key(key);
   if (owner == nullptr || owner->name != user.subject)
     return fail(Errc::invalid_params, "public_key: expected one of your own login keys");
-  if (request["ca_key_hash"] != Value(parts_.tls.newest_ca()))
+  if (request.ca_key_hash != parts_.tls.newest_ca())
     return fail(Errc::conflict, "ca_key_hash: this is not the cluster's newest CA");
   if (table->authority.is_rotating() && std::ranges::count(table->authority.moved_keys, key) == 0) {
     const Result<void> committed = parts_.table.commit([&key](AccessTable& next) {
@@ -212,63 +206,69 @@ Result<Value> CaRotation::mark_moved(const Caller& user, const Value& request) {
     });
     if (!committed) return fail(committed.error());
   }
-  return Value{{"rotating", table->authority.is_rotating()}};
+  return CaMoveResponse{table->authority.is_rotating()};
 }
 
-Array CaRotation::unmoved() const {
+std::vector<Unmoved> CaRotation::unmoved() const {
   constexpr std::size_t shown_of_key = 8;
   const AccessTablePtr table = parts_.store.table();
   const AccessTable::Authority& authority = table->authority;
-  Array rows;
+  std::vector<Unmoved> rows;
   if (!authority.is_rotating()) return rows;
   for (const auto& [name, machine] : parts_.inventory.inventory().machines())
     if (!machine.is_dropped() && machine.issuer != parts_.tls.newest_ca()) {
       const bool is_coordinator = name == parts_.node.facts.node_id || table->is_coordinator(name);
-      rows.push_back(unmoved_row(is_coordinator ? "coordinator" : "machine", name)
-                         .set("running", machine.state == Machine::State::online));
+      rows.push_back({.kind = is_coordinator ? Unmoved::Kind::coordinator : Unmoved::Kind::machine,
+                      .name = name,
+                      .is_running = machine.state == Machine::State::online});
     }
   for (const User& user : table->users) {
     for (const std::string& key : user.keys)
       if (std::ranges::count(authority.moved_keys, key) == 0)
-        rows.push_back(unmoved_row("login", user.name, base64url(key).substr(0, shown_of_key)));
+        rows.push_back({Unmoved::Kind::login, user.name, base64url(key).substr(0, shown_of_key)});
     for (const ApiKey& key : user.api_keys)
       if (key.added < authority.rotating_since && (!key.expires || *key.expires > parts_.node.clock.wall()))
-        rows.push_back(unmoved_row("api_key", user.name, key.id));
+        rows.push_back({Unmoved::Kind::api_key, user.name, key.id});
   }
   return rows;
 }
 
-Value CaRotation::status() const {
-  return {{"rotating", parts_.store.table()->authority.is_rotating()},
-          {"ca_certificates", parts_.tls.ca_certificate()},
-          {"unmoved", unmoved()}};
+CaStatus CaRotation::status() const {
+  return {parts_.store.table()->authority.is_rotating(), parts_.tls.ca_certificate(), unmoved()};
+}
+
+CaStatus CaRotation::status_after(Confirmations confirmations) const {
+  CaStatus changed = status();
+  changed.has_changed_table = true;
+  changed.confirmations = std::move(confirmations);
+  return changed;
 }
 
 // ---------------------------------------------------------------- finishing
 
-Result<void> CaRotation::check_end(const Value& request) const {
+Result<void> CaRotation::check_end(const CaFinishRequest& request) const {
   if (auto allowed = parts_.node.leadership.check_may_write(); !allowed) return allowed;
   if (!parts_.store.table()->authority.is_rotating())
     return fail(Errc::conflict, "the CA is not being replaced, so there is nothing to finish",
                 Value{{"hint", "p2p_admin keys rotate ca"}});
-  const Value& accepted = request["cut_off"];
-  if (!accepted.is_null() && !accepted.is_array())
-    return fail(Errc::invalid_params, "cut_off: expected a list of ids from GET /admin/ca");
-  for (const Value& row : unmoved()) {
-    const std::string& name = row["name"].as_string();
-    if (row["kind"] == Value("coordinator"))
+  if (!parts_.store.table()->users.skipped.empty())
+    return fail(
+        Errc::conflict,
+        "this release cannot read all users, so their old keys would stay valid; upgrade the coordinator");
+  for (const Unmoved& row : unmoved()) {
+    const std::string& name = row.name;
+    if (row.kind == Unmoved::Kind::coordinator)
       return fail(Errc::conflict,
                   "the coordinator " + name + " has not moved to the new CA yet; nothing was changed",
                   Value{{"hint", "start it, or remove it: p2p_admin coordinators rm " + name}});
-    if (accepted.is_null() || std::ranges::count(accepted.as_array(), row["id"]) == 0)
-      return fail(Errc::conflict,
-                  row["id"].as_string() + " would be cut off, but is not in cut_off; nothing was changed",
+    if (std::ranges::count(request.cut_off, row.id()) == 0)
+      return fail(Errc::conflict, row.id() + " would be cut off, but is not in cut_off; nothing was changed",
                   Value{{"hint", "p2p_admin keys rotate ca --finish lists all that has not moved"}});
   }
   return {};
 }
 
-void CaRotation::finish(const Value& request, NodeDone done) {
+void CaRotation::finish(const CaFinishRequest& request, AccessDone<CaStatus> done) {
   Result<void> ready = check_end(request);
   if (ready) ready = parts_.inventory.sign_labels_again();
   if (ready) ready = parts_.node.leadership.store().reissue_all();
@@ -281,7 +281,9 @@ void CaRotation::finish(const Value& request, NodeDone done) {
           return revoked;
         end_unmoved_credentials(table);
         parts_.enrolment->revoke_all_tokens(table);
-        table.authority = {table.authority.serial + 1, parts_.tls.ca()->certificate()};
+        table.authority = {.serial = table.authority.serial + 1,
+                           .certificates = parts_.tls.ca()->certificate(),
+                           .unknown = table.authority.unknown};
         const auto is_replaced = [](const AccessTable::VerificationKey& key) {
           return key.until.has_value();
         };
@@ -289,18 +291,19 @@ void CaRotation::finish(const Value& request, NodeDone done) {
         return {};
       },
       [this, cut_off = unmoved(), labels = labels_of_cut_off(parts_.inventory.inventory(), unmoved()),
-       done = std::make_shared<NodeDone>(std::move(done))](Result<Confirmations> confirmations) {
+       done = std::move(done)](Result<Confirmations> confirmations) mutable {
         const Result<void> labelled = parts_.store.table()->authority.is_rotating()
                                           ? Result<void>()
                                           : label_again(parts_.inventory, labels);
         if (!confirmations && !parts_.store.table()->authority.is_rotating())
-          return (*done)(fail(partly_done(confirmations.error(), "the old CA is no longer trusted")));
-        if (!confirmations) return (*done)(fail(confirmations.error()));
-        if (!labelled) return (*done)(fail(labelled.error()));
-        for (const Value& row : cut_off)
-          if (row["kind"] == Value("machine"))
-            std::erase(confirmations->unreachable, row["name"].as_string());
-        (*done)(with_confirmations(status().set("cut_off", cut_off), *confirmations));
+          return done(fail(partly_done(confirmations.error(), "the old CA is no longer trusted")));
+        if (!confirmations) return done(fail(confirmations.error()));
+        if (!labelled) return done(fail(labelled.error()));
+        for (const Unmoved& row : cut_off)
+          if (row.kind == Unmoved::Kind::machine) std::erase(confirmations->unreachable, row.name);
+        CaStatus finished = status_after(*std::move(confirmations));
+        finished.cut_off = std::move(cut_off);
+        done(std::move(finished));
       });
 }
 

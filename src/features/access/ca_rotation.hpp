@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "access/access_control.hpp"
+#include "access/documents/ca.hpp"
 #include "access/node_tls.hpp"
 #include "feature/feature.hpp"
 #include "model/problems/problem.hpp"
@@ -45,20 +46,21 @@ class CaRotation {
 
   // On the writer.
 
-  void begin(NodeDone done);
+  void begin(AccessDone<CaStatus> done);
   /// The response of GET /admin/ca.
-  [[nodiscard]] Value status() const;
+  [[nodiscard]] CaStatus status() const;
   /// conflict unless `request` names all that it cuts off.
-  void finish(const Value& request, NodeDone done);
+  void finish(const CaFinishRequest& request, AccessDone<CaStatus> done);
   /// The machine with the login key in `request` has saved the new CA.
-  [[nodiscard]] Result<Value> mark_moved(const Caller& user, const Value& request);
+  [[nodiscard]] Result<CaMoveResponse> mark_moved(const Caller& user, const CaMoveRequest& request);
 
  private:
+  [[nodiscard]] CaStatus status_after(Confirmations confirmations) const;
   void fetch_key();
-  void add_ca(NodeDone done);
+  void add_ca(AccessDone<CaStatus> done);
   [[nodiscard]] Result<void> check_beginning() const;
-  [[nodiscard]] Result<void> check_end(const Value& request) const;
-  [[nodiscard]] Array unmoved() const;
+  [[nodiscard]] Result<void> check_end(const CaFinishRequest& request) const;
+  [[nodiscard]] std::vector<Unmoved> unmoved() const;
 
   Parts parts_;
   std::string followed_;  // the certificates of the table that this node has last acted on

@@ -3,12 +3,16 @@
 // Threads: any.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/result.hpp"
 #include "base/transient_error.hpp"
 
 namespace p2p {
+
+template <class T>
+using AccessDone = std::move_only_function<void(Result<T>)>;
 
 /// The error of a later step of a change. `outcome`: what is done, what is not, and what to do.
 [[nodiscard]] inline Error partly_done(const Error& error, const std::string& outcome) {
@@ -19,7 +23,8 @@ namespace p2p {
 }
 
 /// Adds to the error about a full disk that nothing was changed, unless it is `partly_done`.
-[[nodiscard]] inline Result<Value> with_change_outcome(Result<Value> result) {
+template <class T>
+[[nodiscard]] Result<T> with_change_outcome(Result<T> result) {
   if (result || !is_full_disk(result.error()) || result.error().detail()["partly_done"] == Value(true))
     return result;
   return fail(result.error().code(), result.error().message() + "; nothing was changed",

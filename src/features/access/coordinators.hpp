@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "access/access_control.hpp"
+#include "access/documents/roster.hpp"
 #include "access/node_tls.hpp"
 #include "access/recovery_notice.hpp"
 #include "feature/feature.hpp"
@@ -61,19 +62,19 @@ class Coordinators {
   [[nodiscard]] std::optional<ClusterMember> locate(const std::string& id) const;
 
   /// On the writer. `node_id`: empty if it is not known yet. `request`: that of the join; null while a token is issued.
-  [[nodiscard]] Result<void> check_addition(const std::string& node_id, const Value& request) const;
+  [[nodiscard]] Result<void> check_addition(const std::string& node_id, const JoinRequest* request) const;
   [[nodiscard]] Result<void> add(const AccessTable::SpentToken& use, const Endpoint& address);
   [[nodiscard]] Result<void> check_removal(const std::string& node_id) const;
   /// On the writer of three or more: lets another one take over, unless `from` names a writer that was replaced already.
-  [[nodiscard]] Result<Value> hand_over(const Value& from = {});
+  [[nodiscard]] Result<HandoverResponse> hand_over(const std::optional<std::string>& from = {});
   /// Makes this node the only coordinator. conflict while the cluster has a writer.
-  void recover(bool pauses_schedules, NodeDone done);
+  void recover(bool pauses_schedules, AccessDone<RecoveryResponse> done);
   /// Empty unless this node has a RecoveryNotice.
   [[nodiscard]] std::string recovery_warning() const;
-  [[nodiscard]] Result<Value> dismiss_recovery_warning();
+  [[nodiscard]] Result<RecoveryDismissal> dismiss_recovery_warning();
 
   /// The response of GET /cluster/coordinators, as far as this node knows it.
-  [[nodiscard]] Value report() const;
+  [[nodiscard]] CoordinatorReport report() const;
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
   void add_metrics(MetricsText& text) const;
 
@@ -92,10 +93,10 @@ class Coordinators {
   void update_addresses();
   [[nodiscard]] Result<void> check_recovery() const;
   [[nodiscard]] Result<void> mark_recovery(bool pauses_schedules);
-  void replace_others(bool pauses_schedules, NodeDone done);
+  void replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done);
   [[nodiscard]] std::vector<std::string> voters() const;
   [[nodiscard]] bool has_majority() const;
-  [[nodiscard]] Value quorum() const;
+  [[nodiscard]] std::optional<QuorumReport> quorum() const;
   [[nodiscard]] std::vector<FeatureProblem> problems_of_group() const;
 
   Parts parts_;

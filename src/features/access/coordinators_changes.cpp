@@ -29,7 +29,7 @@ std::unexpected<Error> unfit_etcd(const std::string& machine, const std::string&
 
 }  // namespace
 
-Result<void> Coordinators::check_addition(const std::string& node_id, const Value& request) const {
+Result<void> Coordinators::check_addition(const std::string& node_id, const JoinRequest* request) const {
   AccessTable trial = *parts_.store.table();
   if (auto added = trial.add_coordinator(own_entry(), node_id, {}); !added) return added;
   if (trial.authority.is_rotating())
@@ -38,7 +38,7 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Valu
   if (const std::string old = earlier_nodes(parts_.node, standby_level); !old.empty())
     return fail(Errc::conflict,
                 "nodes of an earlier release cannot tell a standby from the writer; first upgrade " + old);
-  if (!request.is_null() && request["reads_journals"] != Value(true) &&
+  if (request != nullptr && !request->reads_journals &&
       (trial.has_series() || parts_.etcd->all_read_journals()))
     return fail(Errc::conflict,
                 node_id +
@@ -56,12 +56,13 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Valu
   const std::string own = parts_.etcd->version();
   if (const std::string problem = etcd_version_problem(own); !problem.empty())
     return unfit_etcd(parts_.node.facts.node_id, problem);
-  if (request.is_null()) return {};
-  if (request["etcd"] != Value(true))
+  if (request == nullptr) return {};
+  if (!request->has_etcd)
     return lacks_etcd(node_id +
                       " (or it runs an earlier release of p2p_admin); the join token is still valid");
-  if (const Value& its = request["etcd_version"]; its.is_string())  // release 1.2.0 does not send it
-    if (const std::string problem = etcd_version_problem(its.as_string(), own, is_shared()); !problem.empty())
+  if (request->etcd_version)
+    if (const std::string problem = etcd_version_problem(*request->etcd_version, own, is_shared());
+        !problem.empty())
       return unfit_etcd(node_id, problem + "; the join token is still valid");
   return {};
 }
@@ -87,21 +88,21 @@ Result<void> Coordinators::check_removal(const std::string& node_id) const {
               Value{{"hint", "first start or remove those that are off: p2p_admin coordinators"}});
 }
 
-Result<Value> Coordinators::hand_over(const Value& from) {
+Result<HandoverResponse> Coordinators::hand_over(const std::optional<std::string>& from) {
   if (!is_shared())
     return fail(
         Errc::conflict, "only three or more coordinators elect their writer",
         Value{{"hint",
                "to replace the writer by its standby, stop it, and run: p2p_admin coordinators recover"}});
   const std::string& self = parts_.node.facts.node_id;
-  if (!from.is_null() && from != Value(self)) return Value{{"previous", from}};
+  if (from && *from != self) return HandoverResponse{*from};
   std::vector<std::string> others = voters();
   std::erase(others, self);
   // By chance, so that two coordinators with full disks do not hand over to each other for ever.
   if (others.empty() || !parts_.etcd->hand_over(others[parts_.node.random.next() % others.size()]))
     return fail(Errc::conflict, "no other coordinator could take over from " + self,
                 Value{{"hint", "p2p_admin coordinators"}});
-  return Value{{"previous", self}};
+  return HandoverResponse{self};
 }
 
 // ---------------------------------------------------------------- recovery
@@ -127,7 +128,7 @@ Result<void> Coordinators::check_recovery() const {
 }
 
 /// The others may have newer tables, or a majority that this node is cut off from.
-void Coordinators::recover(bool pauses_schedules, NodeDone done) {
+void Coordinators::recover(bool pauses_schedules, AccessDone<RecoveryResponse> done) {
   with_majority_.clear();
   // After a start or a failure, it takes a few seconds to know that no majority forms.
   if (is_shared() && !parts_.etcd->has_majority() && !parts_.etcd->is_down()) {
@@ -150,10 +151,10 @@ std::string Coordinators::recovery_warning() const {
                         parts_.node.clock.wall());
 }
 
-Result<Value> Coordinators::dismiss_recovery_warning() {
+Result<RecoveryDismissal> Coordinators::dismiss_recovery_warning() {
   const bool has_warning = !recovery_warning().empty();
   if (auto saved = has_warning ? recovery_.dismiss() : Result<void>(); !saved) return fail(saved.error());
-  return Value{{"node_id", parts_.node.facts.node_id}, {"dismissed", has_warning}};
+  return RecoveryDismissal{parts_.node.facts.node_id, has_warning};
 }
 
 /// Before this node becomes the writer, so that no schedule starts first and a crash loses neither mark. If the recovery fails, the
@@ -165,7 +166,7 @@ Result<void> Coordinators::mark_recovery(bool pauses_schedules) {
   return node.state.write(restore_mark_file, fmt::format("{}{}", recovery_mark_prefix, node.random.next()));
 }
 
-void Coordinators::replace_others(bool pauses_schedules, NodeDone done) {
+void Coordinators::replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done) {
   NodeContext& node = parts_.node;
   const std::string& self = node.facts.node_id;
   const std::vector<std::string> others = node.leadership.other_coordinators();
@@ -190,26 +191,17 @@ void Coordinators::replace_others(bool pauses_schedules, NodeDone done) {
                   "the deployments could not be given a new version: {}; if a removed coordinator has "
                   "changed them, check them with: p2p_admin deploy ls",
                   issued.error().message());
-  parts_.control.rotate_key(Value{{"key", "gossip"}}, [self, others, pauses_schedules,
-                                                       done =
-                                                           std::move(done)](Result<Value> rotated) mutable {
+  parts_.control.rotate_key(KeyRotationRequest::Key::gossip, [self, others, pauses_schedules,
+                                                              done = std::move(done)](
+                                                                 Result<AccessChange> rotated) mutable {
     if (!rotated)
       return done(fail(partly_done(
           rotated.error(),
           fmt::format(
               "{} is the writer, but the gossip key is still known to {}; run: p2p_admin keys rotate gossip",
               self, fmt::join(others, ", ")))));
-    Array unreachable = (*rotated)["unreachable"].as_array();
-    for (const std::string& other : others) std::erase(unreachable, Value(other));
-    Value result{{"writer", self},
-                 {"removed", Array(others.begin(), others.end())},
-                 {"confirmed", (*rotated)["confirmed"]},
-                 {"unreachable", std::move(unreachable)},
-                 {"warning", outdated_copy_text(self)},
-                 {"pause_schedules", pauses_schedules}};
-    for (const char* member : {"unsaved", "slow"})
-      if (const Value* const nodes = rotated->find(member)) result.set(member, *nodes);
-    done(std::move(result));
+    for (const std::string& other : others) std::erase(rotated->confirmations.unreachable, other);
+    done(RecoveryResponse{self, others, rotated->confirmations, outdated_copy_text(self), pauses_schedules});
   });
 }
 

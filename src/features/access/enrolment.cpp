@@ -19,30 +19,7 @@ namespace {
 
 constexpr std::size_t use_mark_size = 6;  // 36 random bits
 constexpr int uses_per_series = 85;       // a text of the access table has at most 512 bytes
-constexpr std::int64_t max_uses = 10'000, default_ttl = 3600, max_ttl = 30 * 24 * 3600;
-constexpr std::int64_t coordinator_ttl = 600, max_port = 65535, usual_coordinator_port = 8001;
-
-Result<std::int64_t> read_number(const Value& parameters, const char* name, std::int64_t fallback,
-                                 std::int64_t most) {
-  const Value& value = parameters[name];
-  if (value.is_null()) return fallback;
-  if (value.kind() == Value::Kind::integer && value.as_int() >= 1 && value.as_int() <= most)
-    return value.as_int();
-  return fail(Errc::invalid_params,
-              std::string(name) + ": expected a whole number from 1 to " + std::to_string(most));
-}
-
-std::string text_value(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
-
-Value with_terms(Value token, const JoinTerms& terms) {
-  if (terms.is_ephemeral) token.set("ephemeral", true);
-  if (terms.is_for_coordinator) token.set("coordinator", true);
-  if (terms.is_dial_out) token.set("dial_out", true);
-  if (terms.forbids_calls) token.set("no_calls", true);
-  if (!terms.replaces.empty()) token.set("replace", terms.replaces);
-  if (!terms.labels.empty()) token.set("labels", labels_value(terms.labels));
-  return token;
-}
+constexpr std::chrono::seconds default_ttl{3600}, coordinator_ttl{600};
 
 std::unexpected<Error> name_is_taken(const Machine& owner) {
   const bool was_online = owner.last_seen != WallTime();
@@ -175,30 +152,26 @@ Result<void> Enrolment::check_dial_out(const JoinTerms& terms) const {
   return {};
 }
 
-Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t uses) const {
-  const Value &ephemeral = parameters["ephemeral"], &replace = parameters["replace"];
-  for (const char* flag : {"ephemeral", "coordinator", "dial_out", "no_calls"})
-    if (!parameters[flag].is_null() && parameters[flag].kind() != Value::Kind::boolean)
-      return fail(Errc::invalid_params, std::string(flag) + ": expected true or false");
-  Result<Labels> labels = read_labels(parameters["labels"]);
-  if (!labels) return fail(std::move(labels.error()));
-  JoinTerms terms{ephemeral == Value(true), text_value(replace), *std::move(labels)};
-  terms.is_for_coordinator = parameters["coordinator"] == Value(true);
-  terms.is_dial_out = parameters["dial_out"] == Value(true);
-  terms.forbids_calls = parameters["no_calls"] == Value(true);
+Result<JoinTerms> Enrolment::checked_terms(const JoinTokenRequest& request) const {
+  JoinTerms terms{.is_ephemeral = request.is_ephemeral,
+                  .replaces = request.replaces.value_or(""),
+                  .labels = request.labels.value_or(Labels()),
+                  .is_for_coordinator = request.is_for_coordinator,
+                  .is_dial_out = request.is_dial_out,
+                  .forbids_calls = request.forbids_calls};
   if (auto possible = check_dial_out(terms); !possible) return fail(possible.error());
   if (terms.is_for_coordinator) {
-    if (uses != 1 || terms.is_ephemeral)
+    if (request.uses != 1 || terms.is_ephemeral)
       return fail(Errc::invalid_params,
                   "a token for a coordinator admits one permanent machine; omit --uses and --ephemeral");
-    if (auto possible = parts_.check_coordinator(terms.replaces, Value()); !possible)
+    if (auto possible = parts_.check_coordinator(terms.replaces, nullptr); !possible)
       return fail(possible.error());
   }
-  if (replace.is_null()) return terms;
+  if (!request.replaces) return terms;
   if (!is_node_id(terms.replaces))
     return fail(Errc::invalid_params,
                 "replace: expected the name of the node that the joining machine replaces");
-  if (uses != 1)
+  if (request.uses != 1)
     return fail(Errc::invalid_params, "a token that replaces a machine can be used only once; omit --uses");
   const Machine* const owner = parts_.inventory->inventory().find(terms.replaces);
   if (owner == nullptr)
@@ -211,42 +184,31 @@ Result<JoinTerms> Enrolment::read_terms(const Value& parameters, std::int64_t us
   return terms;
 }
 
-Result<Value> Enrolment::issue_join_token(const Value& parameters, const Caller& by) {
-  const auto uses = read_number(parameters, "uses", 1, max_uses);
-  if (!uses) return fail(uses.error());
-  const auto ttl =
-      read_number(parameters, "ttl_seconds",
-                  parameters["coordinator"] == Value(true) ? coordinator_ttl : default_ttl, max_ttl);
-  if (!ttl) return fail(ttl.error());
-  const Result<JoinTerms> terms = read_terms(parameters, *uses);
+Result<IssuedJoinToken> Enrolment::issue_join_token(const JoinTokenRequest& request, const Caller& by) {
+  const auto lifetime = request.lifetime.value_or(request.is_for_coordinator ? coordinator_ttl : default_ttl);
+  const Result<JoinTerms> terms = checked_terms(request);
   if (!terms) return fail(terms.error());
   EnrolmentRegister changed = tokens_;
   Result<EnrolmentToken> token =
-      changed.issue(EnrolmentToken::Purpose::join, static_cast<int>(*uses), std::chrono::seconds(*ttl),
-                    ca_.key_hash(), parts_.random, parts_.clock.wall(), {}, *terms, issuer_of(by));
+      changed.issue(EnrolmentToken::Purpose::join, request.uses, lifetime, ca_.key_hash(), parts_.random,
+                    parts_.clock.wall(), {}, *terms, issuer_of(by));
   if (!token) return fail(std::move(token.error()));
   if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
-  Value issued = with_terms({{"token", std::string(token->text().reveal())},
-                             {"id", token->id},
-                             {"uses", *uses},
-                             {"expires_in", *ttl}},
-                            *terms);
+  IssuedJoinToken issued{std::string(token->text().reveal()), token->id, request.uses, lifetime, {*terms}};
   if (!terms->replaces.empty())
-    HubLoss::of({terms->replaces}, *parts_.access_table(), *parts_.inventory->view()).add_to(issued);
+    issued.hub_loss =
+        HubLoss::of({terms->replaces}, *parts_.access_table(), *parts_.inventory->view()).if_any();
   return issued;
 }
 
-Value Enrolment::tokens() const {
-  Value rows = Value::array();
+std::vector<JoinTokenRow> Enrolment::tokens() const {
+  std::vector<JoinTokenRow> rows;
   EnrolmentRegister current = tokens_;
   const AccessTablePtr table = parts_.access_table();
   for (const EnrolmentEntry& token : tokens_.list()) apply_table(current, token, *table);
   for (const EnrolmentEntry& token : current.list())
-    rows.push_back(with_terms({{"id", token.id},
-                               {"purpose", purpose_name(token.purpose)},
-                               {"uses_left", token.uses_left},
-                               {"expires", rfc3339(token.expires)}},
-                              token.terms));
+    rows.push_back(
+        {token.id, std::string(purpose_name(token.purpose)), token.uses_left, token.expires, {token.terms}});
   return rows;
 }
 
@@ -255,7 +217,7 @@ void Enrolment::revoke_token(std::string_view id, Done done) {
   const EnrolmentEntry* const token = current.find(id);
   if (token == nullptr) return done(fail(Errc::not_found, "no join token " + std::string(id.substr(0, 64))));
   parts_.publish(revocation_of(*token),
-                 [this, id = token->id, done = std::move(done)](Result<Value> revoked) mutable {
+                 [this, id = token->id, done = std::move(done)](Result<AccessChange> revoked) mutable {
                    if (revoked) (void)save(tokens_for(id));  // only frees its place: the access table decides
                    done(std::move(revoked));
                  });
@@ -288,11 +250,11 @@ std::vector<AccessTable::SpentToken> Enrolment::unrecorded_tokens() const {
   return spent;
 }
 
-Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, const Value& request,
+Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node,
+                                               const std::optional<std::string>& signing_request,
                                                const RequestOrigin& from, std::uint64_t epoch,
                                                CallRight right, std::vector<std::string> hosts) const {
-  const Value& signing_request = request["certificate_request"];
-  if (!signing_request.is_string())
+  if (!signing_request)
     return fail(Errc::invalid_request, "certificate_request: expected a PKCS #10 request in PEM");
   // Nodes of earlier releases compare times, and for them a removal covers the certificates of its whole second.
   WallTime issued = parts_.clock.wall();
@@ -303,11 +265,11 @@ Result<std::string> Enrolment::certificate_for(const CertificateIdentity& node, 
   if (std::string source = from.address.unmapped().address_text();
       !from.is_relayed && std::ranges::find(hosts, source) == hosts.end())
     hosts.push_back(std::move(source));
-  return ca_.issue(signing_request.as_string(), node, hosts, issued, epoch, right);
+  return ca_.issue(*signing_request, node, hosts, issued, epoch, right);
 }
 
-Result<void> Enrolment::check_role(const Value& request, const JoinTerms& terms) const {
-  const bool wants_coordinator = request["role"] == Value("coordinator");
+Result<void> Enrolment::check_role(const JoinRequest& request, const JoinTerms& terms) const {
+  const bool wants_coordinator = request.is_of_coordinator();
   if (wants_coordinator != terms.is_for_coordinator)
     return fail(
         Errc::conflict,
@@ -319,27 +281,26 @@ Result<void> Enrolment::check_role(const Value& request, const JoinTerms& terms)
                  ? "create one for a coordinator: p2p_admin token join --coordinator"
                  : "use it with 'p2p_admin coordinator', or create one for workers: p2p_admin token join"}});
   if (!wants_coordinator) return {};
-  if (auto port = read_number(request, "port", usual_coordinator_port, max_port); !port)
-    return fail(port.error());
-  return parts_.check_coordinator(text_value(request["node_id"]), request);
+  if (request.port == 0) return fail(Errc::invalid_params, "port: expected a whole number from 1 to 65535");
+  return parts_.check_coordinator(request.node_id, &request);
 }
 
-Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const RequestOrigin& from,
+Result<Enrolment::Admission> Enrolment::check_join(const JoinRequest& request, const RequestOrigin& from,
                                                    const std::string& worker) const {
-  const std::string node_id = text_value(request["node_id"]);
+  const std::string& node_id = request.node_id;
   const std::string for_what =
-      hex(as_text(sha256(node_id + '\n' + text_value(request["certificate_request"]))));
+      hex(as_text(sha256(node_id + '\n' + request.certificate_request.value_or(""))));
   // The token first: strangers learn nothing, and cost nothing.
-  const std::string token_id = text_value(request["token_id"]);
+  const std::string& token_id = request.token_id;
   EnrolmentRegister changed = tokens_for(token_id);
-  if (auto used = changed.use(EnrolmentToken::Purpose::join, token_id, Secret(text_value(request["secret"])),
+  if (auto used = changed.use(EnrolmentToken::Purpose::join, token_id, Secret(std::string(request.secret)),
                               parts_.clock.wall(), for_what);
       !used)
     return fail(std::move(used.error()));
   if (!is_node_id(node_id))
     return fail(Errc::invalid_params, "node_id: expected 1 to 63 characters of a-z, 0-9, '.', '_' and '-'");
   const JoinTerms terms = changed.find(token_id)->terms;
-  if (request["dial_out"] == Value(!from.is_relayed))
+  if (request.dials_out == !from.is_relayed)
     return fail(
         Errc::conflict,
         from.is_relayed ? "this is the address of a hub; the join token is still valid"
@@ -365,8 +326,7 @@ Result<Enrolment::Admission> Enrolment::check_join(const Value& request, const R
   machine.labels.values = terms.labels;
   if (terms.is_ephemeral && !terms.labels.empty())
     machine.joined_with = base64url(as_text(sha256(json::dump(labels_value(terms.labels)))));
-  if (std::string hostname = text_value(request["hostname"]); is_host_name(hostname))
-    machine.hostname = std::move(hostname);
+  if (is_host_name(request.hostname)) machine.hostname = request.hostname;
   const Machine* const owner = parts_.inventory->inventory().find(node_id);
   if (terms.is_for_coordinator && worker == node_id && owner != nullptr && !owner->is_dropped() &&
       terms.replaces.empty()) {
@@ -397,35 +357,39 @@ void Enrolment::release_tokens() {
   for (Job& request : std::exchange(held_requests_, {})) request();
 }
 
-void Enrolment::when_known(const Value& request, Job use) {
-  if (!held_tokens_.contains(text_value(request["token_id"]))) return use();
+void Enrolment::when_known(const std::string& token_id, Job use) {
+  if (!held_tokens_.contains(token_id)) return use();
   held_requests_.push_back(std::move(use));
 }
 
-void Enrolment::join(const Value& request, const RequestOrigin& from, Done done, std::string worker) {
-  when_known(request, [this, request, from, worker = std::move(worker), done = std::move(done)]() mutable {
-    join_now(request, from, worker, std::move(done));
-  });
+void Enrolment::join(const JoinRequest& request, const RequestOrigin& from, AccessDone<GrantedJoin> done,
+                     std::string worker) {
+  when_known(request.token_id,
+             [this, request, from, worker = std::move(worker), done = std::move(done)]() mutable {
+               join_now(request, from, worker, std::move(done));
+             });
 }
 
-void Enrolment::join_now(const Value& request, const RequestOrigin& from, const std::string& worker,
-                         Done done) {
+void Enrolment::join_now(const JoinRequest& request, const RequestOrigin& from, const std::string& worker,
+                         AccessDone<GrantedJoin> done) {
   Result<Admission> admission = check_join(request, from, worker);
   if (!admission) return done(fail(std::move(admission.error())));
   if (!admission->must_revoke) return done(admit(*std::move(admission), request, from));
   const std::string name = admission->machine.name;
   // An invalid request must not cost the earlier machine its certificate.
-  if (auto trial = certificate_for({parts_.cluster_id, "worker", name}, request, from, 0); !trial)
+  if (auto trial = certificate_for({parts_.cluster_id, "worker", name}, request.certificate_request, from, 0);
+      !trial)
     return done(fail(std::move(trial.error())));
-  parts_.revoke(name, [this, name, request, from,
-                       done = std::move(done)](const Result<Value>& revoked) mutable {
-    if (!revoked) return done(fail(revoked.error()));
-    Result<Admission> again = check_join(request, from, {});  // the token may have been used meanwhile
-    Result<Value> joined = again ? admit(*std::move(again), request, from) : fail(std::move(again.error()));
-    if (joined) return done(std::move(joined));
-    done(fail(partly_done(joined.error(), "the earlier certificate of " + name +
-                                              " is revoked, but this machine has not joined")));
-  });
+  parts_.revoke(
+      name, [this, name, request, from, done = std::move(done)](const Result<AccessChange>& revoked) mutable {
+        if (!revoked) return done(fail(revoked.error()));
+        Result<Admission> again = check_join(request, from, {});  // the token may have been used meanwhile
+        Result<GrantedJoin> joined =
+            again ? admit(*std::move(again), request, from) : fail(std::move(again.error()));
+        if (joined) return done(std::move(joined));
+        done(fail(partly_done(joined.error(), "the earlier certificate of " + name +
+                                                  " is revoked, but this machine has not joined")));
+      });
 }
 
 /// In a large cluster, the uses between a token's first and its last each add only a short mark, so that the access table stays small.
@@ -448,7 +412,8 @@ AccessTable::SpentToken Enrolment::use_for(const Admission& admission) {
   return use;
 }
 
-Result<Value> Enrolment::admit(Admission admission, const Value& request, const RequestOrigin& from) {
+Result<GrantedJoin> Enrolment::admit(Admission admission, const JoinRequest& request,
+                                     const RequestOrigin& from) {
   const Result<ClusterKeys> keys = load_cluster_keys(parts_.state, parts_.random);
   if (!keys) return fail(keys.error());
   AccessTable::SpentToken use = use_for(admission);
@@ -458,7 +423,7 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
       admission.tokens.find(admission.token_id)->terms.forbids_calls ? CallRight::no_calls : CallRight::calls;
   const Result<std::string> certificate =
       certificate_for({parts_.cluster_id, admission.is_coordinator ? "coordinator" : "worker", use.node_id},
-                      request, from, use.epoch, right);
+                      request.certificate_request, from, use.epoch, right);
   if (!certificate) return fail(certificate.error());
   // The name first: if the token cannot be saved, the same machine may try again with it.
   if (auto enrolled =
@@ -468,8 +433,7 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
   if (auto saved = save_use(std::move(admission.tokens)); !saved)
     return fail(partly_done(saved.error(), "this machine has not joined; the join token is still valid"));
   Endpoint address = from.address.unmapped();
-  address.port =
-      static_cast<std::uint16_t>(read_number(request, "port", usual_coordinator_port, max_port).value_or(0));
+  address.port = request.port;
   if (auto spent =
           admission.is_coordinator ? parts_.add_coordinator(use, address) : parts_.spend(std::move(use));
       !spent)
@@ -479,26 +443,29 @@ Result<Value> Enrolment::admit(Admission admission, const Value& request, const 
             : partly_done(spent.error(),
                           "this machine has not joined, and one use of the join token is lost; try again, "
                           "with a new token if this one is used up"));
-  Value response{{"cluster_id", parts_.cluster_id},
-                 {"certificate", *certificate},
-                 {"ca_certificate", ca_.certificate()},
-                 {"cluster_key", base64url(keys->cluster_key.reveal())},
-                 {"access_table", parts_.access_document()}};
+  GrantedJoin response{.cluster_id = parts_.cluster_id,
+                       .certificate = *certificate,
+                       .ca_certificate = ca_.certificate(),
+                       .cluster_key = base64url(keys->cluster_key.reveal()),
+                       .access_table = std::string(parts_.access_document())};
   if (const AccessTablePtr table = parts_.access_table(); table->authority.is_rotating())
-    response.set("ca_certificates", table->authority.certificates);
-  if (admission.is_coordinator) response.set("ca_key", ca_.private_key().reveal());
+    response.ca_certificates = table->authority.certificates;
+  if (admission.is_coordinator) response.ca_key = ca_.private_key().reveal();
   return response;
 }
 
 void Enrolment::renew(const Caller& node, std::string_view serial, const Value& request,
-                      const RequestOrigin& from, Done done) {
+                      const RequestOrigin& from, NodeDone done) {
   Result<HostClaim> claim = HostClaim::read(request);
   if (!claim) return done(fail(std::move(claim.error())));
   // After a restore, the node may belong to an epoch that this coordinator has yet to learn of.
   const std::uint64_t known = parts_.access_table()->node_epoch(node.subject);
   const std::uint64_t epoch = known != 0 ? known : epoch_of_serial(serial).value_or(0);
   const CallRight right = forbids_calls(serial) ? CallRight::no_calls : CallRight::calls;
-  Granted issue = [this, id = node.subject, request, from, known, epoch, right,
+  std::optional<std::string> signing_request;
+  if (const Value& given = request["certificate_request"]; given.is_string())
+    signing_request = given.as_string();
+  Granted issue = [this, id = node.subject, signing_request, from, known, epoch, right,
                    done = std::move(done)](HostGrant hosts) mutable {
     // The node may have been removed while its names were checked, or by a writer that has replaced this one.
     if (auto current = parts_.store != nullptr ? parts_.store->confirm_writer() : Result<void>(); !current)
@@ -506,8 +473,8 @@ void Enrolment::renew(const Caller& node, std::string_view serial, const Value& 
     if (parts_.access_table()->node_epoch(id) != known)
       return done(fail(Errc::forbidden, id + " was removed from the cluster"));
     // A coordinator has the CA and renews its certificate itself, so this is a worker.
-    const Result<std::string> certificate = certificate_for({parts_.cluster_id, "worker", id}, request, from,
-                                                            epoch, right, std::move(hosts.granted));
+    const Result<std::string> certificate = certificate_for(
+        {parts_.cluster_id, "worker", id}, signing_request, from, epoch, right, std::move(hosts.granted));
     if (!certificate) return done(fail(certificate.error()));
     done(Value{
         {"certificate", *certificate}, {"ca_certificate", ca_.certificate()}, {"refused", hosts.refused}});

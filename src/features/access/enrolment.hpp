@@ -15,6 +15,9 @@
 #include <string>
 #include <vector>
 
+#include "access/change_outcome.hpp"
+#include "access/documents/joins.hpp"
+#include "access/documents/users.hpp"
 #include "access/inventory_sync.hpp"
 #include "auth/access_table.hpp"
 #include "base/clock.hpp"
@@ -39,7 +42,7 @@ struct RequestOrigin {
 
 class Enrolment {
  public:
-  using Done = NodeDone;
+  using Done = AccessDone<AccessChange>;
   static constexpr std::string_view shared_name = "enrolment";  ///< in the ControlStore
 
   struct Parts {
@@ -57,7 +60,8 @@ class Enrolment {
     std::function<void(AccessTable::SpentToken, Done done)> publish =
         {};  ///< AccessControl::revoke_enrolment_token
     /// Whether this machine may become a coordinator; the name is empty and the request null while a token is issued.
-    std::function<Result<void>(const std::string& node_id, const Value& request)> check_coordinator = {};
+    std::function<Result<void>(const std::string& node_id, const JoinRequest* request)> check_coordinator =
+        {};
     /// As `spend`, for a machine that has become a coordinator.
     std::function<Result<void>(const AccessTable::SpentToken& use, const Endpoint& address)> add_coordinator =
         {};
@@ -67,21 +71,20 @@ class Enrolment {
   /// unavailable when the register cannot be read.
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
 
-  /// Creates a join token. `parameters`: "uses", "ttl_seconds", "ephemeral", "replace", "labels", "coordinator", "dial_out",
-  /// "no_calls". It ends when the token of `by` is
-  /// revoked.
-  [[nodiscard]] Result<Value> issue_join_token(const Value& parameters, const Caller& by);
+  /// The join token ends when the token of `by` is revoked.
+  [[nodiscard]] Result<IssuedJoinToken> issue_join_token(const JoinTokenRequest& request, const Caller& by);
   /// The join tokens, without their secrets.
-  [[nodiscard]] Value tokens() const;
+  [[nodiscard]] std::vector<JoinTokenRow> tokens() const;
   /// not_found when there is no such token. `done` runs as for a change of AccessControl.
   void revoke_token(std::string_view id, Done done);
   /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
   /// `worker`: the id in its certificate if it is a member already, which lets it keep its name when it becomes a coordinator.
   /// May call `done` inside.
-  void join(const Value& request, const RequestOrigin& from, Done done, std::string worker = {});
+  void join(const JoinRequest& request, const RequestOrigin& from, AccessDone<GrantedJoin> done,
+            std::string worker = {});
   /// The next certificate of a node that has sent its current one, with this `serial` number. May call `done` inside.
   void renew(const Caller& node, std::string_view serial, const Value& request, const RequestOrigin& from,
-             Done done);
+             NodeDone done);
 
   using Granted = std::move_only_function<void(HostGrant)>;
   using CheckHosts =
@@ -95,8 +98,8 @@ class Enrolment {
   /// that it is spent.
   void hold_tokens();
   void release_tokens();
-  /// Runs `use` when the token of the request may be judged, perhaps inside.
-  void when_known(const Value& request, Job use);
+  /// Runs `use` when the token may be judged, perhaps inside.
+  void when_known(const std::string& token_id, Job use);
 
   /// A claim token, with which `user` logs in; an empty name: the first administrator.
   [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime,
@@ -140,15 +143,18 @@ class Enrolment {
   [[nodiscard]] Result<void> save_use(EnrolmentRegister changed);
   /// The register, with what the access table knows of this token.
   [[nodiscard]] EnrolmentRegister tokens_for(std::string_view id) const;
-  [[nodiscard]] Result<JoinTerms> read_terms(const Value& parameters, std::int64_t uses) const;
+  [[nodiscard]] Result<JoinTerms> checked_terms(const JoinTokenRequest& request) const;
   [[nodiscard]] Result<void> check_dial_out(const JoinTerms& terms) const;
-  void join_now(const Value& request, const RequestOrigin& from, const std::string& worker, Done done);
-  [[nodiscard]] Result<Admission> check_join(const Value& request, const RequestOrigin& from,
+  void join_now(const JoinRequest& request, const RequestOrigin& from, const std::string& worker,
+                AccessDone<GrantedJoin> done);
+  [[nodiscard]] Result<Admission> check_join(const JoinRequest& request, const RequestOrigin& from,
                                              const std::string& worker) const;
-  [[nodiscard]] Result<void> check_role(const Value& request, const JoinTerms& terms) const;
+  [[nodiscard]] Result<void> check_role(const JoinRequest& request, const JoinTerms& terms) const;
   [[nodiscard]] AccessTable::SpentToken use_for(const Admission& admission);
-  [[nodiscard]] Result<Value> admit(Admission admission, const Value& request, const RequestOrigin& from);
-  [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node, const Value& request,
+  [[nodiscard]] Result<GrantedJoin> admit(Admission admission, const JoinRequest& request,
+                                          const RequestOrigin& from);
+  [[nodiscard]] Result<std::string> certificate_for(const CertificateIdentity& node,
+                                                    const std::optional<std::string>& signing_request,
                                                     const RequestOrigin& from, std::uint64_t epoch,
                                                     CallRight right = CallRight::calls,
                                                     std::vector<std::string> hosts = {}) const;

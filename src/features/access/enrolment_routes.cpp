@@ -1,17 +1,11 @@
 // How machines get into the cluster: join tokens, joining with one, the renewal of certificates, and the inventory.
 // Only a coordinator in network mode has these routes; the response to a change is sent when the audit record is on disk.
 #include "access/access.hpp"
-#include "access/change_outcome.hpp"
 #include "access/label_routes.hpp"
-#include "access/login_guard.hpp"
-#include "service_layer/api_context.hpp"
-#include "service_layer/audit_start.hpp"
+#include "access/route_checks.hpp"
 
 namespace p2p {
 namespace {
-
-using EnrolmentStep =
-    std::function<void(Enrolment& enrolment, const Request& request, const Value& body, NodeDone done)>;
 
 Error no_enrolment(const Leadership& leadership) {
   if (leadership.is_networked()) return leadership.not_leader();
@@ -19,47 +13,20 @@ Error no_enrolment(const Leadership& leadership) {
           Value{{"hint", "start it with --listen 0.0.0.0"}}};
 }
 
-/// Runs `act` and records it under `action`. Without an `object`, that is the node which the body names.
-void run_enrolment(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange,
-                   const char* action, std::string object, const EnrolmentStep& act) {
-  if (enrolment == nullptr || !api.node.leadership().check_may_write())
-    return respond_error(api, request, exchange, no_enrolment(api.node.leadership()));
-  const Result<Value> body = read_body(api, request);
-  if (!body) return respond_error(api, request, exchange, body.error());
-  for (const char* member : {"node_id", "replace"})
-    if (const Value& node = (*body)[member]; object.empty() && node.is_string())
-      object = node.as_string().substr(0, 64);
-  if (!is_start_recorded(api, request, exchange, action, object)) return;
-  AuditEvent event = make_audit_event(request, action, std::move(object));
-  if (const Value& labels = (*body)["labels"]; request.caller != nullptr && !labels.is_null())
-    event.params = Value{{"labels", labels}};
-  for (const char* term : {"dial_out", "no_calls"})
-    if (request.caller != nullptr && (*body)[term] == Value(true))
-      event.params = (event.params.is_null() ? Value::object() : event.params).set(term, true);
-  if ((*body)["coordinator"] == Value(true) || (*body)["role"] == Value("coordinator")) {
-    if (event.params.is_null()) event.params = Value::object();
-    event.params.set("coordinator", true);
-  }
-  act(*enrolment, request, *body,
-      [&api, respond = responder(api, request, exchange), request_copy = copy_request(request),
-       event = std::move(event)](Result<Value> done) {
-        count_login(api, **request_copy, done ? nullptr : &done.error());
-        api.node.audit().record_outcome(event, with_change_outcome(std::move(done)), respond);
-      });
+Result<void> check_enrols(const Enrolment* enrolment, const Leadership& leadership) {
+  if (enrolment == nullptr || !leadership.check_may_write()) return fail(no_enrolment(leadership));
+  return {};
 }
 
-void join(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  if (auto allowed = check_login_rate(api, request); !allowed)
-    return respond_error(api, request, exchange, allowed.error());
+void join(Enrolment* enrolment, const RouteChange<JoinRequest, GrantedJoin>& change) {
+  ChangeCall& call = change.call();
+  const auto& http = call.request.http;
   std::string worker;
-  if (request.http.tls != nullptr)
-    if (const auto member = api.settings.identify_peer(*request.http.tls, {.accepts_returning = true}))
+  if (http.tls != nullptr)
+    if (const auto member = call.api.settings.identify_peer(*http.tls, {.accepts_returning = true}))
       worker = (*member)->subject;
-  run_enrolment(enrolment, api, request, exchange, "node.join", {},
-                [&worker](Enrolment& at, const Request& joining, const Value& body, NodeDone done) {
-                  at.join(body, {*joining.http.client, joining.http.relayed != Relayed::no}, std::move(done),
-                          worker);
-                });
+  if (change.body().is_of_coordinator()) call.event.params = Value{{"coordinator", true}};
+  enrolment->join(change.body(), {*http.client, http.relayed != Relayed::no}, ending(change), worker);
 }
 
 void renew(AccessContext& node, Enrolment& enrolment, const PeerCall& call, NodeDone reply) {
@@ -73,37 +40,43 @@ void renew(AccessContext& node, Enrolment& enrolment, const PeerCall& call, Node
                   });
 }
 
-Value with_granted_secrets(const AccessContext& node, Value token) {
-  // A new coordinator gets all that this one has.
-  const std::vector<std::string> secrets = node.vars->secrets_of(
-      {token["coordinator"] == Value(true) ? node.facts.node_id : token["replace"].get<std::string>(),
-       read_labels(token["labels"]).value_or(Labels())});
-  if (!secrets.empty()) token.set("secrets_granted", Array(secrets.begin(), secrets.end()));
-  return token;
+Value audited_terms(const JoinTokenRequest& request) {
+  Value params;
+  if (request.labels) params.set("labels", labels_value(*request.labels));
+  if (request.is_dial_out) params.set("dial_out", true);
+  if (request.forbids_calls) params.set("no_calls", true);
+  if (request.is_for_coordinator) params.set("coordinator", true);
+  return params;
 }
 
-void issue_join_token(const AccessContext& node, Enrolment* enrolment, ApiContext& api,
-                      const Request& request, HttpExchange& exchange) {
-  run_enrolment(enrolment, api, request, exchange, "join_token.issue", {},
-                [&node](Enrolment& at, const Request& issuing, const Value& body, NodeDone done) {
-                  const Result<Value> token = at.issue_join_token(body, *issuing.caller);
-                  done(token ? with_granted_secrets(node, *token) : token);
-                });
+void issue_join_token(const AccessContext& node, Enrolment* enrolment,
+                      const RouteChange<JoinTokenRequest, IssuedJoinToken>& change) {
+  if (auto allowed = check_enrols(enrolment, node.leadership); !allowed)
+    return change.done(fail(allowed.error()));
+  change.call().event.params = audited_terms(change.body());
+  Result<IssuedJoinToken> token = enrolment->issue_join_token(change.body(), *change.call().request.caller);
+  if (token) {
+    const JoinTerms& terms = token->shown.terms;
+    // A new coordinator gets all that this one has.
+    token->secrets_granted =
+        node.vars->secrets_of({terms.is_for_coordinator ? node.facts.node_id : terms.replaces, terms.labels});
+    token->warnings = ignored_member_warnings(change.call());
+  }
+  ending(change)(std::move(token));
 }
 
-void revoke_token(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  run_enrolment(enrolment, api, request, exchange, "join_token.revoke",
-                std::string(request.path_params[0].substr(0, 64)),
-                [](Enrolment& at, const Request& revoking, const Value&, NodeDone done) {
-                  at.revoke_token(revoking.path_params[0], std::move(done));
-                });
+void revoke_token(const AccessContext& node, Enrolment* enrolment,
+                  const RouteChange<NoBody, AccessChange>& change) {
+  if (auto allowed = check_enrols(enrolment, node.leadership); !allowed)
+    return change.done(fail(allowed.error()));
+  enrolment->revoke_token(change.name(), ending(change));
 }
 
 void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (api.node.leadership().is_standby())
     return respond_error(api, request, exchange, api.node.leadership().not_leader());
   respond_json(api, request, exchange,
-               Value{{"tokens", enrolment == nullptr ? Value::array() : enrolment->tokens()}});
+               to_response(enrolment == nullptr ? JoinTokenList() : JoinTokenList{enrolment->tokens()}));
 }
 
 }  // namespace
@@ -121,59 +94,38 @@ void add_enrolment_routes(AccessContext& node, Enrolment* enrolment, InventorySy
                                 ? fail(no_enrolment(node.leadership))
                                 : inventory->exchange(call.from.subject, call.body));
                     });
+  const RouteCheck enrols = [&node, enrolment](ApiContext&, const Request&) {
+    return check_enrols(enrolment, node.leadership);
+  };
   // clang-format off
   node.add_routes({
-      {.verb = "POST", .pattern = "/auth/join", .handler = bound(&join, enrolment),
-       .policy = policies::with_guests(policies::credential), .needs_writer = true,
-       .doc = {.id = "joinCluster", .tag = "Access", .summary = "Join the cluster with a join token",
-               .description = "`p2p_admin worker --join-token TOKEN` sends this request.",
-               .body = R"({"type": "object"})", .response = R"({"type": "object"})",
-               .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
-                          Errc::unavailable, Errc::audit_unavailable}}},
+      checked_first(&check_login_rate, checked_first(enrols, change_route<JoinRequest, GrantedJoin>(
+        {.verb = "POST", .pattern = "/auth/join",
+         .policy = policies::with_guests(policies::credential), .needs_writer = true,
+         .doc = {.id = "joinCluster", .tag = "Access", .summary = "Join the cluster with a join token",
+                 .description = "`p2p_admin worker --join-token TOKEN` sends this request.",
+                 .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
+                            Errc::unavailable}}},
+        "node.join", std::bind_front(&join, enrolment)))),
       {.verb = "GET", .pattern = "/admin/join-tokens", .handler = bound(&list_tokens, enrolment),
        .policy = policies::manage_nodes, .needs_writer = true,
        .doc = {.id = "listJoinTokens", .tag = "Access", .summary = "List join tokens, without their secrets",
-               .response = R"({"type": "object", "required": ["tokens"], "properties": {
-                 "tokens": {"type": "array", "items": {"type": "object",
-                 "required": ["id", "uses_left", "expires"], "properties": {"id": {"type": "string"},
-                 "purpose": {"type": "string"}, "uses_left": {"type": "integer"},
-                 "expires": {"type": "string", "format": "date-time"}, "ephemeral": {"type": "boolean"},
-                 "dial_out": {"type": "boolean"}, "no_calls": {"type": "boolean"},
-                 "coordinator": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}}}}})",
+               .response_type = &JoinTokenList::document,
                .errors = {Errc::unavailable}}},
-      {.verb = "POST", .pattern = "/admin/join-tokens", .handler = std::bind_front(&issue_join_token, std::cref(node), enrolment),
-       .policy = policies::manage_nodes, .needs_writer = true, .accepts_idempotency_key = true,
-       .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
-               .body = R"({"type": "object", "properties": {"uses": {"type": "integer", "minimum": 1,
-                 "maximum": 10000, "default": 1}, "ttl_seconds": {"type": "integer", "minimum": 1,
-                 "maximum": 2592000, "default": 3600}, "ephemeral": {"type": "boolean", "default": false,
-                 "description": "Machines that join with it are removed from the inventory automatically."},
-                 "labels": {"type": "object", "additionalProperties": {"type": "string"},
-                 "description": "The labels of the machines that join with it."},
-                 "coordinator": {"type": "boolean", "default": false, "description":
-                 "The machine becomes a coordinator and gets the key of the CA. The default lifetime is then 600 s."},
-                 "dial_out": {"type": "boolean", "default": false, "description": "It may be used through a hub."},
-                 "no_calls": {"type": "boolean", "default": false,
-                 "description": "With dial_out: the machines may call no other node."},
-                 "replace": {"type": "string",
-                 "description": "The name of the machine that the joining one replaces."}}})",
-               .example = R"({"uses": 40, "ttl_seconds": 86400})",
-               .response = R"({"type": "object", "required": ["token", "id", "uses", "expires_in"],
-                 "properties": {"token": {"type": "string"}, "id": {"type": "string"},
-                 "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
-                 "secrets_granted": {"type": "array", "items": {"type": "string"}},
-                 "uses": {"type": "integer"}, "expires_in": {"type": "integer"}, "coordinator": {"type": "boolean"},
-                 "dial_out": {"type": "boolean"}, "no_calls": {"type": "boolean"},
-                 "ephemeral": {"type": "boolean"}, "replace": {"type": "string"}, "labels": {"type": "object"}}})",
-               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable,
-                          Errc::audit_unavailable}}},
-      {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}", .handler = bound(&revoke_token, enrolment),
-       .policy = policies::manage_nodes, .needs_writer = true,
-       .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Revoke a join token",
-               .parameters = {{"id", "join_token_id"}},
-               .response = R"({"type": "object", "required": ["revoked"],
-                 "properties": {"revoked": {"type": "string"}}})",
-               .errors = {Errc::not_found, Errc::unavailable, Errc::audit_unavailable}}},
+      checked_first(enrols, change_route<JoinTokenRequest, IssuedJoinToken>(
+        {.verb = "POST", .pattern = "/admin/join-tokens",
+         .policy = policies::manage_nodes, .needs_writer = true, .accepts_idempotency_key = true,
+         .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
+                 .example = R"({"uses": 40, "ttl_seconds": 86400})",
+                 .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable}}},
+        "join_token.issue", std::bind_front(&issue_join_token, std::cref(node), enrolment))),
+      checked_first(enrols, change_route<NoBody, AccessChange>(
+        {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}",
+         .policy = policies::manage_nodes, .needs_writer = true,
+         .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Revoke a join token",
+                 .parameters = {{"id", "join_token_id"}},
+                 .errors = {Errc::not_found, Errc::unavailable}}},
+        "join_token.revoke", std::bind_front(&revoke_token, std::cref(node), enrolment), &prepare_removal)),
   });
   // clang-format on
 }

@@ -37,25 +37,29 @@ class EnrolmentTest : public testing::Test {
          .revoke =
              [this](const std::string& id, Enrolment::Done done) {
                EXPECT_TRUE(table_.remove_node(id, clock_.wall()));
-               done(Value::object());
+               done(AccessChange());
              },
          .spend = [this](const AccessTable::SpentToken& use) { return table_.spend_token(use); }});
     ASSERT_TRUE(opened) << opened.error().message();
     enrolment_.emplace(*std::move(opened));
   }
-  EnrolmentToken issue(const Value& parameters = Value::object()) {
-    const Result<Value> issued = enrolment_->issue_join_token(parameters, {});
-    EXPECT_TRUE(issued) << problem(issued);
-    return EnrolmentToken::parse((*issued)["token"].as_string()).value();
+  Result<IssuedJoinToken> try_issue(const Value& body) {
+    const auto request = from_request<JoinTokenRequest>(body);
+    return request ? enrolment_->issue_join_token(*request, {}) : fail(request.error());
   }
-  Result<Value> join(const EnrolmentToken& token, const std::string& node_id = "web2",
-                     const std::string& request = test_pki::new_request()) {
-    Result<Value> joined;
-    enrolment_->join(Value{{"token_id", token.id},
-                           {"secret", std::string(token.secret.reveal())},
-                           {"node_id", node_id},
-                           {"certificate_request", request}},
-                     from_, [&](Result<Value> result) { joined = std::move(result); });
+  EnrolmentToken issue(const Value& parameters = Value::object()) {
+    const Result<IssuedJoinToken> issued = try_issue(parameters);
+    EXPECT_TRUE(issued) << problem(issued);
+    return EnrolmentToken::parse(issued->token).value();
+  }
+  Result<GrantedJoin> join(const EnrolmentToken& token, const std::string& node_id = "web2",
+                           const std::string& request = test_pki::new_request()) {
+    Result<GrantedJoin> joined;
+    enrolment_->join({.token_id = token.id,
+                      .secret = std::string(token.secret.reveal()),
+                      .node_id = node_id,
+                      .certificate_request = request},
+                     from_, [&](Result<GrantedJoin> result) { joined = std::move(result); });
     return joined;
   }
 
@@ -86,13 +90,13 @@ class EnrolmentTest : public testing::Test {
 };
 
 TEST_F(EnrolmentTest, a_token_is_exchanged_for_a_certificate_and_the_access_table) {
-  const Result<Value> joined = join(issue());
+  const Result<GrantedJoin> joined = join(issue());
   ASSERT_TRUE(joined) << problem(joined);
-  const Result<CertificateInfo> info = read_certificate((*joined)["certificate"].as_string());
+  const Result<CertificateInfo> info = read_certificate(joined->certificate);
   ASSERT_TRUE(info) << problem(info);
   EXPECT_EQ(info->identity, (CertificateIdentity{test_pki::cluster_id, "worker", "web2"}));
-  EXPECT_EQ((*joined)["ca_certificate"], Value(ca_.certificate()));
-  EXPECT_EQ((*joined)["access_table"], Value("the access table"));
+  EXPECT_EQ(joined->ca_certificate, ca_.certificate());
+  EXPECT_EQ(joined->access_table, "the access table");
 }
 
 TEST_F(EnrolmentTest, a_used_token_stays_used_after_a_restart) {
@@ -122,10 +126,9 @@ TEST_F(EnrolmentTest, a_name_passes_to_another_machine_only_with_a_token_that_re
   EXPECT_TRUE(problem(join(token, "web3")).contains("replaces web2"));
   EXPECT_FALSE(join(token, "web2", "no request"));
   EXPECT_TRUE(table_.removed_nodes.empty());
-  const Result<Value> joined = join(token);
+  const Result<GrantedJoin> joined = join(token);
   ASSERT_TRUE(joined) << problem(joined);
-  const WallTime issued =
-      read_certificate((*joined)["certificate"].as_string())->valid_until - certificate_lifetime;
+  const WallTime issued = read_certificate(joined->certificate)->valid_until - certificate_lifetime;
   EXPECT_TRUE(table_.is_removed("web2", std::chrono::floor<std::chrono::seconds>(clock_.wall()), 0));
   EXPECT_GT(issued, table_.removed_nodes.front().at) << "nodes of earlier releases compare the times";
 }
@@ -165,7 +168,7 @@ TEST_F(EnrolmentTest, an_ephemeral_machine_is_revoked_when_its_name_gets_labels_
 TEST_F(EnrolmentTest, labelling_a_name_that_an_earlier_machine_can_still_use_gives_a_warning) {
   const auto warns = [&] {
     const LabelChange change{.nodes = {"auto-1"}, .set = {{"env", "prod"}}, .remove = {}};
-    return inventory_.change_labels(change).value().at(0)["warning"].is_string();
+    return !inventory_.change_labels(change).value().at(0).warning.empty();
   };
   ASSERT_TRUE(join(issue({{"ephemeral", true}}), "auto-1"));
   EXPECT_FALSE(warns());
@@ -178,10 +181,10 @@ TEST_F(EnrolmentTest, labelling_a_name_that_an_earlier_machine_can_still_use_giv
 
 TEST_F(EnrolmentTest, a_token_replaces_one_known_machine) {
   ASSERT_TRUE(join(issue()));
-  EXPECT_EQ(enrolment_->issue_join_token({{"replace", "wbe2"}}, {}).error().code(), Errc::node_not_found);
+  EXPECT_EQ(try_issue({{"replace", "wbe2"}}).error().code(), Errc::node_not_found);
   for (const Value& parameters :
        {Value{{"replace", "web2"}, {"uses", 2}}, Value{{"replace", 2}}, Value{{"ephemeral", 1}}})
-    EXPECT_EQ(enrolment_->issue_join_token(parameters, {}).error().code(), Errc::invalid_params);
+    EXPECT_EQ(try_issue(parameters).error().code(), Errc::invalid_params);
 }
 
 TEST_F(EnrolmentTest, without_a_valid_token_nobody_learns_which_nodes_there_are) {
@@ -194,15 +197,14 @@ TEST_F(EnrolmentTest, without_a_valid_token_nobody_learns_which_nodes_there_are)
 
 TEST_F(EnrolmentTest, a_token_that_cannot_be_saved_is_not_issued) {
   std::filesystem::create_directory(folder_ / "enrolment.json");
-  EXPECT_FALSE(enrolment_->issue_join_token(Value::object(), {}));
+  EXPECT_FALSE(try_issue(Value::object()));
   EXPECT_EQ(enrolment_->tokens().size(), 0U);
 }
 
 TEST_F(EnrolmentTest, uses_and_lifetime_have_limits) {
   for (const Value& parameters : {Value{{"uses", 0}}, Value{{"uses", 10'001}}, Value{{"uses", "many"}},
                                   Value{{"ttl_seconds", 0}}, Value{{"ttl_seconds", 31 * 24 * 3600}}})
-    EXPECT_EQ(enrolment_->issue_join_token(parameters, {}).error().code(), Errc::invalid_params)
-        << json::dump(parameters);
+    EXPECT_EQ(try_issue(parameters).error().code(), Errc::invalid_params) << json::dump(parameters);
   const EnrolmentToken token = issue({{"uses", 2}, {"ttl_seconds", 60}});
   EXPECT_TRUE(join(token, "web2"));
   clock_.advance(std::chrono::seconds(61));

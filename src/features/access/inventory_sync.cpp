@@ -495,10 +495,11 @@ LabelNotary InventorySync::notary() const {
               }};
 }
 
-Result<Array> InventorySync::change_labels(const LabelChange& change, bool is_dry_run) {
+Result<std::vector<LabelledMachine>> InventorySync::change_labels(const LabelChange& change,
+                                                                  bool is_dry_run) {
   observe();
   Inventory next = inventory_;
-  Array rows;
+  std::vector<LabelledMachine> rows;
   for (const std::string& name : change.nodes) {
     const Machine* const machine = next.find(name);
     if (machine == nullptr || machine->is_dropped())
@@ -513,13 +514,13 @@ Result<Array> InventorySync::change_labels(const LabelChange& change, bool is_dr
       return fail(Errc::invalid_params,
                   fmt::format("{} would have {} labels, but the limit is {}; nothing was changed", name,
                               labels.size(), max_labels));
-    rows.push_back(Value{{"node_id", name}, {"labels", labels_value(labels)}, {"changed", labels != before}});
+    rows.push_back({.node_id = name, .labels = labels, .is_changed = labels != before});
     if (machine->shares_name && !change.set.empty())
-      rows.back().set("warning",
-                      fmt::format("{0}: an earlier ephemeral machine of this name still has a valid "
-                                  "certificate, and could use these labels; to revoke both "
-                                  "machines: p2p_admin forget {0} --remove",
-                                  name));
+      rows.back().warning = fmt::format(
+          "{0}: an earlier ephemeral machine of this name still has a valid "
+          "certificate, and could use these labels; to revoke both "
+          "machines: p2p_admin forget {0} --remove",
+          name);
     if (is_dry_run) continue;
     // Also without a change: a machine that is off may hold labels that a restore has lost.
     if (auto set = next.set_labels(name, std::move(labels), parts_.clock.wall()); !set)

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/documents/labels.hpp"
 #include "access/inventory.hpp"
 #include "auth/access_table.hpp"
 #include "base/clock.hpp"
@@ -126,9 +127,9 @@ class InventorySync {
 
   [[nodiscard]] Result<void> enrol(Machine joining);
   [[nodiscard]] Result<void> drop(const std::string& name, Machine::State state);
-  /// Returns {"node_id", "labels", "changed", "warning"?} for each machine. node_not_found; invalid_params for too many
-  /// labels.
-  [[nodiscard]] Result<Array> change_labels(const LabelChange& change, bool is_dry_run = false);
+  /// node_not_found; invalid_params for too many labels.
+  [[nodiscard]] Result<std::vector<LabelledMachine>> change_labels(const LabelChange& change,
+                                                                   bool is_dry_run = false);
   /// Signs all labels again, with the current CA.
   [[nodiscard]] Result<void> sign_labels_again();
   /// The response to the request of a worker.

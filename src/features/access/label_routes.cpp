@@ -9,14 +9,13 @@
 
 #include <fmt/format.h>
 
-#include "access/change_outcome.hpp"
+#include "access/route_checks.hpp"
 #include "access/rule_texts.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/confirmation.hpp"
 #include "fleet/fan_out.hpp"
 #include "fleet/replicated_table.hpp"
 #include "model/protocol_level.hpp"
-#include "service_layer/audit_start.hpp"
 
 namespace p2p {
 namespace {
@@ -39,34 +38,10 @@ Error no_labels() {
              "start the coordinator with --listen 0.0.0.0, or use tags: p2p_admin worker --tag env=prod"}}};
 }
 
-Result<std::set<std::string>> read_name_set(const Value& list, const std::string& member) {
-  std::set<std::string> names;
-  if (list.is_null()) return names;
-  if (!list.is_array() || !std::ranges::all_of(list.as_array(), &Value::is_string))
-    return fail(Errc::invalid_params, member + ": expected a list of strings");
-  for (const Value& name : list.as_array()) names.insert(name.as_string());
-  return names;
-}
-
-Result<LabelChange> read_label_change(const Value& body) {
-  for (const auto& [member, value] : body.as_object())
-    if (member != "nodes" && member != "set" && member != "remove")
-      return fail(Errc::invalid_request,
-                  "unknown member " + member.substr(0, 64) + "; expected nodes, set and remove");
-  auto nodes = read_name_set(body["nodes"], "nodes"), remove = read_name_set(body["remove"], "remove");
-  Result<Labels> set = read_labels(body["set"]);
-  if (!nodes || !remove || !set) return fail(!nodes ? nodes.error() : !remove ? remove.error() : set.error());
-  if (nodes->empty()) return fail(Errc::invalid_params, "nodes: expected the name of at least one node");
-  if (set->empty() && remove->empty())
-    return fail(Errc::invalid_params,
-                "nothing to change; give the labels to set in the field `set`, or the keys of the labels to "
-                "remove in the field `remove`");
-  for (const std::string& key : *remove) {
-    if (auto valid = check_label_key(key); !valid) return fail(std::move(valid.error()));
-    if (set->contains(key))
-      return fail(Errc::invalid_params, "label '" + key + "': it cannot be both set and removed");
-  }
-  return LabelChange{*std::move(nodes), *std::move(set), *std::move(remove)};
+LabelChange label_change_of(const LabelRequest& request) {
+  LabelChange change{{request.nodes.begin(), request.nodes.end()}, request.set.value_or(Labels()), {}};
+  if (request.remove) change.remove.insert(request.remove->begin(), request.remove->end());
+  return change;
 }
 
 void notify_machine(AccessContext& node, const InventorySync& inventory, const std::string& id,
@@ -95,9 +70,10 @@ void notify_machine(AccessContext& node, const InventorySync& inventory, const s
 
 /// `rows`: as from InventorySync::change_labels. Machines without a change are notified too, so that a repeated request
 /// says whether they have their labels by now.
-void confirm_labels(AccessContext& node, const InventorySync& inventory, Array rows, NodeDone done) {
+void confirm_labels(AccessContext& node, const InventorySync& inventory, std::vector<LabelledMachine> rows,
+                    AccessDone<LabelResponse> done) {
   std::vector<std::string> ids;
-  for (const Value& row : rows) ids.push_back(row["node_id"].as_string());
+  for (const LabelledMachine& row : rows) ids.push_back(row.node_id);
   const auto notify = [&node, &inventory, deadline = node.clock.now() + label_retry_time](
                           std::size_t, const std::string& id, NodeDone notified) {
     notify_machine(node, inventory, id, deadline, std::move(notified));
@@ -105,79 +81,66 @@ void confirm_labels(AccessContext& node, const InventorySync& inventory, Array r
   fan_out(node.loop, std::move(ids), Peers::request_rules, notify,
           [rows = std::move(rows), done = std::move(done)](const std::vector<FanOutRow>& outcomes) mutable {
             for (const FanOutRow& outcome : outcomes) {
-              Value& row = rows[outcome.index];
-              row.set("confirmed", outcome.ok());
-              if (outcome.error) row.set("reason", outcome.error->message());
+              LabelledMachine& row = rows[outcome.index];
+              row.is_confirmed = outcome.ok();
+              if (outcome.error) row.reason = outcome.error->message();
             }
-            done(Value{{"nodes", std::move(rows)}});
+            done(LabelResponse{std::move(rows)});
           });
 }
 
-void add_secret_changes(const AccessContext& node, const ClusterView& earlier, Value& row) {
-  const std::string id = row["node_id"].as_string();
+void add_secret_changes(const AccessContext& node, const ClusterView& earlier, LabelledMachine& row) {
+  const std::string& id = row.node_id;
   const std::vector<std::string> before = node.vars->secrets_of(rule_machines(&earlier, {id}).front()),
-                                 after = node.vars->secrets_of(
-                                     {id, read_labels(row["labels"]).value_or(Labels())});
-  Array granted, lost;
-  std::ranges::set_difference(after, before, std::back_inserter(granted));
-  std::ranges::set_difference(before, after, std::back_inserter(lost));
-  if (!granted.empty()) row.set("secrets_granted", std::move(granted));
-  if (!lost.empty()) row.set("secrets_to_replace", std::move(lost));
+                                 after = node.vars->secrets_of({id, row.labels});
+  std::ranges::set_difference(after, before, std::back_inserter(row.secrets_granted));
+  std::ranges::set_difference(before, after, std::back_inserter(row.secrets_to_replace));
 }
 
 void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change, bool is_dry_run,
-                  NodeDone done) {
+                  AccessDone<LabelResponse> done) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   const ClusterViewPtr earlier = node.peers.machines();
-  Result<Array> rows = inventory.change_labels(change, is_dry_run);
+  Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, is_dry_run);
   if (!rows) return done(fail(std::move(rows.error())));
-  for (Value& row : *rows) add_secret_changes(node, *earlier, row);
+  for (LabelledMachine& row : *rows) add_secret_changes(node, *earlier, row);
   if (!is_dry_run) return confirm_labels(node, inventory, *std::move(rows), std::move(done));
-  for (Value& row : *rows) row.set("confirmed", false);
-  done(Value{{"nodes", *std::move(rows)}});
+  done(LabelResponse{*std::move(rows)});
 }
 
 void assess_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                   const ImpactOptions& options, NodeDone done) {
-  const Result<Array> rows = inventory.change_labels(change, /*is_dry_run=*/true);
+                   const ImpactOptions& options, AccessDone<LabelResponse> done) {
+  const Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, /*is_dry_run=*/true);
   if (!rows) return done(fail(rows.error()));
   // A label can carry rights and secrets.
   ImpactQuestion question{.options = options, .is_urgent = true};
   const ClusterViewPtr machines = node.peers.machines();
-  for (const Value& row : *rows) {
-    const ClusterMember* const machine = machines->find(row["node_id"].as_string());
+  for (const LabelledMachine& row : *rows) {
+    const ClusterMember* const machine = machines->find(row.node_id);
     if (machine == nullptr) continue;
     NodeRow& changed = question.change.relabelled[machine->id] = node.view.row_of(*machine);
-    changed.labels = readable_part<NodeRow>(row).labels;
+    changed.labels = row.labels;
   }
-  assess_impact(node, *node.placements, std::move(question), std::move(done),
-                [&node, &inventory, change, options](const ServiceImpact&, NodeDone changed) {
-                  apply_labels(node, inventory, change, options.is_dry_run, std::move(changed));
-                });
+  assess_change<LabelResponse>(node, *node.placements, std::move(question), std::move(done),
+                               [&node, &inventory, change, options](AccessDone<LabelResponse> changed) {
+                                 apply_labels(node, inventory, change, options.is_dry_run,
+                                              std::move(changed));
+                               });
 }
 
-void change_labels(AccessContext& node, InventorySync* inventory, ApiContext& api, const Request& request,
-                   HttpExchange& exchange) {
-  if (inventory == nullptr) return respond_error(api, request, exchange, no_labels());
-  if (auto allowed = node.leadership.check_may_write(); !allowed)
-    return respond_error(api, request, exchange, allowed.error());
-  const Result<Value> body = read_body(api, request);
-  const Result<LabelChange> change = body ? read_label_change(*body) : fail(body.error());
-  if (!change) return respond_error(api, request, exchange, change.error());
-  const auto options = ImpactOptions::read(api, request, exchange);
-  if (!options) return;
-  if (options->is_dry_run)
-    return assess_labels(node, *inventory, *change, *options, responder(api, request, exchange));
-  const std::string object = change->nodes.size() == 1 ? change->nodes.begin()->substr(0, 64)
-                                                       : fmt::format("{} nodes", change->nodes.size());
-  if (!is_start_recorded(api, request, exchange, "node.label", object)) return;
-  AuditEvent event = make_audit_event(request, "node.label", object);
-  event.params = Value{{"set", (*body)["set"]}, {"remove", (*body)["remove"]}, {"nodes", (*body)["nodes"]}};
-  NodeDone done = [&node, event = std::move(event),
-                   respond = responder(api, request, exchange)](Result<Value> result) {
-    node.audit.record_outcome(event, with_change_outcome(std::move(result)), respond);
-  };
-  assess_labels(node, *inventory, *change, *options, std::move(done));
+Result<void> prepare_labels(const LabelRequest& request, ChangeCall& call) {
+  const std::set<std::string> nodes = label_change_of(request).nodes;
+  call.event.object =
+      nodes.size() == 1 ? nodes.begin()->substr(0, 64) : fmt::format("{} nodes", nodes.size());
+  return ImpactOptions::prepare(call);
+}
+
+void change_labels(AccessContext& node, InventorySync* inventory,
+                   const RouteChange<LabelRequest, LabelResponse>& change) {
+  if (auto allowed = node.leadership.check_may_write(); !allowed) return change.done(fail(allowed.error()));
+  change.call().event.params = to_request(change.body());
+  assess_labels(node, *inventory, label_change_of(change.body()), ImpactOptions::of(change.call()),
+                ending(change));
 }
 
 }  // namespace
@@ -188,30 +151,20 @@ void add_label_routes(AccessContext& node, InventorySync* inventory) {
         inventory == nullptr ? fail(no_labels()) : inventory->take_own_labels(call.body);
     reply(taken ? Result<Value>(Value::object()) : fail(taken.error()));
   });
+  const RouteCheck writes = [&node, inventory](ApiContext&, const Request&) {
+    return inventory == nullptr ? fail(no_labels()) : node.leadership.check_may_write();
+  };
   // clang-format off
   node.add_routes({
-      {.verb = "POST", .pattern = "/admin/labels", .handler = std::bind_front(&change_labels, std::ref(node), inventory),
-       .policy = policies::manage_nodes, .query = {"dry_run", "keep_available"}, .needs_writer = true,
-       .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
-               .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
-                              "them. `GET /cluster/nodes` shows the labels.",
-               .body = R"({"type": "object", "required": ["nodes"], "additionalProperties": false, "properties": {
-                 "nodes": {"type": "array", "items": {"type": "string"}, "description": "Node ids, without globs"},
-                 "set": {"type": "object", "additionalProperties": {"type": "string"}},
-                 "remove": {"type": "array", "items": {"type": "string"}, "description": "Keys"}}})",
-               .example = R"({"nodes": ["web-3"], "set": {"env": "prod"}, "remove": ["team"]})",
-               .response = R"({"type": "object", "required": ["nodes"], "properties": {"dry_run": {"type": "boolean"},
-                 "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
-                 "nodes": {"type": "array",
-                 "items": {"type": "object", "required": ["node_id", "labels", "changed", "confirmed"], "properties": {
-                 "node_id": {"type": "string"}, "labels": {"type": "object", "additionalProperties": {"type": "string"}},
-                 "changed": {"type": "boolean"},
-                 "secrets_granted": {"type": "array", "items": {"type": "string"}},
-                 "secrets_to_replace": {"type": "array", "items": {"type": "string"}},
-                 "warning": {"type": "string", "description": "Why another machine could use these labels"},
-                 "confirmed": {"type": "boolean", "description": "Whether the machine itself has stored its labels"},
-                 "reason": {"type": "string", "description": "Why it has not confirmed"}}}}}})",
-               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      checked_first(writes, change_route<LabelRequest, LabelResponse>(
+        {.verb = "POST", .pattern = "/admin/labels",
+         .policy = policies::manage_nodes, .query = {"dry_run", "keep_available"}, .needs_writer = true,
+         .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
+                 .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
+                                "them. `GET /cluster/nodes` shows the labels.",
+                 .example = R"({"nodes": ["web-3"], "set": {"env": "prod"}, "remove": ["team"]})",
+                 .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable}}},
+        "node.label", std::bind_front(&change_labels, std::ref(node), inventory), &prepare_labels)),
   });
   // clang-format on
 }

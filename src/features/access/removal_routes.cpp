@@ -49,8 +49,8 @@ void plan_removal(const AccessContext& node, AccessControl* control, ApiContext&
     question.change.stopped.insert(loss.stranded.begin(), loss.stranded.end());
     if (node.facts.role == "worker")
       plan.set("secrets_unknown", true);
-    else if (Array secrets = secrets_on(node, {nodes.begin(), nodes.end()}); !secrets.empty())
-      plan.set("secrets_to_replace", std::move(secrets));
+    else if (const auto secrets = secrets_on(node, {nodes.begin(), nodes.end()}); !secrets.empty())
+      plan.set("secrets_to_replace", Array(secrets.begin(), secrets.end()));
     for (const std::string& id : nodes)
       if (const ClusterMember* const machine = machines->find(id); machine != nullptr && machine->is_node())
         records.push_back(Value{{"node_id", id},
@@ -69,6 +69,7 @@ std::vector<Route> removal_routes(const AccessContext& node, AccessControl* cont
   return {
       {.verb = "POST", .pattern = "/admin/removal-plan", .handler = std::bind_front(&plan_removal, std::cref(node), control),
        .policy = policies::manage_nodes, .query = {"keep_available"},
+       .reads_dry_run = true,
        .doc = {.id = "planRemoval", .tag = "Access", .summary = "Show which services, hubs and records would leave with some machines",
                .description = "Changes nothing.",
                .body = R"({"type": "object", "required": ["nodes"],

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "access/access_context.hpp"
+#include "auth/unreadable_rows.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -40,14 +41,16 @@ Rights::Holders rule_holders(const AccessTable& table) {
   for (const User& user : table.users) {
     // Work ends with the first rule that allows it, so that should be the one that lasts longest.
     std::multimap<WallTime, const Rule*, std::greater<>> ordered;
-    for (const Rule& rule : user.rules) ordered.emplace(rule.expires.value_or(WallTime::max()), &rule);
+    for (const Rule& rule : user.rules)
+      if (!may_revoke(table.removed_rules.skipped, "id", rule.id))
+        ordered.emplace(rule.expires.value_or(WallTime::max()), &rule);
     for (const auto& [end, rule] : ordered)
       holders.try_emplace(user.name, Rights::Holder{user.id()}).first->second.rules.push_back(*rule);
   }
   return holders;
 }
 
-Value describe_rule(const User& user, const Rule& rule, const ClusterView& machines) {
+RuleRow describe_rule(const User& user, const Rule& rule, const ClusterView& machines) {
   return RuleDescriber(machines).row(user, rule, false);
 }
 
@@ -55,12 +58,12 @@ RuleDescriber::RuleDescriber(const ClusterView& view) : view_(view) {
   for (const ClusterMember& member : view.members()) machines_.push_back(rule_machine_of(member));
 }
 
-Value RuleDescriber::row(const User& user, const Rule& rule, bool only_counts) {
+RuleRow RuleDescriber::row(const User& user, const Rule& rule, bool only_counts) {
   std::vector<bool>& selection = selections_[{rule.nodes, rule.labels}];
   while (selection.size() < machines_.size()) selection.push_back(rule.selects(machines_[selection.size()]));
   std::vector<std::string> warnings = rule.warnings(), older;
   const bool is_root = rule.amounts_to_root();
-  Array selected;
+  std::vector<std::string> selected;
   std::size_t count = 0;
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     if (!selection[i]) continue;
@@ -79,45 +82,34 @@ Value RuleDescriber::row(const User& user, const Rule& rule, bool only_counts) {
     warnings.push_back(
         fmt::format("this rule has no effect on {} until p2p_admin is upgraded there", names_text(older)));
   if (user.role == Role::admin) warnings.push_back(user.name + " is an administrator, and needs no rules");
-  Value described = rule.to_value();
-  described.set("id", rule.id)
-      .set("user", user.name)
-      .set("created", rfc3339(rule.created))
-      .set("created_by", rule.created_by)
-      .set("expires", rule.expires ? Value(rfc3339(*rule.expires)) : Value())
-      .set("machine_count", count)
-      .set("warnings", Value(Array(warnings.begin(), warnings.end())));
-  if (!only_counts) described.set("machines", std::move(selected));
-  return described;
+  return {rule, user.name, count, std::move(warnings), std::move(selected), !only_counts};
 }
 
-Array secrets_on(const AccessContext& node, const Rights::Nodes& ids) {
+std::vector<std::string> secrets_on(const AccessContext& node, const Rights::Nodes& ids) {
   std::set<std::string> secrets;
   for (const RuleMachine& machine : rule_machines(node.peers.machines().get(), ids))
     for (std::string& secret : node.vars->secrets_of(machine)) secrets.insert(std::move(secret));
-  return Array(secrets.begin(), secrets.end());
+  return {secrets.begin(), secrets.end()};
 }
 
-Value with_secret_warning(const AccessContext& node, Value row) {
-  const Rule rule = Rule::read(row).value_or(Rule());
-  if (!rule.amounts_to_root() && rule.account.empty()) return row;
-  const Value secrets = secrets_on(node, row["machines"].get<Rights::Nodes>());
-  if (secrets.size() == 0) return row;
-  const std::string warning = fmt::format(
+void add_secret_warning(const AccessContext& node, RuleRow& row) {
+  const Rule& rule = row.rule;
+  if (!rule.amounts_to_root() && rule.account.empty()) return;
+  const std::vector<std::string> secrets = secrets_on(node, row.machines);
+  if (secrets.empty()) return;
+  row.warnings.push_back(fmt::format(
       "this rule lets its user read {}; its machines may receive {}",
       rule.kind() == Action::deploy
           ? "the secrets of all services, whatever --for says, because services share the node's account"
       : rule.amounts_to_root() ? "the secrets of all services and jobs"
                                : "the secrets in the environment of any job that runs as " + rule.account,
-      names_text(secrets.get<std::vector<std::string>>()));
-  return row.set("warnings", Value(row["warnings"]).push_back(warning));
+      names_text(secrets)));
 }
 
-Value describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act, Role needed,
-                        const RuleMachine& machine) {
-  const auto row = [&](bool is_allowed, Value rule, const std::string& reason) {
-    return Value{
-        {"node_id", machine.id}, {"allowed", is_allowed}, {"rule", std::move(rule)}, {"reason", reason}};
+CanDecision describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act,
+                              Role needed, const RuleMachine& machine) {
+  const auto row = [&](bool is_allowed, std::optional<std::string> rule, std::string reason) {
+    return CanDecision{machine.id, is_allowed, std::move(rule), std::move(reason)};
   };
   if (covers(user->role, needed))
     return row(true, {}, fmt::format("{} has the {} role", user->subject, role_name(user->role)));

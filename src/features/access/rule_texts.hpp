@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "access/documents/rules.hpp"
 #include "auth/access_table.hpp"
 #include "cluster/cluster_view.hpp"
 #include "model/rights.hpp"
@@ -20,14 +21,14 @@ namespace p2p {
 [[nodiscard]] Rights::Holders rule_holders(const AccessTable& table);
 
 /// A row of GET /admin/rules, with the machines that the rule selects now and its warnings.
-[[nodiscard]] Value describe_rule(const User& user, const Rule& rule, const ClusterView& machines);
+[[nodiscard]] RuleRow describe_rule(const User& user, const Rule& rule, const ClusterView& machines);
 
 /// `describe_rule` for many rules. `view` outlives it.
 class RuleDescriber {
  public:
   explicit RuleDescriber(const ClusterView& view);
   /// `only_counts`: the row has `machine_count`, but no `machines`.
-  [[nodiscard]] Value row(const User& user, const Rule& rule, bool only_counts);
+  [[nodiscard]] RuleRow row(const User& user, const Rule& rule, bool only_counts);
 
  private:
   const ClusterView& view_;
@@ -37,13 +38,13 @@ class RuleDescriber {
 };
 
 /// A row of POST /auth/can. `needed`: the role that allows `act` without a rule.
-[[nodiscard]] Value describe_decision(const Rights& rights, const CallerPtr& user, const WantedAction& act,
-                                      Role needed, const RuleMachine& machine);
+[[nodiscard]] CanDecision describe_decision(const Rights& rights, const CallerPtr& user,
+                                            const WantedAction& act, Role needed, const RuleMachine& machine);
 
 struct AccessContext;
 /// The secrets that any of these machines may receive, each as its name and selectors.
-[[nodiscard]] Array secrets_on(const AccessContext& node, const Rights::Nodes& ids);
+[[nodiscard]] std::vector<std::string> secrets_on(const AccessContext& node, const Rights::Nodes& ids);
 /// Adds a warning to a row of `describe_rule` if the rule lets its user read secrets.
-[[nodiscard]] Value with_secret_warning(const AccessContext& node, Value row);
+void add_secret_warning(const AccessContext& node, RuleRow& row);
 
 }  // namespace p2p

@@ -79,9 +79,4 @@ Result<void> TableDocument::check_edit(const void* before, const void* table) co
   return {};
 }
 
-void merge_unknown_members(UnknownMembers& own, const UnknownMembers& others) {
-  for (const KeptValue& member : others)
-    if (std::ranges::count(own, member.key, &KeptValue::key) == 0) own.push_back(member);
-}
-
 }  // namespace p2p

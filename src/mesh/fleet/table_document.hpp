@@ -53,9 +53,6 @@ struct TableDocument {
   [[nodiscard]] Result<void> check_edit(const void* before, const void* table) const;
 };
 
-/// For the members of a table itself, whose changes no lineage records: adds those that `own` lacks.
-void merge_unknown_members(UnknownMembers& own, const UnknownMembers& others);
-
 /// A table's own `parse` and `serialise` take precedence. The error quotes no values.
 template <class Table>
 [[nodiscard]] Result<Table> parse_table(std::string_view text) {

@@ -49,12 +49,11 @@ std::vector<UnreadableRow> unreadable_rows(const AccessTable& table) {
 std::string unreadable_rows_text(const AccessTable& table) {
   constexpr std::size_t max_named = 5;
   const std::vector<UnreadableRow> rows = unreadable_rows(table);
-  if (rows.empty()) return {};
-  std::string text = "the access table has rows that this release cannot read: ";
+  std::string text;
   for (std::size_t i = 0; i < std::min(rows.size(), max_named); ++i)
     text += (i == 0 ? "" : ", ") + rows[i].text;
   if (rows.size() > max_named) text += fmt::format(" and {} more", rows.size() - max_named);
-  return text + "; upgrade this node";
+  return text;
 }
 
 void add_unreadable_revocations(AccessTable& table, const AccessTable& other) {

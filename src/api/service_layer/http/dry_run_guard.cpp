@@ -9,8 +9,7 @@ namespace {
 
 /// The POST routes that read `dry_run` from their body, and those that never change anything.
 constexpr auto previewing_routes =
-    std::to_array<std::string_view>({"/admin/broadcast", "/admin/rules", "/jobs", "/jobs/{id}/retry",
-                                     "/admin/removal-plan", "/auth/can", "/cluster/config"});
+    std::to_array<std::string_view>({"/admin/broadcast", "/jobs", "/jobs/{id}/retry", "/cluster/config"});
 
 /// Some handlers never read their body, so one that is malformed counts too.
 bool asks_for_dry_run(std::string_view text, const json::Limits& limits) {

@@ -169,6 +169,13 @@ class DocumentDecoder {
   Result<void> read_field(const DocumentField& field, const Value* given, void* member,
                           const MemberPath& path) {
     const bool holds_null = field.type->kind == MemberType::Kind::optional;
+    if (field.is_lenient) {
+      if (given == nullptr || given->is_null() || read_value(field, *field.type, *given, member, path))
+        return {};
+      if (holds_null) field.type->clear(member);
+      if (ignored_ != nullptr) ignored_->push_back(path.text());
+      return {};
+    }
     const bool null_is_absent =
         field.accepts_null || (is_request() ? rules_.null_is_absent : !checks_values() && !holds_null);
     if (given != nullptr && !(given->is_null() && null_is_absent)) {

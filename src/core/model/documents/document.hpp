@@ -50,6 +50,8 @@ struct KeptValue {
 
 /// The member `unknown` of a stored document. A document without it cannot be read if it has unknown members.
 using UnknownMembers = std::vector<KeptValue>;
+/// Adds those that `own` lacks.
+void merge_unknown_members(UnknownMembers& own, const UnknownMembers& others);
 
 /// The rows of a table: an array, or an object by name. A row that cannot be read, or whose `min_level` is above this
 /// release's protocol level, is in `skipped` instead, and the other rows remain usable.

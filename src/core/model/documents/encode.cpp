@@ -96,6 +96,11 @@ Value encode_document(const DocumentType& type, DocumentForm form, const void* o
   return members;
 }
 
+void merge_unknown_members(UnknownMembers& own, const UnknownMembers& others) {
+  for (const KeptValue& member : others)
+    if (std::ranges::count(own, member.key, &KeptValue::key) == 0) own.push_back(member);
+}
+
 std::vector<SkippedRow> skipped_rows(const DocumentType& type, const void* table) {
   std::vector<SkippedRow> rows;
   for (const DocumentField& field : fields_of(type)) {

@@ -42,7 +42,7 @@ struct DocumentField {
   std::int64_t lowest = INT64_MIN, highest = INT64_MAX;  ///< of a number, or of a string's bytes
   std::uint32_t min_items = 0, max_items = UINT32_MAX;
   std::uint8_t forms = 7, required_forms = 0;  ///< bits of DocumentForm
-  bool is_secret = false, omits_empty = false, accepts_zero = false, accepts_null = false;
+  bool is_secret = false, omits_empty = false, accepts_zero = false, accepts_null = false, is_lenient = false;
 
  private:
   static constexpr std::uint8_t bits(std::same_as<DocumentForm> auto... each) {
@@ -91,6 +91,10 @@ struct DocumentField {
   }
   /// Null is read as if the member were absent.
   constexpr DocumentField null_is_absent() const { return with(&DocumentField::accepts_null, true); }
+
+  /// For a string or bool, without further checks, that a released route has never refused. A value of another type counts as
+  /// ignored, and `required` affects only the schema.
+  constexpr DocumentField lenient() const { return with(&DocumentField::is_lenient, true); }
 
   // Values. In a list, map or optional these apply to the items.
   constexpr DocumentField range(std::int64_t low, std::int64_t high) const {

@@ -87,6 +87,7 @@ enum class ProblemCode : std::uint8_t {
   access_diverged,
   access_merged,
   access_not_saved,
+  access_rows_unreadable,
   ca_not_saved,
   ca_key_missing,
   ca_rotation_unfinished,

@@ -305,6 +305,11 @@ constexpr ProblemType all[]{
      .text = "the access table (users and revocations) is enforced from memory only, so a restart would lose its "
          "last changes: {0}",
      .meaning = "A restart would lose changes to users and revocations.", .remedy = remedy_check_disk},
+    {.code = access_rows_unreadable, .name = "access_rows_unreadable", .kind = "access",
+     .subject = "the access table has rows that this release cannot read",
+     .text = "the access table has rows that this release cannot read: {0}; upgrade this node",
+     .meaning = "A node cannot read some users, rules or revocations, and refuses the access that they may affect.",
+     .remedy = "Upgrade the node."},
     {.code = ca_not_saved, .name = "ca_not_saved", .kind = "access", .is_of_cluster = true,
      .subject = "this node cannot save the cluster's new CA", .text = "{0}",
      .meaning = "A node cannot save the cluster's new CA.", .remedy = remedy_check_disk},

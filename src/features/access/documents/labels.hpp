@@ -1,0 +1,38 @@
+// The request that changes labels, and its response.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "feature/impact_report.hpp"
+#include "model/documents/document.hpp"
+#include "model/labels.hpp"
+
+namespace p2p {
+
+struct LabelRequest {
+  std::vector<std::string> nodes{};
+  std::optional<Labels> set{};
+  std::optional<std::vector<std::string>> remove{};
+
+  [[nodiscard]] Result<void> validate() const;
+  static const DocumentType document;
+};
+
+struct LabelledMachine {
+  std::string node_id{};
+  Labels labels{};
+  bool is_changed = false, is_confirmed = false;
+  std::string warning{}, reason{};
+  std::vector<std::string> secrets_granted{}, secrets_to_replace{};
+  static const DocumentType document;
+};
+
+struct LabelResponse {
+  std::vector<LabelledMachine> nodes{};
+  ServiceImpact impact{};
+  static const DocumentType document;
+};
+
+}  // namespace p2p

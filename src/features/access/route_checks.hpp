@@ -1,0 +1,33 @@
+// What the audited routes of this feature share.
+//
+// Threads: the main loop.
+#pragma once
+
+#include "access/change_outcome.hpp"
+#include "access/login_guard.hpp"
+#include "service_layer/change_route.hpp"
+
+namespace p2p {
+
+class AccessControl;
+using RouteCheck = std::function<Result<void>(ApiContext&, const Request&)>;
+
+/// Runs `check` before the route reads its body. What may change while the start is recorded must be checked again.
+[[nodiscard]] Route checked_first(RouteCheck check, Route route);
+/// Fails in local mode, where `control` is null.
+[[nodiscard]] RouteCheck needs_users(const AccessControl* control);
+/// The `prepare` of a route that removes what its path names.
+[[nodiscard]] Result<void> prepare_removal(NoBody& body, ChangeCall& call);
+/// Empty, or one warning that names the members of the body that had no effect.
+[[nodiscard]] std::vector<std::string> ignored_member_warnings(const ChangeCall& call);
+
+/// The callback that ends a change. Without a caller, the change is a login or a join, whose failures are counted.
+template <class In, class Out>
+[[nodiscard]] auto ending(const RouteChange<In, Out>& change) {
+  return [change](Result<Out> result) {
+    count_login(change.call().api, change.call().request, result ? nullptr : &result.error());
+    change.done(with_change_outcome(std::move(result)));
+  };
+}
+
+}  // namespace p2p
