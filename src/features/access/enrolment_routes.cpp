@@ -20,6 +20,8 @@ Result<void> check_enrols(const Enrolment* enrolment, const Leadership& leadersh
 
 void join(Enrolment* enrolment, const RouteChange<JoinRequest, GrantedJoin>& change) {
   ChangeCall& call = change.call();
+  if (auto allowed = check_enrols(enrolment, call.api.node.leadership()); !allowed)
+    return change.done(fail(allowed.error()));
   const auto& http = call.request.http;
   std::string worker;
   if (http.tls != nullptr)

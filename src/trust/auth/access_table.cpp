@@ -200,10 +200,13 @@ bool AccessTable::has_series() const noexcept {
 
 void AccessTable::add_use(SpentToken use) {
   if (has_use(use)) return;
-  if (!use.series.empty())
-    std::erase_if(spent_tokens, [&use](const SpentToken& earlier) {
-      return !earlier.series.empty() && use.series.starts_with(earlier.series);
-    });
+  const auto is_continued = [&use](const SpentToken& earlier) {
+    return !earlier.series.empty() && use.series.starts_with(earlier.series);
+  };
+  if (const SpentToken* const earlier = find_item(spent_tokens, is_continued)) {
+    merge_unknown_members(use.unknown, earlier->unknown);
+    std::erase_if(spent_tokens, is_continued);
+  }
   spent_tokens.push_back(std::move(use));
 }
 
