@@ -133,11 +133,8 @@ void AccessFeature::cluster_changed(const ClusterViewPtr& view, std::span<const 
   control_->cluster_changed(view);
 }
 
-void AccessFeature::change_table(const AccessStore::Edit& edit, NodeDone done) {
-  sync_->table().propose(
-      edit, [done = std::make_shared<NodeDone>(std::move(done))](const Result<Confirmations>& confirmations) {
-        (*done)(confirmations ? Result<Value>(to_response(*confirmations)) : fail(confirmations.error()));
-      });
+void AccessFeature::change_table(const AccessStore::Edit& edit, Replication::Confirmed done) {
+  sync_->table().propose(edit, std::move(done));
 }
 
 void AccessFeature::config_changed() {

@@ -57,8 +57,8 @@ class AccessFeature final : public Feature, public MachineInventory {
   [[nodiscard]] AccessTablePtr table() const { return store_ ? store_->table() : nullptr; }
   /// Null in local mode.
   [[nodiscard]] const NodeTls* tls() const { return tls_ ? &*tls_ : nullptr; }
-  /// In network mode: changes the table. `done` gets an object with the confirmations of the other nodes.
-  void change_table(const AccessStore::Edit& edit, NodeDone done);
+  /// In network mode: changes the table. `done` gets the confirmations of the other nodes.
+  void change_table(const AccessStore::Edit& edit, Replication::Confirmed done);
   /// On a coordinator that is not the writer: the addresses of the others, at which it joins gossip.
   [[nodiscard]] std::vector<std::string> coordinator_seeds() const;
   /// The rules of `table`, for the main loop.

@@ -21,24 +21,18 @@ Result<void> Hubs::check_may_change() const {
               Value{{"hint", "start the coordinator with --listen 0.0.0.0"}});
 }
 
-void Hubs::add(const std::string& id, const Value& request, NodeDone done) {
+void Hubs::add(const std::string& id, const AddHubRequest& request, Added done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
-  const Result<AccessTable::Hub> hub = read_hub_request(id, request);
-  if (!hub) return done(fail(hub.error()));
+  const AccessTable::Hub hub = requested_hub(id, request);
   if (auto fits = check_hub_candidate(*node_.peers.machines(), id); !fits) return done(fail(fits.error()));
-  const auto addition = std::make_shared<Addition>(*hub, parts_.table()->find_hub(id), std::move(done));
+  const auto addition = std::make_shared<Addition>(hub, parts_.table()->find_hub(id), std::move(done));
   const std::optional<AccessTable::Hub>& before = addition->before;
-  const bool is_moved = before && (before->address != hub->address || before->port != hub->port);
+  const bool is_moved = before && (before->address != hub.address || before->port != hub.port);
   const HubLoss loss = is_moved ? HubLoss::of({id}, *parts_.table(), *node_.peers.machines()) : HubLoss();
-  parts_.change_table([&hub](AccessTable& table) { return table.set_hub(*hub); },
-                      [this, addition, loss](Result<Value> changed) {
-                        if (!changed) return addition->done(std::move(changed));
-                        const AccessTable::Hub& added = addition->hub;
-                        addition->result = changed->set("node_id", added.node_id)
-                                               .set("address", added.address)
-                                               .set("port", added.port)
-                                               .set("users", added.admits_users);
-                        loss.add_to(addition->result);
+  parts_.change_table([&hub](AccessTable& table) { return table.set_hub(hub); },
+                      [this, addition, loss](const Result<Confirmations>& changed) {
+                        if (!changed) return addition->done(fail(changed.error()));
+                        addition->result = {*changed, addition->hub, loss.if_any()};
                         addition->deadline = node_.clock.now() + connect_time;
                         follow_table();
                         check_listening(addition);
@@ -71,7 +65,7 @@ void Hubs::undo(const AdditionPtr& addition, const Error& cause) {
   const std::string& id = addition->hub.node_id;
   parts_.change_table(
       [&](AccessTable& table) { return before ? table.set_hub(*before) : table.remove_hub(id); },
-      [addition, cause](const Result<Value>& undone) {
+      [addition, cause](const Result<Confirmations>& undone) {
         addition->done(fail(cause.code(),
                             fmt::format("{} cannot be a hub: {}; {}", addition->hub.node_id, cause.message(),
                                         undone ? "nothing was changed"
@@ -89,33 +83,30 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
     node_.loop.post_at(node_.clock.now() + hub_poll, [this, addition] { wait_for_tunnel(addition); });
     return;
   }
-  Value& result = addition->result;
-  Array unreachable = result["unreachable"].as_array();  // the hub has shown meanwhile that it has the table
-  if (std::erase(unreachable, Value(addition->hub.node_id)) > 0)
-    result.set("unreachable", std::move(unreachable)).set("confirmed", result["confirmed"].as_int() + 1);
-  if (result["slow"].is_array()) {
-    Array slow = result["slow"].as_array();
-    std::erase(slow, Value(addition->hub.node_id));
-    result.set("slow", std::move(slow));
-  }
-  Array earlier;
+  AddedHub& result = addition->result;
+  // The hub has shown meanwhile that it has the table.
+  result.confirmations.confirmed += std::erase(result.confirmations.unreachable, addition->hub.node_id);
   const ClusterViewPtr view = node_.peers.members();
   for (const ClusterMember& member : view->members())
-    if (member.is_living() && member.is_node() && !member.knows_hubs()) earlier.push_back(member.id);
-  result.set("connected", is_up).set("earlier_release", std::move(earlier));
-  if (!is_up) result.set("error", is_known && !uplink->error.empty() ? uplink->error : "it does not respond");
-  addition->done(std::move(result));
+    if (member.is_living() && member.is_node() && !member.knows_hubs())
+      result.earlier_release.push_back(member.id);
+  result.is_connected = is_up;
+  if (!is_up) result.error = is_known && !uplink->error.empty() ? uplink->error : "it does not respond";
+  addition->done(result);
 }
 
-void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& options, NodeDone done) {
+void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& options, Removed done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
-  assess_impact(node_, *node_.placements,
-                {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}}, .options = options},
-                std::move(done), std::bind_front(&Hubs::remove_now, this, id, is_forced));
+  reserve_impact(node_, *node_.placements,
+                 {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}}, .options = options},
+                 std::bind_front(&Hubs::remove_now, this, id, is_forced, std::move(done)));
 }
 
-void Hubs::remove_now(const std::string& id, bool is_forced, const ServiceImpact& impact, NodeDone done) {
+void Hubs::remove_now(const std::string& id, bool is_forced, const Removed& done,
+                      const AssessedImpact& assessed) {
+  if (!assessed) return done(fail(assessed.error()));
+  const ServiceImpact& impact = **assessed;
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   if (auto spare = check_hub_removal(*parts_.table(), *node_.peers.machines(), id); !spare && !is_forced) {
     if (!impact.warnings.empty())
@@ -124,9 +115,10 @@ void Hubs::remove_now(const std::string& id, bool is_forced, const ServiceImpact
   }
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
   parts_.change_table([&id](AccessTable& table) { return table.remove_hub(id); },
-                      [id, loss, done = std::move(done)](Result<Value> changed) mutable {
-                        if (changed) loss.add_to(changed->set("removed", id));
-                        done(std::move(changed));
+                      [id, loss, done, held = *assessed](const Result<Confirmations>& changed) mutable {
+                        const ServiceImpact released = *std::exchange(held, nullptr);
+                        if (!changed) return done(fail(changed.error()));
+                        done(RemovedHub{*changed, id, loss.if_any(), released});
                       });
 }
 

@@ -57,21 +57,12 @@ Result<CertificateIdentity> identify_member(const AccessTablePtr& table, const s
   return identity;
 }
 
-Result<AccessTable::Hub> read_hub_request(const std::string& id, const Value& request) {
-  const Value &address = request["address"], &port = request["port"], &users = request["users"];
-  if (!address.is_string() || !is_hub_address(address.as_string()))
-    return fail(Errc::invalid_params,
-                "address: expected HOST:PORT, as the machines that dial out reach the hub");
-  if (!port.is_null() &&
-      (port.kind() != Value::Kind::integer || port.as_int() < 1 || port.as_int() > UINT16_MAX))
-    return fail(Errc::invalid_params, "port: expected a whole number from 1 to 65535");
-  if (!users.is_null() && users.kind() != Value::Kind::boolean)
-    return fail(Errc::invalid_params, "users: expected true or false");
-  const HostPort outside = split_host_port(address.as_string(), default_hub_port).value_or(HostPort());
+AccessTable::Hub requested_hub(const std::string& id, const AddHubRequest& request) {
+  const HostPort outside = split_host_port(request.address, default_hub_port).value_or(HostPort());
   constexpr std::uint16_t first_unprivileged_port = 1024;
   const std::uint16_t usual = outside.port < first_unprivileged_port ? default_hub_port : outside.port;
-  return AccessTable::Hub{id, outside.text(), static_cast<std::uint16_t>(port.get<std::int64_t>(usual)),
-                          users == Value(true)};
+  return AccessTable::Hub{id, outside.text(), request.port.value_or(usual),
+                          request.admits_users.value_or(false)};
 }
 
 Result<void> check_hub_candidate(const ClusterView& view, const std::string& id) {

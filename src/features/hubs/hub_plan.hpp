@@ -8,6 +8,7 @@
 
 #include "auth/access_table.hpp"
 #include "cluster/cluster_view.hpp"
+#include "hubs/hub_documents.hpp"
 #include "tunnel/tunnel_plan.hpp"
 
 namespace p2p {
@@ -24,8 +25,7 @@ namespace p2p {
                                                           const std::string& cluster_id,
                                                           const TlsPeer& certificate);
 
-/// `request`: the body of POST /admin/hubs/{id}.
-[[nodiscard]] Result<AccessTable::Hub> read_hub_request(const std::string& id, const Value& request);
+[[nodiscard]] AccessTable::Hub requested_hub(const std::string& id, const AddHubRequest& request);
 /// Whether the node `id` can become a hub. `view` includes the machines that are off.
 [[nodiscard]] Result<void> check_hub_candidate(const ClusterView& view, const std::string& id);
 /// conflict when machines would lose their only hub.

@@ -78,16 +78,16 @@ TEST_F(HubPlan, tunnels_refuse_other_clusters_and_removed_nodes) {
 }
 
 TEST_F(HubPlan, a_hub_listens_on_the_port_of_its_address_unless_that_is_privileged) {
-  EXPECT_EQ(read_hub_request("a", {{"address", "a.example:1024"}}).value().port, 1024);
-  EXPECT_EQ(read_hub_request("a", {{"address", "a.example:1023"}}).value().port, 8443);
-  EXPECT_EQ(read_hub_request("a", {{"address", "a.example:443"}, {"port", 9000}}).value().port, 9000);
+  EXPECT_EQ(requested_hub("a", {"a.example:1024"}).port, 1024);
+  EXPECT_EQ(requested_hub("a", {"a.example:1023"}).port, 8443);
+  EXPECT_EQ(requested_hub("a", {"a.example:443", 9000}).port, 9000);
 }
 
 TEST_F(HubPlan, an_invalid_member_of_a_request_is_named) {
   const std::vector<std::pair<std::string, Value>> wrong{{"address", 7},  {"address", ""}, {"port", 0},
                                                          {"port", 65536}, {"port", "80"},  {"users", "yes"}};
   for (const auto& [name, value] : wrong) {
-    const auto hub = read_hub_request("a", Value{{"address", "a.example:443"}}.set(name, value));
+    const auto hub = from_request<AddHubRequest>(Value{{"address", "a.example:443"}}.set(name, value));
     ASSERT_FALSE(hub) << name;
     EXPECT_THAT(hub.error().message(), testing::StartsWith(name + ':'));
   }

@@ -1,7 +1,7 @@
 // The routes that list, add and remove hubs.
 #include "hubs/hubs.hpp"
 #include "service_layer/api_context.hpp"
-#include "service_layer/audit_start.hpp"
+#include "service_layer/change_route.hpp"
 
 namespace p2p {
 namespace {
@@ -10,32 +10,16 @@ void list_hubs(Hubs& hubs, ApiContext& api, const Request& request, HttpExchange
   respond_json(api, request, exchange, hubs.list());
 }
 
-/// Records the change under `action`, and responds when that is on disk.
-void change_hub(ApiContext& api, const Request& request, HttpExchange& exchange, const char* action,
-                const std::function<void(const std::string& id, const Value& body, NodeDone done)>& change) {
-  const Result<Value> body = read_body(api, request);
-  if (!body) return respond_error(api, request, exchange, body.error());
-  const std::string id(request.path_params[0].substr(0, 64));
-  if (!is_start_recorded(api, request, exchange, action, id)) return;
-  AuditEvent event = make_audit_event(request, action, id);
-  event.params = *body;
-  change(id, *body,
-         [&api, respond = responder(api, request, exchange), event = std::move(event)](Result<Value> done) {
-           api.node.audit().record_outcome(event, std::move(done), respond);
-         });
+std::string hub_in_path(const ChangeCall& call) { return call.path_param().substr(0, 64); }
+
+void add_hub(Hubs& hubs, const RouteChange<AddHubRequest, AddedHub>& change) {
+  change.call().event.params = to_request(change.body());
+  hubs.add(hub_in_path(change.call()), change.body(), change);
 }
 
-void add_hub(Hubs& hubs, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  change_hub(api, request, exchange, "hub.add", std::bind_front(&Hubs::add, &hubs));
-}
-
-void remove_hub(Hubs& hubs, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const auto options = ImpactOptions::read(api, request, exchange);
-  if (!options) return;
-  change_hub(api, request, exchange, "hub.remove",
-             [&](const std::string& id, const Value& body, NodeDone done) {
-               hubs.remove(id, body["force"] == Value(true), *options, std::move(done));
-             });
+void remove_hub(Hubs& hubs, const RouteChange<RemoveHubRequest, RemovedHub>& change) {
+  change.call().event.params = to_request(change.body());
+  hubs.remove(hub_in_path(change.call()), change.body().is_forced, ImpactOptions::of(change.call()), change);
 }
 
 }  // namespace
@@ -58,36 +42,19 @@ void add_hub_routes(NodeContext& node, Hubs& hubs) {
                  "proxy": {"type": ["string", "null"]}, "connected": {"type": "boolean"},
                  "rtt_ms": {"type": ["number", "null"]}, "error": {"type": ["string", "null"]},
                  "failed_step": {"type": ["string", "null"], "description": "dns, connect, proxy, tls or tunnel."}}}}}})"}},
-      {.verb = "POST", .pattern = "/admin/hubs/{id}", .handler = bound(&add_hub, hubs),
-       .policy = policies::manage_nodes, .needs_writer = true,
-       .doc = {.id = "addHub", .tag = "Cluster", .summary = "Make a node a hub, or change its settings",
-               .body = R"({"type": "object", "required": ["address"], "properties": {
-                 "address": {"type": "string", "description": "HOST:PORT, as machines that dial out reach the hub."},
-                 "port": {"type": "integer", "minimum": 1, "maximum": 65535,
-                 "description": "Where the hub listens. Default: the port of the address, or 8443 if that is below 1024."},
-                 "users": {"type": "boolean", "default": false, "description": "Users may reach a coordinator through it."}}})",
-               .example = R"({"address": "hub1.example.com:443", "port": 8443})",
-               .response = R"({"type": "object", "required": ["node_id", "address", "port", "connected"], "properties": {
-                 "node_id": {"type": "string"}, "address": {"type": "string"}, "port": {"type": "integer"},
-                 "users": {"type": "boolean"}, "error": {"type": "string"},
-                 "connected": {"type": "boolean", "description": "Whether the coordinator has a tunnel to it."},
-                 "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
-                 "earlier_release": {"type": "array", "items": {"type": "string"}},
-                 "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},
-                 "slow": {"type": "array", "items": {"type": "string"}}}})",
-               .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
-                          Errc::unavailable, Errc::audit_unavailable}}},
-      {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .handler = bound(&remove_hub, hubs),
-       .policy = policies::manage_nodes, .query = {"keep_available"}, .needs_writer = true,
-       .doc = {.id = "removeHub", .tag = "Cluster", .summary = "Let a node stop being a hub",
-               .body = R"({"type": "object", "properties": {"force": {"type": "boolean", "default": false,
-                 "description": "Also if machines lose their only hub."}}})",
-               .response = R"({"type": "object", "required": ["removed"], "properties": {"removed": {"type": "string"},
-                 "service_losses": {"$ref": "#/components/schemas/ServiceLosses"}, "warnings": {"type": "array", "items": {"type": "string"}},
-                 "hub_loss": {"$ref": "#/components/schemas/HubLoss"},
-                 "confirmed": {"type": "integer"}, "unreachable": {"type": "array", "items": {"type": "string"}},
-                 "slow": {"type": "array", "items": {"type": "string"}}}})",
-               .errors = {Errc::not_found, Errc::conflict, Errc::unavailable, Errc::audit_unavailable}}},
+      change_route<AddHubRequest, AddedHub>(
+          {.verb = "POST", .pattern = "/admin/hubs/{id}", .policy = policies::manage_nodes, .needs_writer = true,
+           .doc = {.id = "addHub", .tag = "Cluster", .summary = "Make a node a hub, or change its settings",
+                   .example = R"({"address": "hub1.example.com:443", "port": 8443})",
+                   .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable, Errc::unavailable}}},
+          "hub.add", std::bind_front(&add_hub, std::ref(hubs))),
+      change_route<RemoveHubRequest, RemovedHub>(
+          {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .policy = policies::manage_nodes,
+           .query = {"keep_available"}, .needs_writer = true,
+           .doc = {.id = "removeHub", .tag = "Cluster", .summary = "Let a node stop being a hub",
+                   .errors = {Errc::not_found, Errc::conflict, Errc::unavailable}}},
+          "hub.remove", std::bind_front(&remove_hub, std::ref(hubs)),
+          [](const RemoveHubRequest&, ChangeCall& call) { return ImpactOptions::prepare(call); }),
   });
   // clang-format on
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "feature/service_impact.hpp"
+#include "hubs/hub_documents.hpp"
 #include "hubs/hubs_context.hpp"
 #include "hubs/hubs_feature.hpp"
 
@@ -20,6 +21,9 @@ namespace p2p {
 
 class Hubs final : public Feature {
  public:
+  using Added = std::function<void(const Result<AddedHub>&)>;
+  using Removed = std::function<void(const Result<RemovedHub>&)>;
+
   /// {"port", "error"} of a hub, where the error says why it does not listen; {} from any other node.
   static constexpr PeerRoute listening_route{.verb = "GET", .pattern = "/peer/hub", .scope = "admin:nodes"};
   /// How long `add` waits for this node's own tunnel to a new hub.
@@ -29,10 +33,10 @@ class Hubs final : public Feature {
 
   /// GET /cluster/hubs.
   [[nodiscard]] Value list() const;
-  /// `request`: "address", "port", "users". A node that cannot listen does not become a hub.
-  void add(const std::string& id, const Value& request, NodeDone done);
+  /// A node that cannot listen does not become a hub.
+  void add(const std::string& id, const AddHubRequest& request, Added done);
   /// Unless `is_forced`, conflict when machines would lose their only hub.
-  void remove(const std::string& id, bool is_forced, const ImpactOptions& options, NodeDone done);
+  void remove(const std::string& id, bool is_forced, const ImpactOptions& options, Removed done);
   void report_listening(NodeDone done);
 
   void tick() override { follow_table(); }
@@ -45,15 +49,15 @@ class Hubs final : public Feature {
   struct Addition {
     AccessTable::Hub hub;
     std::optional<AccessTable::Hub> before;
-    NodeDone done;
-    Value result{};
+    Added done;
+    AddedHub result{};
     Instant deadline{};
   };
   using AdditionPtr = std::shared_ptr<Addition>;
 
   void follow_table();
   [[nodiscard]] Result<void> check_may_change() const;
-  void remove_now(const std::string& id, bool is_forced, const ServiceImpact& impact, NodeDone done);
+  void remove_now(const std::string& id, bool is_forced, const Removed& done, const AssessedImpact& assessed);
   void check_listening(const AdditionPtr& addition);
   void wait_for_tunnel(const AdditionPtr& addition);
   void undo(const AdditionPtr& addition, const Error& cause);

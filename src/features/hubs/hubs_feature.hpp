@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "auth/access_table.hpp"
+#include "fleet/replicated_table.hpp"
 #include "hubs/hubs_context.hpp"
 #include "tunnel/tunnels.hpp"
 
@@ -17,8 +18,8 @@ struct HubParts {
   Tunnels* tunnels;  ///< null in local mode, where the others are not used
   std::function<AccessTablePtr()> table;
   std::function<std::pair<TlsServerPtr, TlsClientPtr>()> tls;  ///< this node's current certificate
-  /// `done` gets an object with the confirmations of the other nodes.
-  std::function<void(const std::function<Result<void>(AccessTable&)>& edit, NodeDone done)> change_table;
+  std::function<void(const std::function<Result<void>(AccessTable&)>& edit, Replication::Confirmed done)>
+      change_table;
 };
 
 [[nodiscard]] Installed install_hubs(HubsContext& node, HubParts parts);
