@@ -125,7 +125,6 @@ AuditEvent make_audit_event(const Request& request, std::string action, std::str
   event.action = std::move(action);
   event.object = std::move(object);
   event.trace = request.trace;
-  event.call = request.audit_call;
   return event;
 }
 

@@ -76,13 +76,12 @@ struct Request {
   std::uint8_t trace_flags = 1;                      ///< as in CallOptions
   std::shared_ptr<const std::string> trace_state{};  ///< likewise
   Instant started{};                                 ///< set only while the log level is debug
-  std::uint64_t audit_call = 0;                      ///< set by is_start_recorded
   std::shared_ptr<const FactMatch> fact_match{};     ///< null without `where`
 
   /// The same request with another HttpRequest. `headers` and `path_params` still point into the first.
   [[nodiscard]] Request with_http(const HttpRequest& other) const {
-    return {other,  headers,     route,       path_params, caller,     trace,     span,
-            parent, trace_flags, trace_state, started,     audit_call, fact_match};
+    return {other, headers, route,       path_params, caller,  trace,
+            span,  parent,  trace_flags, trace_state, started, fact_match};
   }
 
   /// The options of the calls that this request makes.

@@ -227,8 +227,8 @@ Result<void> check_forwarded_caller(const ApiContext& api, const Request& reques
 
 RouteHandler on_the_writer(RouteHandler handler) {
   return [handler = std::move(handler)](ApiContext& api, const Request& request, HttpExchange& exchange) {
-    const bool has_begun_here = request.audit_call != 0 || request.http.has_header(forwarded_client_header);
-    if (has_begun_here || !api.node.leadership().store().is_shared()) return handler(api, request, exchange);
+    const bool was_forwarded = request.http.has_header(forwarded_client_header);
+    if (was_forwarded || !api.node.leadership().store().is_shared()) return handler(api, request, exchange);
     std::make_shared<Forwarding>(api, request, exchange, handler)->attempt();
   };
 }
