@@ -3,7 +3,8 @@
 #include <utility>
 
 #include "deploy/deployment.hpp"
-#include "model/documents/fields.hpp"
+#include "fleet/broadcast_options.hpp"
+#include "model/documents/coded_field.hpp"
 
 namespace p2p {
 
@@ -22,26 +23,16 @@ struct MemberCodec<TokenOrigin> {
 
 namespace {
 
-constexpr MemberType deployed_selector_type{
-    .kind = MemberType::Kind::custom,
-    .read = [](const Value& given, std::string_view member, void* object) -> Result<void> {
-      Result<DeployedSelector> read = from_stored<DeployedSelector>(given);
-      if (!read) return fail(Errc::parse_error, std::string(member) + ": " + read.error().message());
-      *static_cast<NodeSelector*>(object) = std::move(read->select);
-      return {};
-    },
-    .write = [](const void* object) { return selector_value(*static_cast<const NodeSelector*>(object)); }};
-
-/// A NodeSelector that is stored as a DeployedSelector.
-template <auto member>
-constexpr DocumentField deployed_selector(const char* name) {
-  using Owner = decltype(field_owner(member));
-  static_assert(std::is_same_v<decltype(member), NodeSelector Owner::*>);
-  return {.name = name,
-          .owner = &Owner::document,
-          .type = &deployed_selector_type,
-          .locate = [](void* object) -> void* { return &(static_cast<Owner*>(object)->*member); }};
-}
+struct AsDeployedSelector {
+  using Type = NodeSelector;
+  static constexpr const char* schema = R"({"type": "object"})";
+  static Result<NodeSelector> read(const Value& given, std::string_view member) {
+    Result<DeployedSelector> stored = from_stored<DeployedSelector>(given);
+    if (!stored) return fail(Errc::parse_error, std::string(member) + ": " + stored.error().message());
+    return std::move(stored->select);
+  }
+  static Value write(const NodeSelector& select) { return selector_value(select); }
+};
 
 // `Placed` is Deployment or Deployment::Before.
 
@@ -67,14 +58,14 @@ Result<void> complete_history(Placed& placed) {
 template <class Placed>
 constexpr auto placement_fields_and(auto... more) {
   return std::array{field<&Placed::package>("package").required(),
-                    deployed_selector<&Placed::select>("select"),
+                    coded_field<AsDeployedSelector, &Placed::select>("select"),
                     field<&Placed::stored_previous>("previous").omit_empty(),
                     computed<&other_packages<Placed>>("previous"),
                     field<&Placed::history>("history"),
                     field<&Placed::canaries>("canaries"),
                     field<&Placed::replace>("replace"),
                     field<&Placed::copies>("copies").omit_empty().null_is_absent(),
-                    deployed_selector<&Placed::by_labels>("by_labels").omit_empty(),
+                    coded_field<AsDeployedSelector, &Placed::by_labels>("by_labels").omit_empty(),
                     more...};
 }
 
@@ -111,7 +102,7 @@ constexpr std::array rollout_fields{field<&Rollout::status>("status").required()
 constinit const DocumentType Rollout::document = document_type<Rollout>(rollout_fields);
 
 constexpr std::array copies_fields{field<&Copies::count>("count"),
-                                   deployed_selector<&Copies::among>("among"),
+                                   coded_field<AsDeployedSelector, &Copies::among>("among"),
                                    field<&Copies::replace_after>("replace_after_ms"),
                                    field<&Copies::replace_unhealthy>("replace_unhealthy_ms"),
                                    field<&Copies::is_exclusive>("exclusive"),
@@ -120,9 +111,9 @@ constinit const DocumentType Copies::document = document_type<Copies>(copies_fie
 
 constexpr std::array deployed_release_fields{
     field<&Deployment::Release::package>("package").required(),
-    deployed_selector<&Deployment::Release::select>("select"),
+    coded_field<AsDeployedSelector, &Deployment::Release::select>("select"),
     field<&Deployment::Release::copies>("copies").omit_empty().null_is_absent(),
-    deployed_selector<&Deployment::Release::by_labels>("by_labels").omit_empty()};
+    coded_field<AsDeployedSelector, &Deployment::Release::by_labels>("by_labels").omit_empty()};
 constinit const DocumentType Deployment::Release::document =
     document_type<Deployment::Release>(deployed_release_fields);
 

@@ -82,7 +82,11 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
 
 std::vector<FeatureProblem> Deployments::problems() const {
   std::vector<FeatureProblem> all;
-  for (const SkippedEntry& row : skipped_entries(table_.snapshot())) all.push_back(row.problem("deployment"));
+  for (const SkippedEntry& row : skipped_entries(table_.snapshot())) {
+    all.push_back(row.problem("deployment"));
+    // Unlike other entries, a deployment cannot be set again.
+    all.back().reason = table_.snapshot().check_readable(row.name).error().message();
+  }
   for (const std::string& problem : {unstored_problem(), stalled_})
     if (!problem.empty()) all.push_back(make_problem(ProblemCode::deployments_not_saved, {problem}));
   for (const Deployment& deployment : table_.snapshot().deployments) {
