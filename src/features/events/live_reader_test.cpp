@@ -11,7 +11,7 @@ struct LiveReading : testing::Test {
         {"node:dead", "dead"}, {"node:*", "any"}, {"service:failed", "any"}, {"shop.sold", "sold"}};
   }
   void publish(const char* change, EventTopic topic = EventTopic::nodes) {
-    events.publish(topic, Value{{"change", change}}, Value::object(), {});
+    events.publish(topic, Value{{"change", change}}, NodeRow(), {});
   }
   std::string read() {
     std::string all;

@@ -21,7 +21,7 @@ Result<void> check_other_node(const NodeContext& node, const std::string& id, co
   const ClusterMember* const machine = machines->find(id);
   if (machine == nullptr) return fail(Errc::node_not_found, "no node " + id.substr(0, 255));
   if (!machine->is_living()) return fail(Errc::node_unreachable, id + ": the machine is off or unreachable");
-  if (protocol_level_of(node.view.row_of(*machine)) < kind.protocol_level)
+  if (node.view.row_of(*machine).level() < kind.protocol_level)
     return fail(Errc::unavailable, id + " runs an earlier release, which lacks this command; upgrade it");
   return {};
 }

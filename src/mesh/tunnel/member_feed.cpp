@@ -61,7 +61,8 @@ Result<ClusterMember> read_member_row(const Value& row) {
       Endpoint::parse(message_text(row["address"]), static_cast<std::uint16_t>(port.as_int()));
   if (!endpoint) return invalid_row("address");
   member.endpoint = *endpoint;
-  const auto* const status = std::ranges::find(statuses, message_text(row["status"]), &status_name);
+  const auto* const status = std::ranges::find(statuses, message_text(row["status"]),
+                                               [](MemberStatus each) { return status_name(each); });
   if (status == statuses.end()) return invalid_row("status");
   member.status = *status;
   Result<gossip::Tags> tags = read_row_tags(row["tags"]);

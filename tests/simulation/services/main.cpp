@@ -210,7 +210,7 @@ int run_seeds(unsigned first, unsigned last) {
       Scenario replay(seed, false);
       replay.run();
       if (replay.cluster.counts != scenario.cluster.counts ||
-          replay.cluster.table->serialise() != scenario.cluster.table->serialise())
+          to_stored(*replay.cluster.table) != to_stored(*scenario.cluster.table))
         scenario.cluster.violation = "its replay differs";
     }
     for (const auto& [situation, count] : scenario.cluster.counts) counts[situation] += count;

@@ -55,8 +55,8 @@ void report_steps(const Value& tunnel, bool has_other_hub, DoctorReport& report)
       report.ok(step.name, std::move(step.success));
       continue;
     }
-    return (report.*(has_other_hub ? &DoctorReport::warn : &DoctorReport::fail))(
-        step.name, cell_text(tunnel["error"]), std::move(step.repair));
+    if (has_other_hub) return report.warn(step.name, cell_text(tunnel["error"]), std::move(step.repair));
+    return report.fail(step.name, cell_text(tunnel["error"]), std::move(step.repair));
   }
 }
 
