@@ -2,13 +2,16 @@
 add_executable(p2p_bench_local local_call.cpp local_call_services.cpp allocations.cpp)
 target_include_directories(p2p_bench_local PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(p2p_bench_local PRIVATE p2p_framework p2p_cache)
+p2p_precompiled(p2p_bench_local calls hot)
 
 add_executable(p2p_bench_redis_hit redis_hit.cpp)
 target_include_directories(p2p_bench_redis_hit PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(p2p_bench_redis_hit PRIVATE p2p_cache PkgConfig::hiredis)
+p2p_precompiled(p2p_bench_redis_hit calls hot)
 
 add_executable(p2p_bench_hub_clients hub_clients.cpp)
 target_link_libraries(p2p_bench_hub_clients PRIVATE p2p_tunnel p2p_peer)
+p2p_precompiled(p2p_bench_hub_clients calls hot)
 
 add_executable(p2p_bench_delay_line delay_line.cpp)
 add_executable(p2p_bench_raw_epoll raw_epoll.cpp)

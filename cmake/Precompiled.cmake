@@ -21,6 +21,13 @@ set(P2P_HEADERS_cli ${P2P_HEADERS_calls}
   programs/cli/connection/node_session.hpp programs/cli/output/lists.hpp programs/cli/settings/config_sources.hpp)
 
 function(p2p_precompiled target set variant)
+  target_compile_options(${target} PRIVATE ${ARGN})
+  if(NOT CMAKE_UNITY_BUILD)   # a missing include must be noticed there, so only GoogleTest is precompiled
+    if(NOT variant STREQUAL test)
+      return()
+    endif()
+    set(set none)
+  endif()
   set(library p2p_headers_${set}_${variant})
   if(NOT TARGET ${library})   # an object library without code
     file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/${library}.cpp CONTENT "")
@@ -38,18 +45,15 @@ function(p2p_precompiled target set variant)
     endif()
     target_precompile_headers(${library} PRIVATE ${headers})
   endif()
-  target_compile_options(${target} PRIVATE ${ARGN})
   target_precompile_headers(${target} REUSE_FROM ${library})
 endfunction()
 
 # Sets <out> to the set for the current source directory.
 function(p2p_header_set out)
   file(RELATIVE_PATH place ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  if(NOT CMAKE_UNITY_BUILD)   # a missing include must be noticed there
-    set(${out} none PARENT_SCOPE)
-  elseif(place STREQUAL src/programs/cli)
+  if(place STREQUAL src/programs/cli)
     set(${out} cli PARENT_SCOPE)
-  elseif(place MATCHES "^src/(features/|programs/node|api/feature|api/service_layer|mesh/fleet)")
+  elseif(place MATCHES "^src/(features/|programs/node|api/feature|api/service_layer|mesh/fleet)|^tests/example_feature")
     set(${out} features PARENT_SCOPE)
   elseif(place MATCHES "^src/")
     set(${out} calls PARENT_SCOPE)
