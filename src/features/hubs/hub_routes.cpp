@@ -24,7 +24,7 @@ void remove_hub(Hubs& hubs, const RouteChange<RemoveHubRequest, RemovedHub>& cha
 
 }  // namespace
 
-void add_hub_routes(NodeContext& node, Hubs& hubs) {
+void add_hub_routes(HubsContext& node, Hubs& hubs) {
   node.peers.handle(Hubs::listening_route,
                     [&hubs](const PeerCall&, NodeDone reply) { hubs.report_listening(std::move(reply)); });
   // clang-format off
