@@ -305,7 +305,7 @@ constexpr ProblemType all[]{
      .text = "the access table (users and revocations) is enforced from memory only, so a restart would lose its "
          "last changes: {0}",
      .meaning = "A restart would lose changes to users and revocations.", .remedy = remedy_check_disk},
-    {.code = access_rows_unreadable, .name = "access_rows_unreadable", .kind = "access",
+    {.code = access_rows_unreadable, .name = "access_rows_unreadable", .kind = "access", .is_of_cluster = true,
      .subject = "the access table has rows that this release cannot read",
      .text = "the access table has rows that this release cannot read: {0}; upgrade this node",
      .meaning = "A node cannot read some users, rules or revocations, and refuses the access that they may affect.",
