@@ -65,7 +65,14 @@ class StoreEntries {
   }
 
   [[nodiscard]] std::size_t size() const { return content_.entries.size(); }
-  [[nodiscard]] std::string text() const { return json::dump(to_stored(content_)); }
+  /// The usual store is written directly, because the codec would copy every entry for each commit.
+  [[nodiscard]] std::string text() const {
+    if (!content_.unknown.empty()) return json::dump(to_stored(content_));
+    std::string text(empty_store.substr(0, empty_store.size() - 2));
+    for (const auto& [key, entry] : content_.entries) write_entry(key, entry, text);
+    if (size() > 0) text.pop_back();
+    return std::move(text) + "}}";
+  }
 
   Result<Value> apply(const StoreRequest& request, std::size_t other_bytes) {
     if (request.verb == StoreVerb::keys) return keys(request.key);
@@ -94,9 +101,18 @@ class StoreEntries {
   }
 
  private:
+  static void write_entry(const std::string& key, const StoredEntry& entry, std::string& text) {
+    json::write_string(key, text);
+    text += ":[";
+    json::write_string(entry.version, text);
+    text += ',';
+    json::write(entry.value, text);
+    text += "],";
+  }
   static std::size_t bytes_of(const std::string& key, const StoredEntry& entry) {
-    return json::dump(key).size() + json::dump(entry.version).size() + json::dump(entry.value).size() +
-           std::string_view(":[,],").size();
+    std::string text;
+    write_entry(key, entry, text);
+    return text.size();
   }
   static Value value_of(const std::string& text) {
     Result<Value> value = json::parse(text, json::no_limits, json::no_levels);
