@@ -100,8 +100,13 @@ void remove_deployment(Deployments& deployments, const RouteChange<NoBody, Deplo
   deployments.remove(service_in_path(request), *request.caller, record_as_started(change));
 }
 
+/// Resolves `select.where`. Unlike in other routes, an empty body is invalid JSON.
 Route selecting_by_facts(Route route) {
-  route.handler = with_where(std::move(route.handler));
+  route.handler = [handler = with_where(std::move(route.handler))](ApiContext& api, const Request& request,
+                                                                   HttpExchange& exchange) {
+    if (request.http.body.empty()) return respond_error(api, request, exchange, json::parse("").error());
+    handler(api, request, exchange);
+  };
   return route;
 }
 
