@@ -198,7 +198,7 @@ class Deploy(ClusterCase):
         self.program("deploy", sole, "--copies", "1", "--node", "w1", "--healthy-for", "100ms")
         rows = set_level(999)
         self.assertEqual(list(self.first.get("/deployments").json["skipped"]), ["greeter", "sole"])
-        until(lambda: "deployment greeter: " in json.dumps(self.first.get("/cluster/status").json), "the problem", 30)
+        until(lambda: "deployment greeter: " in self.start_program("status").communicate(timeout=30)[0], "the problem", 30)
         self.assertEqual(self.deployment()["reason"], "skipped_row")
         self.deploy("two", code=1)
         # Another service comes and goes, so the nodes have had the time for a removal.
@@ -208,7 +208,7 @@ class Deploy(ClusterCase):
         self.assertEqual(json.loads(file.read_text())["deployments"][:2], rows)
         self.wait_versions("one", "one", "one")
         self.wait_version(self.first, "one")
-        self.assertNotEqual(self.nodes[1].call("sole/version").status, 200)
+        self.assertNotEqual(self.nodes[1].rpc("sole/version").status, 200)
         self.program("deploy", "rm", "greeter")
         set_level(1)
         self.nodes[1].wait_call("sole/version", wanted="sole", seconds=60)
