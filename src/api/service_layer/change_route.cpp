@@ -44,14 +44,16 @@ void start_change(const ChangeSteps& steps, ApiContext& api, const Request& requ
   if (!(needs_start_record(request) ? audit.writable() : audit.has_room()))
     return respond_error(api, request, exchange, audit.cannot_record(change_not_started));
   if (!needs_start_record(request)) return steps.handle(call);
-  call->event.call = audit.record_start(call->event, [&steps, &audit, &exchange, call](bool written) {
-    const LogScope scope({call->request.trace, call->request.span});
-    if (!written)
-      return respond_error(call->api, call->request, exchange, audit.cannot_record(change_not_started));
-    if (call->api.runner.revocations().is_revoked(*call->request.caller))
-      return call->finish(fail(Errc::unauthenticated, "revoked"));
-    steps.handle(call);
-  });
+  // Wrappers such as with_where call a copy of the route's handler, so `steps` ends with this call.
+  call->event.call =
+      audit.record_start(call->event, [handle = steps.handle, &audit, &exchange, call](bool written) {
+        const LogScope scope({call->request.trace, call->request.span});
+        if (!written)
+          return respond_error(call->api, call->request, exchange, audit.cannot_record(change_not_started));
+        if (call->api.runner.revocations().is_revoked(*call->request.caller))
+          return call->finish(fail(Errc::unauthenticated, "revoked"));
+        handle(call);
+      });
 }
 
 }  // namespace
