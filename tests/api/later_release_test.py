@@ -13,8 +13,8 @@ UNKNOWN = "a-secret-of-a-later-release"
 
 
 class LaterRelease(ClusterCase):
-    def begin(self):
-        self.node = self.coordinator()
+    def begin(self, port=0):
+        self.node = self.coordinator(port=port)
         self.api = Vars(lambda verb, path, body: self.node.request(verb, path, body, self.node.token()), nodes=["*"])
 
     def set_each(self, name):
@@ -39,9 +39,10 @@ class LaterRelease(ClusterCase):
             rows[0]["added"] = UNKNOWN
             rows[1]["min_level"] = rows[2]["min_level"] = 999
             self.store(table, written[table])
-        self.node.start()
+        self.begin(self.node.port)
 
         self.set_each("other")
+        until(lambda: self.api.problems().count("later_a") >= len(TABLES), self.api.problems)  # once it leads
         problems = self.api.problems()
         for table, (member, noun) in TABLES.items():
             with self.subTest(table):
@@ -73,7 +74,7 @@ class LaterRelease(ClusterCase):
         table = self.stored("vars")
         table["vars"][1]["min_level"] = 999
         self.store("vars", table)
-        self.node.start()
+        self.begin(self.node.port)
 
         self.api.set("makes-it-fetch", name="OTHER", force=True)
         self.assertEqual(self.api.look()["password"], "own-value")
