@@ -22,6 +22,8 @@ std::optional<std::string> shown_var_value(const VarEntry& entry) {
   return entry.value;
 }
 
+constexpr std::int64_t latest_var_stamp = std::int64_t{1} << 43;  // in the year 2248; WallTime ends in 2262
+
 constexpr std::array var_entry_fields{
     field<&VarEntry::name>("name").required(),
     embedded<&VarEntry::selection>(),
@@ -34,7 +36,7 @@ constexpr std::array var_entry_fields{
     field<&VarEntry::version>("version", "`change_id` of the change that set it").required(),
     field<&VarEntry::set_by>("set_by").required(),
     computed<&var_set_at>("set_at"),
-    field<&VarEntry::stamp>("stamp").required().only_in_storage(),
+    field<&VarEntry::stamp>("stamp").required().range(0, latest_var_stamp).only_in_storage(),
     field<&VarEntry::is_withheld>("withheld").required().only_in_storage()};
 
 constexpr std::array var_reader_fields{field<&VarRow::Reader::service>("service"),
