@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import select
 import subprocess
 import sys
 import unittest
@@ -110,7 +111,8 @@ class Assistant:
     def try_call(self, call, **parameters):
         self.process.stdin.write(json.dumps({"call": call, "parameters": parameters}).encode() + b"\n")
         self.process.stdin.flush()
-        return json.loads(read_line(self.process.stdout.fileno(), 60))
+        assert select.select([self.process.stdout], [], [], 60)[0], f"no response to {call}"
+        return json.loads(self.process.stdout.readline())
 
     def call(self, call, **parameters):
         answer = self.try_call(call, **parameters)
