@@ -6,18 +6,24 @@ tests are skipped.
 
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "api"))
+sys.path[:0] = [str(HERE.parent / "api"), str(HERE.parent / "network")]
 
 import node as harness  # noqa: E402
 import npm_packages  # noqa: E402
 from node import NodeCase  # noqa: E402
+from seeded_test import ISOLATED, why_not  # noqa: E402
+from tour import JOBS, recorded  # noqa: E402
 from wire import LOOP  # noqa: E402
 
+# Their success needs a client's keys, a package's bytes, several coordinators or a fault; the stream of events never ends.
+NOT_OBSERVED = {"acknowledgeAuditGap", "claimUser", "confirmCa", "followEvents", "handOverWriter", "joinCluster", "putPackage",
+                "recoverCoordinator"}
 SUMS = """
 from service_framework import BaseService, service_method
 
@@ -51,11 +57,11 @@ class OpenApi(NodeCase):
         file.write_bytes(content)
         return file
 
-    def run_tool(self, *words):
+    def run_tool(self, *words, status=0):
         done = subprocess.run(
             ["node", *map(str, words)], cwd=self.tools, capture_output=True, text=True, timeout=300, check=False
         )
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout
 
     def tool(self, name):
@@ -66,7 +72,7 @@ class OpenApi(NodeCase):
         one = self.save("one.json", self.node.get("/openapi.json?service=system").body)
         self.run_tool(self.tool("lint.mjs"), self.document, one)
 
-    def test_a_generated_client_calls_methods(self):
+    def test_a_generated_client_calls_methods_and_runs_a_job(self):
         self.tool("client.ts")
         generator = self.tools / "node_modules/openapi-typescript/bin/cli.js"
         self.run_tool(generator, self.document, "-o", "p2p.d.ts", "--default-non-nullable=false")
@@ -74,25 +80,53 @@ class OpenApi(NodeCase):
         options = ["--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "--lib", "es2022,dom"]
         self.run_tool(compiler, *options, "client.ts")
         said = json.loads(self.run_tool("client.js", f"http://{LOOP}:{self.node.port}", self.node.token()))
-        expected = {"total": 3, "wrong": 422, "pong": True, "node": True, "unknown": "node_not_found"}
+        expected = {"total": 3, "wrong": 422, "pong": True, "node": True, "unknown": "node_not_found",
+                    "batches": [[self.node.id]], "misspelled": False, "outcomes": ["ok"], "output": ["hello"],
+                    "receiver": ["failed"], "sums": [5]}
         self.assertEqual(said, expected)
 
-    def test_responses_are_as_described(self):
+    def check(self, document, exchanges, status=0):
+        file = self.save("exchanges.json", json.dumps(exchanges).encode())
+        return self.run_tool(self.tool("responses.mjs"), document, file, status=status)
+
+    def test_the_check_finds_what_a_document_lacks(self):
+        document = json.loads(self.document.read_bytes())
+        members = document["components"]["schemas"]["ClusterStatus"]["properties"]
+        members |= {"cache": {"type": "object"}, "request_stats": {}}
+        del members["network_health"]["properties"]["detached"]
+        del document["components"]["schemas"]["Selector"]
+        exchange = recorded("/cluster/status", "get", None, self.node.get("/cluster/status"))
+        found = self.check(self.save("lacking.json", json.dumps(document).encode()), [exchange], status=1)
+        for text in ("cache.hits: undescribed", "total_requests: undescribed", "detached: undescribed", "cache: an object needs",
+                     "dangling reference #/components/schemas/Selector"):
+            self.assertIn(text, found)
+
+    def test_every_member_is_described(self):
+        exchanges = self.local_exchanges()
+        if reason := why_not():
+            print(self.check(self.document, exchanges))
+            self.skipTest(f"only a single node was checked: {reason}")
+        exchanges += json.loads(subprocess.check_output([*ISOLATED, sys.executable, "-B", HERE / "tour.py"]))
+        print(self.check(self.document, exchanges))
+        used = {(one["path"], one["verb"]) for one in exchanges if one["status"] < 300}
+        unused = {operation["operationId"] for path, verbs in json.loads(self.document.read_bytes())["paths"].items()
+                  for verb, operation in verbs.items() if (path, verb) not in used and not re.match(r"/rpc/\w", path)}
+        self.assertEqual(unused, NOT_OBSERVED, "use each new route in tour.py")
+
+    def test_the_tour_starts_every_kind_of_job(self):
+        refusal = self.node.get("/jobs?kind=none").json["detail"]
+        self.assertEqual(set(re.findall(r"\w+", refusal.partition("one or more of")[2])), set(JOBS), refusal)
+
+    def local_exchanges(self):
         trace = self.node.rpc("sums/add", {"left": 1}).headers["x-trace-id"]
         named = {"id": self.node.id, "trace_id": trace}
-        responses = []
-
-        def keep(path, verb, response):
-            kind = response.headers["content-type"].partition(";")[0]
-            body = response.json if kind.endswith("json") else response.body.decode()
-            responses.append({"path": path, "verb": verb, "status": response.status, "type": kind, "body": body})
-
+        exchanges = []
         runbooks = {"runbooks": [{"name": "vacuum", "job": {"command": "true"}, "schedule": {"cron": "0 0 29 2 *"},
                                   "params": [{"name": "table", "pattern": "[a-z]+", "default": "orders"}]}]}
         self.assertEqual(self.node.post("/runbooks", runbooks).status, 200)
         sent = {
             "/runbooks": runbooks,
-            "/runbooks/{name}/pause": {},
+            "/runbooks/{name}/pause": None,
             "/notify/receivers": {"name": "ops", "runbook": "vacuum"},
             "/notify/mute": {"nodes": ["*"], "duration_ms": 60000},
             "/rpc/sums/add": {"params": {"left": 1}},
@@ -105,6 +139,7 @@ class OpenApi(NodeCase):
             "/admin/services/{name}/reload": None,
             "/admin/users": {"name": "alice"},
             "/auth/token": {"node_id": "me"},
+            "/mcp": {"jsonrpc": "2.0", "id": 1, "method": "ping"},
         }
         for path, operations in json.loads(self.document.read_bytes())["paths"].items():
             if path == "/events":  # does not end
@@ -115,11 +150,15 @@ class OpenApi(NodeCase):
                 for one in parameters:
                     target = target.replace("{%s}" % one["name"], named.get(one["name"], one.get("example", "none")))
                 if verb == "get":
-                    keep(path, verb, self.node.get(target))
+                    exchanges.append(recorded(path, verb, None, self.node.get(target)))
                 elif path in sent:
-                    keep(path, verb, self.node.post(target, sent[path]))
-        self.assertGreater(len(responses), 35)
-        self.run_tool(self.tool("responses.mjs"), self.document, self.save("responses.json", json.dumps(responses).encode()))
+                    exchanges.append(recorded(path, verb, sent[path], self.node.post(target, sent[path])))
+        page = {"X-P2P-CSRF": "1", "Origin": f"http://{LOOP}:{self.node.port}"}
+        for verb, body in (("post", {"token": self.node.token("viewer")}), ("get", None), ("delete", None)):
+            response = self.node.request(verb.upper(), "/auth/session", body, headers=page)
+            page.setdefault("Cookie", response.headers.get("set-cookie", "").partition(";")[0])
+            exchanges.append(recorded("/auth/session", verb, body, response))
+        return exchanges
 
 
 if __name__ == "__main__":

@@ -153,7 +153,7 @@ std::vector<Route> audit_routes(RetiredMachines retired) {
                  "properties": {"audit": {"type": "array", "items": {"$ref": "#/components/schemas/AuditRecord"}},
                  "nodes": {"$ref": "#/components/schemas/ReadNodes"},
                  "retired": {"type": "array", "description": "The last 100 machines whose records have left the cluster.",
-                 "items": {"type": "object", "properties": {"node_id": {"type": "string"},
+                 "items": {"type": "object", "required": ["node_id"], "properties": {"node_id": {"type": "string"},
                  "reason": {"type": "string", "enum": ["forgotten", "removed", "replaced"]},
                  "retired_at": {"type": ["string", "null"]}}}}, "retired_total": {"type": "integer"},
                  "next_cursor": {"type": ["string", "null"]}}})"}},

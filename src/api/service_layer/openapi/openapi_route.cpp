@@ -110,12 +110,29 @@ Value request_body(const RouteDoc& doc) {
   return Value{{"content", Value{{std::string(doc.body_media), std::move(media)}}}};
 }
 
-Value success(const Route& route) {
+Value referenced(const Value& schema, const ApiTexts& texts) {
+  const auto target = schema["$ref"].get<std::string>();
+  return target.empty() ? schema : texts.schemas[target.substr(target.rfind('/') + 1)];
+}
+
+bool selects_by_facts(const Route& route, const ApiTexts& texts) {
+  if (std::ranges::count(route.query, "where") > 0) return true;
+  if (route.doc.body.empty() && route.doc.body_type == nullptr) return false;
+  const Value body = schema_value(route.doc.body, route.doc.body_type, DocumentForm::request);
+  return referenced(body, texts)["properties"]["select"].is_object();
+}
+
+/// respond_json adds these members. A schema that is composed of others must include them itself.
+bool lacks_where_report(const Value& schema) {
+  return schema["type"] == Value("object") && schema["allOf"].is_null() &&
+         schema["properties"]["where_warnings"].is_null();
+}
+
+Value success(const Route& route, const ApiTexts& texts) {
   const RouteDoc& doc = route.doc;
   Value schema = schema_value(doc.response, doc.response_type, DocumentForm::response);
-  // A named schema includes these members itself.
-  if (schema["type"] == Value("object") && std::ranges::count(route.query, "where") > 0)
-    schema.set("allOf", Value::array({component("schemas", "WhereReport")}));
+  if (selects_by_facts(route, texts) && lacks_where_report(referenced(schema, texts)))
+    schema = Value{{"allOf", Value::array({schema, component("schemas", "WhereReport")})}};
   Value content{{std::string(doc.media), Value{{"schema", std::move(schema)}}}};
   if (doc.streams) {
     content.set("application/x-ndjson", Value{{"schema", component("schemas", "Lines")}});
@@ -139,12 +156,12 @@ std::map<int, std::string> errors_of(const Route& route, bool needs_token) {
   return by_status;
 }
 
-Value responses(const Route& route, bool needs_token) {
+Value responses(const Route& route, const ApiTexts& texts, bool needs_token) {
   Value all = Value::object();
   if (route.doc.response.empty() && route.doc.response_type == nullptr)
     all.set("204", Value{{"description", "Done"}});
   else
-    all.set("200", success(route));
+    all.set("200", success(route, texts));
   for (const auto& [status, description] : route.doc.other_statuses) {
     Value response{{"description", description}};
     if (status != 204) response.set("content", all["200"]["content"]);
@@ -191,7 +208,7 @@ Result<Value> describe_route(const Route& route, const ApiTexts& texts, bool is_
   operation.set("security", security(policy, is_loopback));
   if (all_parameters->size() > 0) operation.set("parameters", *std::move(all_parameters));
   if (!doc.body.empty() || doc.body_type != nullptr) operation.set("requestBody", request_body(doc));
-  operation.set("responses", responses(route, needs_token));
+  operation.set("responses", responses(route, texts, needs_token));
   if (needs_token) operation.set("x-p2p", permission(policy));
   return operation;
 }
