@@ -2,20 +2,14 @@
 import { type ReadonlySignal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 
-import { query } from './api.ts';
+import { query, type Schemas } from './api.ts';
 import type { Account } from './model.ts';
 import type { Points } from './parts/chart.tsx';
 import { useDocument, useEvery } from './parts/loaded.ts';
 
 export const activityFigures = ['calls_per_second', 'errors_per_second', 'p95_ms'] as const;
 
-interface Recorded {
-  start: string;
-  step_seconds: number;
-  steps: number;
-  series: Record<(typeof activityFigures)[number], (number | null)[]>;
-  nodes: Account[];
-}
+type Recorded = Schemas['getActivity'] & { series: Record<(typeof activityFigures)[number], (number | null)[]> };
 interface History {
   /** A line for each of `activityFigures`, from the first step that has data. */
   points: ReadonlySignal<Points>;

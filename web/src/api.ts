@@ -1,19 +1,15 @@
 // Requests to the node that serves this page. The session cookie is the credential; scripts cannot read it.
 import { jsonText, parseExact } from './exact_json.ts';
+import type { components } from './openapi.d.ts';
 
-/** A problem document (RFC 9457), as every error of the API has it. */
-export interface Problem {
-  title: string;
-  status: number;
-  detail?: string;
-  hint?: string;
-  code?: string;
-  reason?: string;
-  coordinator?: string;
-  audience?: string;
-  trace_id?: string;
-  errors?: { pointer: string; detail: string }[];
-}
+/** The schemas of /openapi.json. A response without a name is listed under its operationId. */
+export type Schemas = components['schemas'];
+type Complete<T> = { [Name in keyof T]-?: Complete<T[Name]> };
+/** A built-in method returns all members, although its schema requires none. */
+export type ResultOf<Id extends keyof Schemas & `system_${string}`> = Complete<Schemas[Id]['result']>;
+
+/** A problem document (RFC 9457), as every error of the API has it. Those that the page makes itself have fewer members. */
+export type Problem = Partial<Schemas['Problem']> & Pick<Schemas['Problem'], 'title' | 'status'>;
 
 export class ApiError extends Error {
   constructor(readonly problem: Problem) {

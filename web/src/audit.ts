@@ -1,33 +1,10 @@
 // Records of the audit log, told with the words of the command line.
 import { commandWords } from './call.ts';
-import type { Json } from './api.ts';
-import type { Account } from './model.ts';
+import type { Json, Schemas } from './api.ts';
 import { quoted } from './parts/copy.tsx';
 
-export interface AuditEntry {
-  seq: number;
-  ts: string;
-  node: string;
-  actor: string;
-  role: string;
-  action: string;
-  object: string;
-  outcome: string;
-  decision: string;
-  count?: number;
-  /** Of a call without a record of its end: its action, and whether it still runs. */
-  starts?: string;
-  state?: 'running' | 'unknown';
-  trace_id: string;
-  params?: { [name: string]: Json };
-}
-export interface AuditList {
-  audit: AuditEntry[];
-  nodes?: Account[];
-  retired?: { node_id: string }[];
-  retired_total?: number;
-  next_cursor: string | null;
-}
+export type AuditEntry = Schemas['AuditRecord'];
+export type AuditList = Schemas['listAudit'] & Partial<Schemas['listClusterAudit']>;
 
 /** Hashes as `deploy` shows them. */
 const withShortHashes = (text: string) => text.replace(/\b([0-9a-f]{7})[0-9a-f]{57}\b/g, '$1');
@@ -112,5 +89,5 @@ export function textOfAct(entry: AuditEntry): string {
   if (method === 'system.start_command') return textOfJob(params, String(params['job']));
   if (method === 'system.service_action' && typeof params['action'] === 'string') return `unit ${params['action']} ${String(params['service_name'])}`;
   const given = Object.fromEntries(Object.entries(params).filter(([, value]) => value !== null));
-  return ['call', method, ...commandWords(given)].join(' ');
+  return ['call', method, ...commandWords(given as Record<string, Json>)].join(' ');
 }

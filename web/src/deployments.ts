@@ -1,43 +1,8 @@
 // Which version of a service is to run where, and how far a rollout is.
-export interface DeployedNode {
-  node_id: string;
-  wanted: string | null;
-  running: string | null;
-  state: string;
-  error: string | null;
-  ready?: boolean;
-  unready_reason?: string | null;
-  step?: number; // in which it gets the version, from 1 on
-  before?: string | null;
-  edits?: string | null; // the files that were edited there
-}
-export interface Deployment {
-  service: string;
-  package: string | null;
-  previous: string | null;
-  select: { [kind: string]: string[] };
-  canaries?: { [node: string]: string };
-  copies?: { wanted: number | 'all'; running: number; replace_unhealthy_ms?: number; select: Deployment['select']; shortfall: string | null } | null;
-  can_roll_back: boolean;
-  by: string;
-  at: string;
-  rollout: {
-    status: string;
-    package: string;
-    step: number;
-    steps: number;
-    error: string | null;
-    rolling_back: boolean;
-    max_failures: number;
-    healthy_for_ms: number;
-    total_count: number;
-    failed_count: number;
-    canary?: boolean;
-    removes?: string[];
-    stalled?: string | null;
-  };
-  nodes: DeployedNode[];
-}
+import type { Schemas } from './api.ts';
+
+export type DeployedNode = Deployment['nodes'][number];
+export type Deployment = Schemas['Deployment'];
 
 export const shortHash = (hash: string | null | undefined): string => hash?.slice(0, 7) ?? '–';
 export const isRolling = (deployment: Deployment): boolean => deployment.rollout.status === 'running';

@@ -1,31 +1,16 @@
 // Facts of machines as the API returns them, and how the page writes their values. docs/reference/facts.md lists the keys.
-import { query } from './api.ts';
+import { query, type Schemas } from './api.ts';
 import { number, texts } from './texts.ts';
 import { bytes, dateAndTime, percent } from './units.ts';
 
 const t = texts({ en: { yes: 'yes', no: 'no', none: 'none' }, ru: { yes: 'да', no: 'нет', none: 'нет' } });
 
-export type Fact = string | number | boolean | (string | number)[];
+export type Fact = Schemas['Fact'];
 
-export interface MachineFacts {
-  node_id: string;
-  status: string;
-  as_of: string | null;
-  facts: Record<string, Fact>;
-  /** By key: why the value may be out of date. */
-  stale?: Record<string, string>;
-  /** By group of keys: what failed. */
-  errors?: Record<string, string>;
-  /** Why no facts are known. */
-  error?: string;
-}
+export type MachineFacts = Schemas['listFacts']['machines'][number];
 
 /** A machine that a condition left out because it lacks the fact. */
-export interface Lacking {
-  node_id: string;
-  key: string;
-  reason: string;
-}
+export type Lacking = Schemas['Lacking'][number];
 
 export const factsPath = (keys: string[], node = ''): string => `/cluster/facts?${query({ keys: keys.join(','), node })}`;
 

@@ -1,9 +1,8 @@
 // Work on many nodes: a job continues without this page, which reads its output from the beginning and follows it.
-import { ApiError, get, isRefusal, type Json, lines, path, post, send, unlessSilent } from './api.ts';
+import { ApiError, get, isRefusal, type Json, lines, path, post, send, unlessSilent, type Schemas } from './api.ts';
 import { numberOr } from './broadcast.ts';
 import { withoutEscapes } from './escapes.ts';
 import { groupsBy } from './groups.ts';
-import type { Account } from './model.ts';
 import { append } from './ring.ts';
 import { texts } from './texts.ts';
 
@@ -12,67 +11,11 @@ const t = texts({
   ru: { mayRun: 'Задание могло начаться. Прежде чем повторять, проверьте список заданий.' },
 });
 
-export interface JobNode {
-  node_id: string;
-  status: string;
-  outcome?: 'ok' | 'failed' | 'not_run' | 'unknown' | null;
-  return_code: number | null;
-  duration_ms: number;
-  last_line: string | null;
-  error: string | null;
-  waits_for?: string;
-  warnings?: string[];
-  /** Of a unit job: the row that a broadcast would give. */
-  call?: Record<string, Json>;
-}
-export interface Job {
-  job_id: string;
-  command: string;
-  status: string;
-  node_id: string;
-  by: string;
-  as?: string;
-  stdin?: boolean;
-  /** Nodes of release 1.2.0 send neither `kind` nor `title`. */
-  kind?: 'command' | 'config' | 'patch' | 'reboot' | 'unit' | 'upgrade';
-  patch?: { reboot?: boolean; preview?: boolean };
-  title?: string;
-  name?: string;
-  runbook?: string;
-  started_at: string;
-  ended_at: string | null;
-  total_count: number;
-  success_count: number;
-  failed_count: number;
-  warning_count?: number;
-  keep_available?: boolean;
-  stopped_by: string | null;
-  output_complete?: boolean;
-  write_error?: string;
-  nodes?: JobNode[];
-}
-export interface Plan {
-  as?: string;
-  title: string;
-  nodes: JobNode[];
-  batches: string[][];
-  warnings: string[];
-  max_failures: number | null;
-  left_unknown?: string[];
-  request: { arguments?: string[]; working_dir?: string; as?: string; env?: Record<string, null> };
-}
-export interface JobList {
-  jobs: Job[];
-  nodes: Account[];
-}
-export interface OutputLine {
-  position: number;
-  node_id: string;
-  stream: 'stdout' | 'stderr';
-  text: string;
-  /** Output is missing here. */
-  dropped?: number;
-}
+export type JobNode = Schemas['JobNode'];
+export type Job = Schemas['Job'];
+export type Plan = Schemas['JobPlan'] & { warnings: string[] };
+export type JobList = Schemas['listJobs'];
+export type OutputLine = Schemas['JobOutput']['output'][number] & { text: string };
 
 /** What a browser keeps of an output. For each node as much, so that equal outputs stay equal. */
 export interface Output {

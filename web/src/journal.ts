@@ -1,21 +1,10 @@
 // Reads the journals of machines, merged by time: page by page, or live.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { get, lines, query, send } from './api.ts';
+import { get, lines, query, send, type Schemas } from './api.ts';
 import type { Account } from './model.ts';
 
-export interface Entry {
-  timestamp: string;
-  node: string;
-  priority: string;
-  unit: string | null;
-  identifier: string | null;
-  pid: number | null;
-  message: string;
-  /** The full size, if the message was cut. */
-  message_bytes?: number;
-  position: string;
-}
+export type Entry = Page['entries'][number];
 /** Says that entries are missing at this place. */
 export interface Notice {
   node: string | null;
@@ -36,11 +25,7 @@ export interface Reading {
   error: unknown;
 }
 
-interface Page {
-  entries: Entry[];
-  nodes: Account[];
-  next_cursor: string | null;
-}
+type Page = Schemas['JournalPage'];
 
 export const mostRows = 5000;
 const pageSize = '200';

@@ -4,7 +4,7 @@
 // shown.
 import { effect, signal } from '@preact/signals';
 
-import { get, getAll } from './api.ts';
+import { get, getAll, type Schemas } from './api.ts';
 import type { Activity, ClusterEvent, Node, Service } from './model.ts';
 import { append } from './ring.ts';
 import { begin, session } from './session.ts';
@@ -30,10 +30,10 @@ let stream: EventSource | null = null;
 let retry = 0;
 
 async function loadNodes(): Promise<void> {
-  nodes.value = (await getAll<{ nodes: Node[] }>('/cluster/nodes', 'nodes')).nodes;
+  nodes.value = (await getAll<Schemas['NodeList']>('/cluster/nodes', 'nodes')).nodes;
 }
 async function loadServices(): Promise<void> {
-  const list = await get<{ services: Service[] }>('/services?limit=1000');
+  const list = await get<Schemas['ServiceList']>('/services?limit=1000');
   services.value = list.services;
 }
 

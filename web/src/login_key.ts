@@ -1,6 +1,6 @@
 // The login key of this browser (docs/adr/0055-a-browser-keeps-a-login-key.md). As with `p2p_admin login`, a claim token
 // registers it, and its signatures get access tokens. Scripts can sign with it, but cannot export it.
-import { ApiError, post } from './api.ts';
+import { ApiError, post, type Schemas } from './api.ts';
 import { texts } from './texts.ts';
 
 const t = texts({
@@ -75,7 +75,7 @@ export async function claim(invitation: string): Promise<LoginKey> {
     throw refusal(t('unable'));
   });
   const name = invitation.match(/--name[ =](\S+)/)?.[1] ?? 'admin'; // only the first administrator has none yet
-  const access = await post<{ user: string; cluster_id: string }>('/auth/claim', { token_id: id, secret, public_key: publicKey, name }).catch(({ problem }: ApiError) => {
+  const access = await post<Schemas['claimUser']>('/auth/claim', { token_id: id, secret, public_key: publicKey, name }).catch(({ problem }: ApiError) => {
     if (problem.coordinator) problem.hint = t('open', { url: `https://${problem.coordinator}/ui/` });
     else if (problem.status === 401) problem.hint = t('ask');
     throw new ApiError(problem);

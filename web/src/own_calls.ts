@@ -1,7 +1,7 @@
 // What this browser remembers for its user, for each cluster: favourite methods, and the last calls without their secrets.
 import { effect, signal } from '@preact/signals';
 
-import { get } from './api.ts';
+import { get, type Schemas } from './api.ts';
 import type { Parameters } from './call.ts';
 import { jsonText, parseExact } from './exact_json.ts';
 import { session } from './session.ts';
@@ -64,7 +64,7 @@ export function forgetCalls(method?: string): void {
 
 effect(() => {
   if (!session.value || place.peek()) return;
-  get<{ cluster_id: string }>('/cluster/status').then(
+  get<Schemas['ClusterStatus']>('/cluster/status').then(
     ({ cluster_id }) => {
       place.value = `p2p.calls.${cluster_id}`;
       memory.value = read();

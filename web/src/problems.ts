@@ -1,7 +1,7 @@
 // What needs attention, the worst first: the first thing that an administrator wants to know.
 import { computed, signal } from '@preact/signals';
 
-import { get, getAll } from './api.ts';
+import { get, getAll, type Schemas } from './api.ts';
 import { factsPath, factText, listOf, type MachineFacts } from './facts.ts';
 import { failures } from './failures.ts';
 import { events, nodes, poll } from './live.ts';
@@ -41,14 +41,7 @@ export interface Trouble {
 }
 
 /** A row of `summary` in /cluster/problems. */
-interface Reported {
-  severity: 'problem' | 'warning';
-  kind: string;
-  text: string;
-  short_text?: string;
-  service?: string;
-  nodes: string[];
-}
+type Reported = Schemas['ClusterProblem'];
 
 const reportInterval = 30_000; // each request for problems is a call on every node
 const eventDelay = 1000; // after an event, so that a burst of them makes one request
@@ -62,7 +55,7 @@ export const conditionsError = signal<unknown>(null);
 
 async function loadProblems(): Promise<void> {
   try {
-    reported.value = (await get<{ summary: Reported[] }>('/cluster/problems')).summary;
+    reported.value = (await get<Schemas['ClusterProblems']>('/cluster/problems')).summary;
     reportError.value = null;
   } catch (error) {
     reportError.value = error instanceof Error ? error.message : String(error);
@@ -82,19 +75,14 @@ for (const source of [events, states])
     }, eventDelay + 10 * (nodes.peek()?.length ?? 0));
   });
 
-export interface Quorum {
-  state: 'starting' | 'ok' | 'no_majority';
-  members: number;
-  voters: number;
-  may_fail: number;
-}
+export type Quorum = NonNullable<Schemas['listCoordinators']['quorum']>;
 
 /** Null with fewer than three coordinators. */
 export const quorum = signal<Quorum | null>(null);
 const mayHaveQuorum = computed(() => (nodes.value ?? []).filter((node) => node.role === 'coordinator').length > 2);
 
 async function loadQuorum(): Promise<void> {
-  quorum.value = mayHaveQuorum.value ? ((await get<{ quorum?: Quorum }>('/cluster/coordinators')).quorum ?? null) : null;
+  quorum.value = mayHaveQuorum.value ? ((await get<Schemas['listCoordinators']>('/cluster/coordinators')).quorum ?? null) : null;
 }
 poll(5000, loadQuorum);
 mayHaveQuorum.subscribe(() => void loadQuorum().catch(() => {}));
@@ -102,7 +90,7 @@ mayHaveQuorum.subscribe(() => void loadQuorum().catch(() => {}));
 export async function loadConditions(): Promise<void> {
   try {
     const path = factsPath(['disks.full', 'disks.*.used_percent', 'units.failed', 'reboot.*']);
-    conditions.value = (await getAll<{ machines: MachineFacts[] }>(path, 'machines')).machines;
+    conditions.value = (await getAll<Schemas['listFacts']>(path, 'machines')).machines;
     conditionsError.value = null;
   } catch (error) {
     conditionsError.value = error;

@@ -2,26 +2,12 @@
 // nodes decide.
 import { signal } from '@preact/signals';
 
-import { get } from './api.ts';
+import { get, type Schemas } from './api.ts';
 import { globTest } from './globs.ts';
 import { poll } from './live.ts';
 import { may } from './session.ts';
 
-export interface Rule {
-  id: string;
-  user: string;
-  action: string;
-  nodes: string[];
-  labels: string[];
-  as: string | null;
-  ports: number[];
-  expires?: string | null;
-  created: string;
-  created_by: string;
-  /** The machines that it matches now. */
-  machines: string[];
-  warnings: string[];
-}
+export type Rule = Schemas['listRules']['rules'][number] & { machines: string[] }; // absent only with `counts`
 
 const ruleInterval = 30_000;
 

@@ -2,18 +2,12 @@
 // gets a cookie that scripts cannot read.
 import { computed, signal } from '@preact/signals';
 
-import { ApiError, get, post, send, whenUnauthenticated } from './api.ts';
+import { ApiError, get, post, send, whenUnauthenticated, type Schemas } from './api.ts';
 import { claim, deleteKey, isInvitation, type LoginKey, openSession, savedKey } from './login_key.ts';
 import { store, stored } from './texts.ts';
 
 export type Role = 'viewer' | 'operator' | 'admin';
-export interface Session {
-  subject: string;
-  role: Role;
-  expires_at: string;
-  trust?: string;
-  network_mode?: boolean;
-}
+export type Session = Schemas['Session'] & { role: Role };
 
 /** undefined: not known yet; null: nobody is logged in. */
 export const session = signal<Session | null | undefined>(undefined);

@@ -1,17 +1,7 @@
 // The spans of a trace in the order of a tree, each with its place on the time line.
-export interface Span {
-  trace_id: string;
-  span_id: string;
-  parent_id: string | null;
-  method: string;
-  node_id: string;
-  ran_on: string | null;
-  from: string | null;
-  caller: string;
-  outcome: string;
-  duration_ms: number;
-  started_at: string;
-}
+import type { Schemas } from './api.ts';
+
+export type Span = Schemas['Span'];
 export interface Placed {
   span: Span;
   depth: number;

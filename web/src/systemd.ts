@@ -1,5 +1,5 @@
 // Units of systemd on all nodes, as the service `system` of each node tells them.
-import type { Json } from './api.ts';
+import type { Json, ResultOf } from './api.ts';
 import type { Row } from './broadcast.ts';
 import { groupsBy } from './groups.ts';
 
@@ -13,12 +13,7 @@ export interface Unit {
   description: string;
   states: UnitState[];
 }
-export interface ListedUnit {
-  name: string;
-  active: string;
-  sub: string;
-  description: string;
-}
+export type ListedUnit = ResultOf<'system_list_services'>['services'][number];
 
 const rank = (unit: Unit) => (unit.states.some((one) => one.state === 'failed') ? 0 : unit.states.length > 1 ? 1 : 2);
 
@@ -44,15 +39,7 @@ export function truncatedLists(rows: Row[]): { node: string; listed: number; tot
 }
 
 /** What `service_action` tells of one unit. */
-export interface UnitResult {
-  success: boolean;
-  active_state: string;
-  sub_state: string;
-  reason?: string;
-  log?: string[];
-  unit_file_state?: string; // enabled, disabled, masked …
-  warning?: string;
-}
+export type UnitResult = ResultOf<'system_service_action'>;
 export function unitResult(row: Row): UnitResult | null {
   const result = row.result as { [name: string]: Json } | undefined;
   return result && 'active_state' in result ? (result as unknown as UnitResult) : null;

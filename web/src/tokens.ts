@@ -1,37 +1,17 @@
 // The tokens that open the cluster. Nodes store no access token, but their audit logs tell which were issued and revoked.
+import type { Schemas } from './api.ts';
 import type { Account } from './model.ts';
 import { texts } from './texts.ts';
 
 const t = texts({ en: { uses: { one: '1 use left', other: '{n} uses left' } }, ru: { uses: 'осталось использований: {n}' } });
 
-export interface AuditRecord {
-  seq: number;
-  ts: string;
-  node: string;
-  actor: string;
-  role: string;
-  jti: string;
-  action: string;
-  object: string;
-  outcome: string;
-  params?: { expires?: string; issued_by?: string; scopes?: string[] };
-}
+export type AuditRecord = Schemas['AuditRecord'] & { params?: { expires?: string; issued_by?: string; scopes?: string[] } };
 export interface AuditPage {
   audit: AuditRecord[];
   nodes?: Account[];
 }
-export interface User {
-  name: string;
-  role: string;
-  created: string;
-  api_keys?: { id: string; expires: string | null }[];
-}
-export interface Enrolment {
-  id: string;
-  purpose: string;
-  uses_left: number;
-  expires: string;
-}
+export type User = Schemas['User'];
+export type Enrolment = Schemas['listJoinTokens']['tokens'][number];
 
 export type Kind = 'access' | 'key' | 'join' | 'claim';
 export interface Token {

@@ -1,7 +1,7 @@
 // Who may do what.
 import { useState } from 'preact/hooks';
 
-import { path, post } from '../api.ts';
+import { path, post, type Schemas } from '../api.ts';
 import { ownAddress } from '../live.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { Once } from '../parts/copy.tsx';
@@ -51,7 +51,7 @@ export function Access() {
 }
 
 function Administration() {
-  const list = useDocument<{ users: User[] }>(isLocal() ? null : '/admin/users');
+  const list = useDocument<Schemas['listUsers']>(isLocal() ? null : '/admin/users');
   return (
     <>
       {isLocal() && <p class="note">{t('local')}</p>}
@@ -74,7 +74,7 @@ function Users({ users, reload }: { users: User[]; reload: () => void }) {
   const add = async (event: Event) => {
     event.preventDefault();
     try {
-      const added = await post<{ claim: string; api_key: string }>('/admin/users', { name, role, api_key: isProgram });
+      const added = await post<Required<Schemas['UserCredential']>>('/admin/users', { name, role, api_key: isProgram });
       setLine(isProgram ? { about: t('apiKey'), text: added.api_key } : { about: t('login'), text: `p2p_admin login ${ownAddress()} --claim ${added.claim}` });
       setError(null);
       setName('');
@@ -85,7 +85,7 @@ function Users({ users, reload }: { users: User[]; reload: () => void }) {
   };
   const join = async () => {
     try {
-      const made = await post<{ token: string }>('/admin/join-tokens');
+      const made = await post<Schemas['createJoinToken']>('/admin/join-tokens');
       setLine({ about: t('joinAbout'), text: `p2p_admin worker --coord ${ownAddress()} --join-token ${made.token}` });
       setError(null);
     } catch (problem) {

@@ -1,7 +1,7 @@
 // Calls one method on many nodes, and shows who answered what.
 import { useRef, useState } from 'preact/hooks';
 
-import { isRefusal } from '../api.ts';
+import { isRefusal, type Schemas } from '../api.ts';
 import { ApiError } from '../api.ts';
 import { broadcast, grouped, type Row } from '../broadcast.ts';
 import { commandWords, type Parameters } from '../call.ts';
@@ -36,7 +36,7 @@ const t = texts({
 });
 
 export function Broadcast() {
-  const list = useDocument<{ methods: Method[] }>('/methods?limit=1000');
+  const list = useDocument<Schemas['MethodList']>('/methods?limit=1000');
   const name = parameter('method') || 'system/ping';
   const methods = list.data?.methods.filter((method) => method.broadcastable) ?? [];
   const [service = '', short = ''] = name.split('/');

@@ -1,6 +1,6 @@
 // What should run where, what does, and who said so; of one service also its rollout, step by step.
 import { useState } from 'preact/hooks';
-import { path, post, send } from '../api.ts';
+import { path, post, send, type Schemas } from '../api.ts';
 import { type DeployedNode, type Deployment, differing, isRolling, runningAsWanted, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
@@ -69,7 +69,7 @@ function Differences({ deployment }: { deployment: Deployment }) {
 }
 
 function List() {
-  const list = useDocument<{ deployments: Deployment[] }>('/deployments');
+  const list = useDocument<Schemas['listDeployments']>('/deployments');
   useEvery(list.data?.deployments.some(isRolling) ? intervalOfRollout : interval, list.reload);
   const columns: Column<Deployment>[] = [
     { id: 'service', title: t('service'), value: (one) => one.service, cell: (one) => <a href={link(['deployments', one.service])}>{one.service}</a> },

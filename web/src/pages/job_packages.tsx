@@ -1,5 +1,5 @@
 // The packages of a patch job.
-import { path } from '../api.ts';
+import { path, type Schemas } from '../api.ts';
 import type { Job } from '../jobs.ts';
 import { useEvery, useList } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -17,11 +17,11 @@ const t = texts({
   },
 });
 
-type Row = Record<'package' | 'old_version' | 'new_version' | 'note', string | null> & { node_id: string; state: Parameters<typeof t>[0] };
+type Row = Schemas['JobPackages']['packages'][number] & { state: Parameters<typeof t>[0] };
 const never = () => {};
 
 export function JobPackages({ job }: { job: Job }) {
-  const { data, error, refresh } = useList<{ packages: Row[]; complete: boolean; status: string }>(path`/jobs/${job.job_id}/packages`, 'packages', job.status);
+  const { data, error, refresh } = useList<Omit<Schemas['JobPackages'], 'packages'> & { packages: Row[] }>(path`/jobs/${job.job_id}/packages`, 'packages', job.status);
   useEvery(15_000, job.status === 'running' ? refresh : never);
   const rows = (data?.packages ?? []).map((row, index) => ({ ...row, index })).sort((a, b) => a.node_id.localeCompare(b.node_id));
   const plain = (id: keyof Row): Column<Row> => ({ id, title: t(id), value: (row) => row[id] });

@@ -1,10 +1,9 @@
 // The log of all nodes, merged by time, which goes on by itself until one scrolls up.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { get } from '../api.ts';
+import { get, type Schemas } from '../api.ts';
 import { chosenBy } from '../globs.ts';
 import { type Entry, followLog } from '../follow_log.ts';
-import type { Account, LogLine } from '../model.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -35,11 +34,7 @@ const page = 500;
 const levels = ['debug', 'info', 'warn', 'error'];
 const drawInterval = 250;
 
-interface Part {
-  logs: LogLine[];
-  next_cursor: string | null;
-  nodes?: Account[];
-}
+type Part = Schemas['LogPage'] & Partial<Schemas['ClusterLogPage']>;
 
 interface Filter {
   level: string;

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { path, post, send } from '../api.ts';
+import { path, post, send, type Schemas } from '../api.ts';
 import { factText, listOf } from '../facts.ts';
 import { failures } from '../failures.ts';
 import { nodes } from '../live.ts';
@@ -51,11 +51,7 @@ const t = texts({
 
 type Order = 'drain' | 'resume' | 'forget';
 
-interface Drained {
-  warnings?: string[];
-  waits_for?: string;
-  copies?: { service: string; state: string; reason?: string }[];
-}
+type Drained = Schemas['Node'];
 const isMoving = ({ copies = [], waits_for }: Drained) => waits_for !== undefined || copies.some((copy) => copy.state === 'moving');
 const remarksOf = ({ warnings = [], copies = [] }: Drained) =>
   [...copies.filter((copy) => copy.state === 'stuck').map((copy) => t('stuck', { service: copy.service, why: copy.reason ?? '' })), ...warnings];

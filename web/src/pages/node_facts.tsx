@@ -1,7 +1,7 @@
 // The facts of one machine: all of them, its packages and its disks. They are known also while the machine is off.
 import { useState } from 'preact/hooks';
 
-import { path, post } from '../api.ts';
+import { path, post, type Schemas } from '../api.ts';
 import { factsPath, listOf, type MachineFacts, mountPoints, plainFact } from '../facts.ts';
 import { type Account, isOff, type Node } from '../model.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
@@ -33,7 +33,7 @@ const factInterval = 30_000;
 type Facts = Loaded<unknown> & { machine: MachineFacts | undefined };
 
 export function useFacts(node: Node, keys: string[]): Facts {
-  const loaded = useDocument<{ machines: MachineFacts[] }>(factsPath(keys, node.node_id), node.status);
+  const loaded = useDocument<Schemas['listFacts']>(factsPath(keys, node.node_id), node.status);
   useEvery(factInterval, loaded.reload);
   return { ...loaded, machine: loaded.data?.machines.find((one) => one.node_id === node.node_id) };
 }
@@ -43,7 +43,7 @@ export function FactsState({ node, facts: { machine, error, reload } }: { node: 
   const [refresh, setRefresh] = useState<{ isBusy?: boolean; nodes?: Account[]; error?: unknown }>({});
   const collect = () => {
     setRefresh({ isBusy: true });
-    post<{ nodes: Account[] }>(path`/cluster/facts/refresh?node=${node.node_id}`).then(setRefresh, (problem: unknown) => setRefresh({ error: problem })).then(reload);
+    post<Schemas['refreshFacts']>(path`/cluster/facts/refresh?node=${node.node_id}`).then(setRefresh, (problem: unknown) => setRefresh({ error: problem })).then(reload);
   };
   const age = machine?.as_of && { at: dateAndTime(machine.as_of), when: ago(machine.as_of) };
   const problem = error ?? refresh.error;

@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 
-import { path } from '../api.ts';
+import { path, type Schemas } from '../api.ts';
 import { byteRate, Chart, type Line, type Points } from '../parts/chart.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -22,14 +22,7 @@ const t = texts({
   },
 });
 
-interface Recorded {
-  start: string;
-  step_seconds: number;
-  steps: number;
-  series: Record<string, Record<'avg' | 'max', (number | null)[]>>;
-  damaged_records: number;
-  problem: string | null;
-}
+type Recorded = Schemas['getNodeHistory'];
 
 type Name = Parameters<typeof t>[0];
 type Curve = [label: Name, series: string, of: 'avg' | 'max'];

@@ -1,5 +1,6 @@
 // What runs on one machine now: its processes and its units. They are loaded again only on request, since the audit log
 // records each such call.
+import type { ResultOf } from '../api.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { type Loaded, useCall } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -25,15 +26,7 @@ const t = texts({
   },
 });
 
-interface Process {
-  pid: number;
-  name: string;
-  username: string;
-  status: string;
-  cpu_percent: number;
-  memory_percent: number;
-  create_time: number; // seconds since 1970
-}
+type Process = ResultOf<'system_list_processes'>['processes'][number];
 
 function ListState({ list, listed, total }: { list: Loaded<unknown>; listed: number; total: number }) {
   return (
@@ -50,7 +43,7 @@ export function Processes({ node }: { node: string }) {
 }
 
 function ProcessList({ node }: { node: string }) {
-  const list = useCall<{ processes: Process[]; total: number; not_read: number }>('system/list_processes', { sort: 'cpu', limit: 5000 }, node);
+  const list = useCall<ResultOf<'system_list_processes'>>('system/list_processes', { sort: 'cpu', limit: 5000 }, node);
   const { processes = [], total = 0, not_read = 0 } = list.data ?? {};
   const columns: Column<Process>[] = [
     { id: 'name', title: t('name'), value: (one) => one.name },
@@ -82,7 +75,7 @@ export function NodeUnits({ node }: { node: string }) {
 }
 
 function UnitList({ node }: { node: string }) {
-  const list = useCall<{ services: ListedUnit[]; total: number }>('system/list_services', { pattern: '*', limit: 1000 }, node);
+  const list = useCall<ResultOf<'system_list_services'>>('system/list_services', { pattern: '*', limit: 1000 }, node);
   const { services = [], total = 0 } = list.data ?? {};
   const rank = (unit: ListedUnit) => (unit.active === 'failed' ? 0 : unit.name.endsWith('.service') ? 1 : 2);
   const columns: Column<ListedUnit>[] = [

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { query } from '../api.ts';
+import { query, type Schemas } from '../api.ts';
 import { factsPath, factText, type MachineFacts, plainFact } from '../facts.ts';
 import { nodes, ownAddress, samples } from '../live.ts';
 import { isOff, type Node, routeOf } from '../model.ts';
@@ -130,7 +130,7 @@ function ColumnPicker({ keys }: { keys: string[] }) {
   const [text, setText] = useState('');
   // There are too many packages to offer them all.
   const prefix = useSettled(/^packages\.[\w.+-]{2,}$/.test(text) ? `${text}*` : '');
-  const known = useDocument<{ keys: { key: string }[] }>(`/cluster/facts/keys?${query({ keys: prefix })}`);
+  const known = useDocument<Schemas['listFactKeys']>(`/cluster/facts/keys?${query({ keys: prefix })}`);
   const choose = (chosen: string[]) => setParameters({ columns: chosen.join(',') || ',' });
   const add = (event: Event) => {
     event.preventDefault();
@@ -156,7 +156,7 @@ export function Nodes() {
   const all = nodes.value ?? [];
   const selection = useSelection();
   const keys = chosenKeys();
-  const facts = useList<{ machines: MachineFacts[] }>(keys.length > 0 ? factsPath(keys) : null, 'machines');
+  const facts = useList<Schemas['listFacts']>(keys.length > 0 ? factsPath(keys) : null, 'machines');
   useEvery(factInterval, facts.reload);
   const state = parameter('status');
   const selected = all.filter((node) => selection.ids?.has(node.node_id) ?? true);

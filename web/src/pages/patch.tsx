@@ -1,7 +1,7 @@
 // The updates that wait on each machine, and a job that installs them after showing the node's plan.
 import { useState } from 'preact/hooks';
 
-import { post } from '../api.ts';
+import { post, type Schemas } from '../api.ts';
 import { factsPath, listOf, type MachineFacts, plainFact } from '../facts.ts';
 import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
@@ -61,7 +61,7 @@ function listAge({ facts }: MachineFacts) {
 }
 
 function WaitingUpdates({ among }: { among: Set<string> }) {
-  const { data, error, refresh } = useList<{ machines: MachineFacts[] }>(factsPath(['updates.*', 'reboot.pending']), 'machines');
+  const { data, error, refresh } = useList<Schemas['listFacts']>(factsPath(['updates.*', 'reboot.pending']), 'machines');
   useEvery(30_000, refresh);
   const fact = (id: string, title: string): Column<MachineFacts> => ({ id, title, value: (one) => plainFact(one.facts[id]), cell: (one) => <FactValue machine={one} name={id} />, numeric: true });
   const whyUnknown = (one: MachineFacts) => <span class="mute">{one.error ?? one.errors?.['updates'] ?? t('unknown')}</span>;

@@ -1,7 +1,7 @@
 // The rules of all users, for administrators. Before a rule is added, a dry run shows its machines and its warnings.
 import { useState } from 'preact/hooks';
 
-import { path, post } from '../api.ts';
+import { path, post, type Schemas } from '../api.ts';
 import { wordsOf } from '../globs.ts';
 import { milliseconds } from '../jobs.ts';
 import { quoted } from '../parts/copy.tsx';
@@ -40,11 +40,7 @@ const objects: Record<string, string> = { unit: 'nginx', call: 'shop/*', deploy:
 
 const expiryOf = ({ expires }: Rule) => (expires ? dateAndTime(expires) : t('never'));
 
-interface Change {
-  added?: boolean;
-  unreachable?: string[];
-  slow?: string[];
-}
+type Change = Partial<Schemas['addRule']>;
 
 export function Rules({ users }: { users: User[] }) {
   const list = useDocument<{ rules: Rule[] }>('/admin/rules', users);

@@ -1,7 +1,7 @@
 // Saved jobs: their list, and for each a form, its schedule and its jobs. The node checks the parameters.
 import { useState } from 'preact/hooks';
 
-import { path, post, query } from '../api.ts';
+import { path, post, query, type Schemas } from '../api.ts';
 import { wordsOf } from '../globs.ts';
 import { type Plan, startJob } from '../jobs.ts';
 import { ActButton } from '../parts/allowed.tsx';
@@ -33,32 +33,9 @@ const t = texts({
   },
 });
 
-interface Run {
-  due: string;
-  result: string;
-  job_id: string | null;
-  reason: string | null;
-  warning: string | null;
-}
-interface Schedule {
-  cron: string;
-  zone: string;
-  paused: boolean;
-  paused_by: string | null;
-  problem: string | null;
-  next: string[];
-  recent: Run[];
-}
-interface Runbook {
-  kind: string;
-  name: string;
-  description?: string;
-  select: Record<string, string | string[]> | null;
-  params: { name: string; pattern: string; default?: string | null }[];
-  /** Only for administrators, as are the jobs of a schedule. */
-  job?: { script?: string };
-  schedule: Schedule | null;
-}
+type Run = Schedule['recent'][number];
+type Schedule = Required<Schemas['Schedule']>;
+type Runbook = Required<Omit<Schemas['Runbook'], 'job' | 'schedule'>> & Pick<Schemas['Runbook'], 'job'> & { schedule: Schedule | null };
 
 const interval = 5000;
 const nextOf = ({ paused, paused_by, next }: Schedule) => (paused ? t('paused', { by: paused_by ?? '' }) : next[0] ? dateAndTime(next[0]) : '–');
@@ -150,7 +127,7 @@ function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Sc
   const verb = schedule.paused ? 'resume' : 'pause';
   const toggle = () => {
     setError(null);
-    post<{ unreachable: string[] }>(path`/runbooks/${book.name}/${verb}`, {}).then((change) => setLacking(change.unreachable)).then(changed, setError);
+    post<Schedule>(path`/runbooks/${book.name}/${verb}`, {}).then((change) => setLacking(change.unreachable)).then(changed, setError);
   };
   const columns: Column<Run>[] = [
     { id: 'due', title: t('due'), value: (run) => Date.parse(run.due), cell: (run) => dateAndTime(run.due) },

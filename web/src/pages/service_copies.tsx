@@ -1,8 +1,8 @@
 // The copies of a service on all nodes: their health and metrics, charts of the last hour, and recent log lines.
 import { useComputed } from '@preact/signals';
 
+import type { Schemas } from '../api.ts';
 import { useActivity } from '../activity.ts';
-import type { Account, LogLine } from '../model.ts';
 import { Chart, type Points } from '../parts/chart.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { LogView } from '../parts/log_view.tsx';
@@ -34,31 +34,10 @@ const t = texts({
 
 export const copiesInterval = 10_000;
 
-export interface Totals {
-  name: string;
-  status: string;
-  total: number;
-  /** The worst state, and how many copies have it. */
-  health: { state: string; copies: number } | null;
-  calls: number | null;
-  errors: number | null;
-}
+export type Totals = Schemas['ServiceTotals'];
 type Metric = 'calls' | 'errors' | 'p95_ms' | 'memory_bytes' | 'restarts';
-interface Copy extends Record<Metric, number | null> {
-  node_id: string;
-  status: string;
-  version: string | null;
-  program: string | null;
-  reason: string | null;
-  health: { state: string; reason?: string; since?: string; warming_up?: boolean; warning?: string; failing_timers?: string[]; failing_methods?: string[] } | null;
-  logs?: LogLine[];
-  log_error?: string;
-}
-export interface Copies extends Totals {
-  copies: Copy[];
-  logs_omitted: 'role' | 'limit' | null;
-  nodes: Account[];
-}
+type Copy = Schemas['ServiceCopy'];
+export type Copies = Schemas['ServiceCopies'];
 
 export function OverallHealth({ of: { health, total } }: { of: Totals }) {
   return health && <><Status of={health.state} /> {health.copies < total && <small>{t('part', { n: health.copies, total })}</small>}</>;

@@ -1,7 +1,7 @@
 // The variables of one service, for administrators. The node never sends the value of a secret.
 import { useState } from 'preact/hooks';
 
-import { path, post, send } from '../api.ts';
+import { path, post, send, type Schemas } from '../api.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
@@ -25,10 +25,10 @@ const t = texts({
   },
 });
 
-interface Entry { name: string; value: string | null; secret: boolean; nodes: string[]; labels: string[]; selection: string; for: string[]; version: number }
-interface Change { change_id: number; status: 'running' | 'done' | 'incomplete' | 'undone'; phase: string; error: string; vars: Entry[]; nodes: { node_id: string; state: string }[]; warnings?: string[] }
-interface Listing { vars: Entry[]; uses: { node_id: string; name: string; problem: string }[]; unreachable: string[]; change: Change | null }
-interface Wanted { set?: Pick<Entry, 'name' | 'value' | 'secret'>[]; remove?: string[]; nodes: string[]; labels: string[] }
+type Entry = Schemas['Variable'];
+type Change = Schemas['VariableChange'];
+type Listing = Schemas['Variables'];
+type Wanted = Schemas['VariableRequest'];
 
 /** An entry may also be for other services, which keep it. */
 async function review(wanted: Wanted, service: string, onStarted: () => void): Promise<void> {
@@ -88,7 +88,7 @@ function Progress({ change }: { change: Change }) {
   const undo = () => ask({ title: t('undo'), effect: t('undoEffect'), nodes: [], command: 'p2p_admin var cancel', run: () => send('DELETE', `/vars/changes/${change.change_id}`) });
   return (
     <p class={`note ${change.status === 'done' ? 'ok' : change.status === 'running' ? '' : 'bad'}`} role="status">
-      {t('change', { names: change.vars.map((entry) => entry.name).join(', '), outcome: t(change.status) })} {change.error}
+      {t('change', { names: change.vars.map((entry) => entry.name).join(', '), outcome: t(change.status as Exclude<Change['status'], 'planned'>) })} {change.error}
       {change.phase === 'trying' && <button type="button" onClick={undo}>{t('undo')}</button>}
     </p>
   );

@@ -1,10 +1,10 @@
 // All services of the cluster, and one of them with its copies and methods.
 import { useEffect } from 'preact/hooks';
 
-import { post, path } from '../api.ts';
+import { post, path, type Schemas } from '../api.ts';
 import { allServices, reasonsOf } from '../failures.ts';
 import { reloadServices, services } from '../live.ts';
-import type { Account, Method, Service } from '../model.ts';
+import type { Method, Service } from '../model.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -46,10 +46,10 @@ function useGathered<T>(from: string): Loaded<T> {
 }
 
 /** The row of a service that no catalogue lists, because it is stopped or its machines are off. */
-const unlisted = ({ name, status }: Totals, nodes: string[] = []): Service => ({ name, status, version: null, methods: 0, calls: 0, nodes });
+const unlisted = ({ name, status }: Totals, nodes: string[] = []): Service => ({ name, status: status as Service['status'], version: null, methods: 0, calls: 0, nodes });
 
 export function Services() {
-  const { data, error } = useGathered<{ services: Totals[]; nodes: Account[] }>('/cluster/services');
+  const { data, error } = useGathered<Schemas['listServiceTotals']>('/cluster/services');
   const totals = new Map(data?.services.map((one) => [one.name, one]));
   const rows = new Map(allServices.value?.map((one) => [one.name, one]));
   for (const [name, one] of totals) if (!rows.has(name)) rows.set(name, unlisted(one));
@@ -101,7 +101,7 @@ function order(service: Service, what: Order): void {
 }
 
 export function ServicePage({ name }: { name: string }) {
-  const list = useDocument<{ methods: Method[] }>(`/methods?limit=1000&service=${encodeURIComponent(name)}`, services.value);
+  const list = useDocument<Schemas['MethodList']>(`/methods?limit=1000&service=${encodeURIComponent(name)}`, services.value);
   const { data: copies, error } = useGathered<Copies>(path`/cluster/services/${name}`);
   const reporting = copies?.copies.filter((copy) => copy.status !== 'unknown').map((copy) => copy.node_id) ?? [];
   const service = allServices.value?.find((one) => one.name === name) ?? (copies && reporting.length > 0 ? unlisted(copies, reporting) : undefined);

@@ -1,7 +1,7 @@
 // This browser's choices, and the settings of the node with the origin of each value.
 import { signal } from '@preact/signals';
 
-import type { Json } from '../api.ts';
+import type { Schemas } from '../api.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -23,12 +23,7 @@ const t = texts({
 const themes = ['light', 'dark', ''] as const;
 export const theme = signal(stored('theme', [...themes]));
 
-interface Key {
-  key: string;
-  value: Json;
-  origin: string;
-  default: Json;
-}
+type Key = Schemas['Setting'];
 
 export function Settings() {
   return (
@@ -61,10 +56,10 @@ export function Settings() {
   );
 }
 
-const shown = (value: Json): string => (value === null ? '' : typeof value === 'string' ? value : JSON.stringify(value));
+const shown = (value: unknown): string => (value === null ? '' : typeof value === 'string' ? value : JSON.stringify(value));
 
 function Keys() {
-  const config = useDocument<{ keys: Key[] }>('/config');
+  const config = useDocument<Schemas['getConfig']>('/config');
   const columns: Column<Key>[] = [
     { id: 'key', title: t('key'), value: (row) => row.key, cell: (row) => <code>{row.key}</code> },
     { id: 'value', title: t('value'), value: (row) => shown(row.value), cell: (row) => <code class="wrap">{shown(row.value)}</code> },

@@ -1,7 +1,7 @@
 // Tokens: issue one for somebody else, see those that count, and end them before their time.
 import { useState } from 'preact/hooks';
 
-import { path, post, send } from '../api.ts';
+import { path, post, send, type Schemas } from '../api.ts';
 import { nodes } from '../live.ts';
 import { Once, CommandLine, quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -13,7 +13,7 @@ import { askToRemove } from '../parts/removal.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { isLocal, session } from '../session.ts';
 import { texts } from '../texts.ts';
-import { accessTokens, type AuditPage, type Enrolment, otherTokens, type Token, type User } from '../tokens.ts';
+import { accessTokens, type AuditPage, otherTokens, type Token, type User } from '../tokens.ts';
 import { dateAndTime, duration } from '../units.ts';
 
 const t = texts({
@@ -45,7 +45,7 @@ const lives = [600, 3600, 8 * 3600, 24 * 3600];
 
 export function Tokens({ users }: { users: User[] }) {
   const log = useDocument<AuditPage>('/cluster/audit?limit=1000&q=token.');
-  const enrolments = useDocument<{ tokens: Enrolment[] }>(isLocal() ? null : '/admin/join-tokens', users);
+  const enrolments = useDocument<Schemas['listJoinTokens']>(isLocal() ? null : '/admin/join-tokens', users);
   const known = [...otherTokens(users, enrolments.data?.tokens ?? []), ...accessTokens(log.data?.audit ?? [])];
   const [done, setDone] = useState('');
   const reload = () => {
@@ -96,7 +96,7 @@ function Issue({ onIssued }: { onIssued: () => void }) {
     event.preventDefault();
     const wanted = { node_id: name, role, ...(life && { ttl_seconds: life }), ...(chosen.length > 0 && { scopes: chosen }) };
     try {
-      const { access_token } = await post<{ access_token: string }>('/auth/token', wanted);
+      const { access_token } = await post<Schemas['Token']>('/auth/token', wanted);
       setIssued({ about: t('issued', { name, role }), text: access_token });
       setError(null);
       onIssued();

@@ -1,5 +1,5 @@
 // The last calls of all nodes, and one of them with all that it called.
-import { path } from '../api.ts';
+import { path, type Schemas } from '../api.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -25,7 +25,7 @@ const filters = { all: '', failed: 'errors=1', slow: 'slow=100ms' } as const;
 
 export function Traces() {
   const chosen = (parameter('calls') || 'all') as keyof typeof filters;
-  const list = useDocument<{ traces: Span[] }>(`/cluster/traces?limit=500&${filters[chosen]}`);
+  const list = useDocument<Schemas['listClusterTraces']>(`/cluster/traces?limit=500&${filters[chosen]}`);
   const columns: Column<Span>[] = [
     { id: 'when', title: t('when'), value: (s) => s.started_at, cell: (s) => <a href={link(['traces', s.trace_id])}>{clockOrDate(s.started_at)}</a> },
     { id: 'method', title: t('method'), value: (s) => s.method },
@@ -44,14 +44,14 @@ export function Traces() {
         <button type="button" class="small" onClick={list.reload}>{t('refresh')}</button>
       </div>
       {list.error !== null && <ProblemBox error={list.error} />}
-      {list.data && <Table label={t('title')} rows={list.data.traces} columns={columns} id={(span) => span.span_id} empty={<Empty title={t('none')} />} />}
+      {list.data && <Table label={t('title')} rows={list.data.traces} columns={columns} id={(span) => span.span_id ?? `${span.node_id}/${span.position}`} empty={<Empty title={t('none')} />} />}
       <CommandLine command={`p2p_admin trace${chosen === 'failed' ? ' --errors' : chosen === 'slow' ? ' --slow 100ms' : ''}`} />
     </>
   );
 }
 
 export function TracePage({ id }: { id: string }) {
-  const trace = useDocument<{ spans: Span[] }>(path`/traces/${id}`);
+  const trace = useDocument<Schemas['getTrace']>(path`/traces/${id}`);
   const rows = placed(trace.data?.spans ?? []);
   return (
     <>

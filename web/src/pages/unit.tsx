@@ -1,6 +1,7 @@
 // One unit of systemd on all nodes: its state, and actions on it, some nodes at a time.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
+import type { Json } from '../api.ts';
 import { broadcast, type Row, rowOf } from '../broadcast.ts';
 import { type JobNode, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
@@ -39,7 +40,7 @@ type Action = (typeof actions)[number];
 
 function rowOfJob(node: JobNode, isLost: boolean): Row {
   const isUnknown = node.outcome === 'unknown' || (isLost && !node.outcome);
-  if (node.call && node.outcome && !isUnknown) return rowOf(node.call);
+  if (node.call && node.outcome && !isUnknown) return rowOf(node.call as Record<string, Json>);
   const why = node.waits_for ?? node.error;
   return { node: node.node_id, outcome: isUnknown ? 'unknown' : node.status === 'running' ? 'calling' : node.status, ...(why ? { problem: { title: why, status: 0 } } : {}) };
 }

@@ -1,5 +1,5 @@
 // Asks before a change, with the node's answer to what it would cost the deployed services.
-import { send } from '../api.ts';
+import { send, type Schemas } from '../api.ts';
 import { texts } from '../texts.ts';
 import { type Act, ask, isAsked } from './dialog.tsx';
 
@@ -8,10 +8,7 @@ const t = texts({
   ru: { unchecked: 'Не удалось проверить, как это затронет сервисы.' },
 });
 
-export interface Impact {
-  warnings?: string[];
-  service_losses?: { nodes: string[] }[];
-}
+export type Impact = Pick<Schemas['NodeResults'], 'warnings' | 'service_losses'>;
 export const stopsCopies = (impact: Impact): boolean => impact.service_losses?.some((loss) => loss.nodes.length > 0) ?? false;
 
 const withFlag = (target: string, name: string) => `${target}${target.includes('?') ? '&' : '?'}${name}=1`;

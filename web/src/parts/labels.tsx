@@ -1,6 +1,7 @@
 // The labels of machines, and the form that changes them.
 import { useState } from 'preact/hooks';
 
+import type { Schemas } from '../api.ts';
 import { reloadNodes } from '../live.ts';
 import type { Node } from '../model.ts';
 import { link } from '../route.ts';
@@ -31,11 +32,7 @@ export function Labels({ node }: { node: Node }) {
   return <>{pairsOf(node.labels).map((pair) => <a key={pair} class="chip" href={link(['nodes'], { label: pair })}>{pair}</a>)}</>;
 }
 
-interface Changed {
-  node_id: string;
-  confirmed: boolean;
-  reason?: string;
-}
+type Changed = Schemas['changeLabels']['nodes'][number];
 
 export function LabelForm({ nodes }: { nodes: string[] }) {
   const [text, setText] = useState('');

@@ -1,8 +1,8 @@
 // Asks before a machine is removed, with the node's warnings about the services, hubs and records that leave with it.
-import { post } from '../api.ts';
+import { post, type Schemas } from '../api.ts';
 import { texts } from '../texts.ts';
 import { type Act, ask } from './dialog.tsx';
-import { type Impact, stopsCopies } from './impact.ts';
+import { stopsCopies } from './impact.ts';
 
 const t = texts({
   en: {
@@ -17,12 +17,7 @@ const t = texts({
   },
 });
 
-interface Plan extends Impact {
-  hub_loss?: { message: string };
-  records: { message: string }[];
-  secrets_to_replace?: string[];
-  secrets_unknown?: boolean;
-}
+type Plan = Schemas['planRemoval'];
 
 export async function askToRemove(act: Act): Promise<void> {
   const plan = await post<Plan>('/admin/removal-plan', { nodes: act.nodes }).catch((): Plan => ({ records: [], warnings: [t('unchecked')] }));
