@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/log_line.hpp"
 #include "base/utf8.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/jobs/run.hpp"
