@@ -35,7 +35,7 @@ constexpr std::array runbook_outcome_fields{
                                         "For each changed runbook, a line for each member that differs"),
     field<&RunbookOutcome::next>("next", "The next three times of each given schedule"),
     field<&RunbookOutcome::is_dry_run>("dry_run"),
-    embedded<&RunbookOutcome::copies>()};
+    embedded<&RunbookOutcome::copies>().when<&RunbookOutcome::is_made>()};
 
 /// As in release 1.3.0, any mistake in a parameter has status 422, and a definition or schedule that is no object 400.
 Error with_released_code(const Error& error) {

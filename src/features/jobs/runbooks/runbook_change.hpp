@@ -3,8 +3,8 @@
 
 #include <map>
 
+#include "fleet/replicated_table.hpp"
 #include "jobs/runbooks/runbook_table.hpp"
-#include "jobs/schedules/schedule_status.hpp"
 
 namespace p2p {
 
@@ -17,8 +17,9 @@ struct RunbookOutcome {
   std::vector<std::string> added{}, changed{}, unchanged{}, removed{}, warnings{};
   std::map<std::string, std::vector<std::string>> differences{}, next{};
   bool is_dry_run = false;
-  CoordinatorCopies copies{};
+  Confirmations copies{};
 
+  [[nodiscard]] bool is_made() const { return !is_dry_run; }
   static const DocumentType document;
 };
 

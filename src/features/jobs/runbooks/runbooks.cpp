@@ -123,7 +123,7 @@ void Runbooks::commit(const RunbookChange& change, const std::string& user, Done
       },
       [result = *outcome, done = std::move(done)](const Result<Confirmations>& others) mutable {
         if (!others) return done(fail(others.error()));
-        result.copies = CoordinatorCopies::of(*others);
+        result.copies = *others;
         done(result);
       },
       /*is_urgent=*/true);  // `plan` has checked the coordinators

@@ -1,18 +1,9 @@
 #include "jobs/schedules/schedule_status.hpp"
 
-#include "fleet/replicated_table.hpp"
 #include "model/documents/fields.hpp"
 
 namespace p2p {
 namespace {
-
-constexpr std::array coordinator_copies_fields{
-    field<&CoordinatorCopies::slow>(
-        "slow", "Nodes in `unreachable` that are alive, but have not confirmed within 8 seconds")
-        .omit_empty(),
-    field<&CoordinatorCopies::confirmed>("confirmed", "After a change: how many other coordinators have it")
-        .omit_empty(),
-    field<&CoordinatorCopies::unreachable>("unreachable", "The coordinators that lack it").omit_empty()};
 
 constexpr std::array recent_run_fields{
     field<&RecentRun::due>("due").schema(R"({"type": "string", "format": "date-time"})"),
@@ -28,18 +19,12 @@ constexpr std::array schedule_status_fields{
     field<&ScheduleStatus::problem>("problem").read_only(),
     field<&ScheduleStatus::next>("next", "The next three times; empty while it is paused").read_only(),
     field<&ScheduleStatus::recent>("recent", "Newest first").read_only(),
-    embedded<&ScheduleStatus::copies>().read_only()};
+    embedded<&ScheduleStatus::copies>().read_only().when<&ScheduleStatus::is_changed>()};
 
 }  // namespace
 
-constinit const DocumentType CoordinatorCopies::document =
-    document_type<CoordinatorCopies>(coordinator_copies_fields);
 constinit const DocumentType RecentRun::document = document_type<RecentRun>(recent_run_fields);
 constinit const DocumentType ScheduleStatus::document = document_type<ScheduleStatus>(
     schedule_status_fields, {.response_name = "Schedule", .request_name = "Schedule"});
-
-CoordinatorCopies CoordinatorCopies::of(const Confirmations& others) {
-  return {{others.slow.begin(), others.slow.end()}, others.confirmed, others.unreachable};
-}
 
 }  // namespace p2p

@@ -3,21 +3,10 @@
 
 #include <optional>
 
+#include "fleet/replicated_table.hpp"
 #include "jobs/schedules/schedule_spec.hpp"
 
 namespace p2p {
-
-struct Confirmations;
-
-/// Which other coordinators have a change. Without a change, it has no members.
-struct CoordinatorCopies {
-  std::vector<std::string> slow{};
-  std::optional<std::size_t> confirmed{};
-  std::optional<std::vector<std::string>> unreachable{};
-
-  [[nodiscard]] static CoordinatorCopies of(const Confirmations& others);
-  static const DocumentType document;
-};
 
 struct RecentRun {
   std::string due{}, result{};
@@ -31,7 +20,8 @@ struct ScheduleStatus {
   std::optional<std::string> paused_by{}, problem{};
   std::vector<std::string> next{};
   std::vector<RecentRun> recent{};
-  CoordinatorCopies copies{};  ///< after pause and resume
+  bool is_changed = false;  ///< by pause or resume; only then it has `copies`
+  Confirmations copies{};
 
   [[nodiscard]] bool is_paused() const { return paused_by.has_value(); }
   static const DocumentType document;

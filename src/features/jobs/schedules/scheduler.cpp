@@ -357,7 +357,8 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
        done = std::move(done)](const Result<Confirmations>& copies) mutable {
         if (!copies) return done(fail(copies.error()));
         ScheduleStatus status = describe(name, spec);
-        status.copies = CoordinatorCopies::of(*copies);
+        status.is_changed = true;
+        status.copies = *copies;
         done(status);
       },
       /*is_urgent=*/is_paused);
