@@ -16,7 +16,12 @@ constexpr std::chrono::milliseconds hub_poll{100};
 }  // namespace
 
 Result<void> Hubs::check_may_change() const {
-  if (parts_.tunnels != nullptr) return node_.leadership.check_may_write();
+  if (auto possible = check_network_mode(); !possible) return possible;
+  return node_.leadership.check_may_write();
+}
+
+Result<void> Hubs::check_network_mode() const {
+  if (parts_.tunnels != nullptr) return {};
   return fail(Errc::unavailable, "a cluster in local mode has no hubs",
               Value{{"hint", "start the coordinator with --listen 0.0.0.0"}});
 }

@@ -12,6 +12,17 @@ void list_hubs(Hubs& hubs, ApiContext& api, const Request& request, HttpExchange
 
 std::string hub_in_path(const ChangeCall& call) { return call.path_param().substr(0, 64); }
 
+/// In local mode no body would do, so that error comes first.
+Route only_in_network_mode(const Hubs& hubs, Route route) {
+  route.handler = [&hubs, handler = std::move(route.handler)](ApiContext& api, const Request& request,
+                                                              HttpExchange& exchange) {
+    if (auto possible = hubs.check_network_mode(); !possible)
+      return respond_error(api, request, exchange, possible.error());
+    handler(api, request, exchange);
+  };
+  return route;
+}
+
 void add_hub(Hubs& hubs, const RouteChange<AddHubRequest, AddedHub>& change) {
   change.call().event.params = to_request(change.body());
   hubs.add(hub_in_path(change.call()), change.body(), change);
@@ -42,12 +53,12 @@ void add_hub_routes(HubsContext& node, Hubs& hubs) {
                  "proxy": {"type": ["string", "null"]}, "connected": {"type": "boolean"},
                  "rtt_ms": {"type": ["number", "null"]}, "error": {"type": ["string", "null"]},
                  "failed_step": {"type": ["string", "null"], "description": "dns, connect, proxy, tls or tunnel."}}}}}})"}},
-      change_route<AddHubRequest, AddedHub>(
+      only_in_network_mode(hubs, change_route<AddHubRequest, AddedHub>(
           {.verb = "POST", .pattern = "/admin/hubs/{id}", .policy = policies::manage_nodes, .needs_writer = true,
            .doc = {.id = "addHub", .tag = "Cluster", .summary = "Make a node a hub, or change its settings",
                    .example = R"({"address": "hub1.example.com:443", "port": 8443})",
                    .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable, Errc::unavailable}}},
-          "hub.add", std::bind_front(&add_hub, std::ref(hubs))),
+          "hub.add", std::bind_front(&add_hub, std::ref(hubs)))),
       change_route<RemoveHubRequest, RemovedHub>(
           {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .policy = policies::manage_nodes,
            .query = {"keep_available"}, .needs_writer = true,

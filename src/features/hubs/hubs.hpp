@@ -31,6 +31,7 @@ class Hubs final : public Feature {
 
   Hubs(HubsContext& node, HubParts parts) : node_(node), parts_(std::move(parts)) {}
 
+  [[nodiscard]] Result<void> check_network_mode() const;
   /// GET /cluster/hubs.
   [[nodiscard]] Value list() const;
   /// A node that cannot listen does not become a hub.
