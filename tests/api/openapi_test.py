@@ -75,8 +75,8 @@ class OpenApi(unittest.TestCase):
         page = (pathlib.Path(__file__).parents[2] / "docs/reference/http-api-cluster.md").read_text(encoding="utf-8")
         tables = page[page.index("Every job has these members"):page.index("### Job output")]
         listed = {name for cell in re.findall(r"(?m)^\| (`[^|]+)\|", tables) for name in re.findall(r"`(\w+)`", cell)}
-        job = self.first.get("/openapi.json").json["components"]["schemas"]["Job"]["properties"]
-        self.assertEqual(job.keys() | job["nodes"]["items"]["properties"].keys(), listed)
+        schemas = self.first.get("/openapi.json").json["components"]["schemas"]
+        self.assertEqual({name for part in ("Job", "JobPlan", "JobNode") for name in schemas[part]["properties"]}, listed)
 
     def test_requests_that_are_wrong(self):
         self.assertEqual(self.first.request("GET", "/openapi.json").status, 401)
