@@ -6,9 +6,8 @@ namespace p2p {
 namespace {
 
 constexpr std::array label_request_fields{
-    coded_field<CheckedLabels, &LabelRequest::set>("set"),
-    field<&LabelRequest::remove>("remove", "Keys").expected("a list of strings"),
-    field<&LabelRequest::nodes>("nodes", "Node ids, without globs").required().expected("a list of strings")};
+    coded_field<CheckedLabels, &LabelRequest::set>("set"), field<&LabelRequest::remove>("remove", "Keys"),
+    field<&LabelRequest::nodes>("nodes", "Node ids, without globs").required()};
 
 constexpr std::array labelled_machine_fields{
     field<&LabelledMachine::node_id>("node_id"),
