@@ -287,7 +287,8 @@ void add_unknown_members(AccessTable& table, const AccessTable& other) {
   add_unknown_of_rows(table.spent_tokens, other.spent_tokens, std::identity());
 }
 
-/// Whether `table` has the revocations of `other`, as far as it cannot have dropped them since.
+/// Whether `table` has the revocations of `other`, as far as it cannot have dropped them since. A later release may
+/// have rewritten one into a row that this release skips, and which then denies at least as much.
 bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
   const auto has_all = [](const auto& own, const auto& others, const auto& is_known) {
     return own.size() >= AccessTable::min_kept || std::ranges::all_of(others, is_known);
@@ -298,17 +299,25 @@ bool has_revocations_of(const AccessTable& table, const AccessTable& other) {
   };
   const auto same_until = std::ranges::mismatch(other.spent_tokens, table.spent_tokens).in1;
   return has_all(table.removed_api_keys, other.removed_api_keys,
-                 [&](const auto& key) { return has_item(table.removed_api_keys, key); }) &&
+                 [&](const auto& key) {
+                   return has_item(table.removed_api_keys, key) ||
+                          may_revoke(table.removed_api_keys.skipped, "id", key.id);
+                 }) &&
          has_all(table.spent_tokens, std::ranges::subrange(same_until, other.spent_tokens.end()),
-                 [&](const auto& use) { return table.has_use(use); }) &&
+                 [&](const auto& use) {
+                   return table.has_use(use) || may_revoke(table.spent_tokens.skipped, "id", use.id) ||
+                          may_revoke(table.stored_series.skipped, "id", use.id);
+                 }) &&
          has_all(table.revoked_tokens, other.revoked_tokens,
                  [&](const auto& token) { return table.is_revoked({{}, token.id}); }) &&
          has_all(table.revoked_subjects, other.revoked_subjects,
                  [&](const auto& ended) {
-                   return has_epoch(table.find_revoked_subject(ended.subject), ended);
+                   return has_epoch(table.find_revoked_subject(ended.subject), ended) ||
+                          may_revoke(table.revoked_subjects.skipped, "subject", ended.subject);
                  }) &&
          std::ranges::all_of(other.removed_nodes, [&](const auto& ended) {
-           return has_epoch(table.find_removed_node(ended.node_id), ended);
+           return has_epoch(table.find_removed_node(ended.node_id), ended) ||
+                  may_revoke(table.removed_nodes.skipped, "node_id", ended.node_id);
          });
 }
 
@@ -321,7 +330,10 @@ bool includes(const AccessTable& table, const AccessTable& other) {
   const auto is_still_user = [&](const User& user) {
     return has_recorded_removal(other, user) || std::ranges::any_of(user.rules, is_removed_rule);
   };
-  const auto is_unknown = [&](const auto& node) { return table.node_epoch(node.node_id) == 0; };
+  const auto is_unknown = [&](const auto& node) {
+    return table.node_epoch(node.node_id) == 0 &&
+           !may_revoke(table.removed_nodes.skipped, "node_id", node.node_id);
+  };
   return std::ranges::none_of(table.users, is_still_user) &&
          std::ranges::none_of(other.removed_nodes, is_unknown) &&
          (other.last_writer() == AccessTable::earlier_release || has_revocations_of(table, other));

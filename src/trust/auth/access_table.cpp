@@ -47,8 +47,11 @@ const Item* find_item(const std::vector<Item>& items, Matches matches) {
   return found == items.end() ? nullptr : &*found;
 }
 
+/// Skipped rows count for the limit, because no node would read a longer list.
 template <class Item>
-void keep_newest(std::vector<Item>& items, std::size_t most) {
+void keep_newest(RowList<Item>& items, std::size_t limit) {
+  // If they alone fill the list, the change must fail instead of losing its own row.
+  const std::size_t most = limit - std::min(items.skipped.size(), limit - 1);
   if (items.size() > most) items.erase(items.begin(), items.end() - static_cast<std::ptrdiff_t>(most));
 }
 

@@ -112,5 +112,26 @@ TEST(StoredAccess, an_unreadable_revocation_denies_what_it_names_or_else_everyth
     }
 }
 
+TEST(StoredAccess, a_version_that_makes_a_revocation_unreadable_has_not_diverged) {
+  const AccessTable before = AccessTable::parse(released_table()).value();
+  for (const std::string row : {R"("id":"k0")", R"("id":"j0")", R"("id":"j1")", R"("id":"t0")",
+                                R"("subject":"bob")", R"("node_id":"old")"}) {
+    AccessTable after = released_table_with(row, row + R"(,"min_level":999)");
+    after.history.back().version = ++after.version;
+    EXPECT_TRUE(includes(after, before)) << row;
+  }
+}
+
+TEST(StoredAccess, a_full_list_of_removals_with_a_skipped_row_stays_readable) {
+  AccessTable table = released_table_with(R"("r0")", R"("r0","min_level":999)");
+  table.removed_rules.assign(AccessTable::max_remembered - 1, {"earlier"});
+  ASSERT_TRUE(table.remove_rule("r2"));
+  table.drop_expired({});
+  const Result<AccessTable> read = AccessTable::parse(table.serialise().reveal());
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->removed_rules.back().id, "r2");
+  EXPECT_EQ(read->removed_rules.skipped.size(), 1U);
+}
+
 }  // namespace
 }  // namespace p2p
