@@ -209,5 +209,11 @@ TEST(VarRollout, whatever_happens_a_refusal_stops_at_its_batch_and_all_machines_
   }
 }
 
+TEST(Vars, a_null_batch_is_the_default_of_a_quarter) {
+  VarWorld world(8);
+  ASSERT_TRUE(world.set("x", R"({"nodes": ["*"], "for": ["shop"], "batch": null})"));
+  EXPECT_EQ(world.table.changes.back().batch, 2U);
+}
+
 }  // namespace
 }  // namespace p2p
