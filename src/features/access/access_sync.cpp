@@ -106,10 +106,8 @@ std::vector<FeatureProblem> AccessSync::problems() const {
         ProblemCode::access_unchecked,
         {"no other machine has responded since the coordinator started, so it has not compared its users and "
          "revocations with theirs; if it was restored from a backup, access that was revoked after the "
-         "backup "
-         "is accepted until another machine responds; if other machines should be running, check them and "
-         "the "
-         "network"}));
+         "backup is accepted until another machine responds; if other machines should be running, check them "
+         "and the network"}));
   else if (!awaited_.empty())
     all.push_back(make_problem(
         ProblemCode::access_unchecked,

@@ -47,6 +47,7 @@ MachineVars::MachineVars(NodeContext& node, Serve serve)
 void MachineVars::erase() {
   settled_.clear();
   newer_.clear();
+  skipped_.clear();
   situation_.clear();
   save();
   services_.use({}, 0);

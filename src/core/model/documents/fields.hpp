@@ -69,9 +69,6 @@ struct DocumentField {
   constexpr DocumentField required() const {
     return with(&DocumentField::required_forms, bits(request, stored, response));
   }
-  constexpr DocumentField required_in_storage() const {
-    return with(&DocumentField::required_forms, bits(stored));
-  }
   /// Never written to a response.
   constexpr DocumentField secret() const { return with(&DocumentField::is_secret, true); }
   /// The node sets it.
