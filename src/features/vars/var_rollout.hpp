@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 
+#include "base/clock.hpp"
 #include "vars/var_table.hpp"
 
 namespace p2p {
