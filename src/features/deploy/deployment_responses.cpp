@@ -3,12 +3,6 @@
 #include "model/documents/fields.hpp"
 
 namespace p2p {
-namespace {
-
-/// For members that are only described here: the HTTP layer adds them to the response to a request with `where`.
-std::vector<std::string> added_for_where(const DeploymentPage&) { return {}; }
-
-}  // namespace
 
 constexpr std::array rollout_page_fields{
     field<&RolloutPage::rollout, &Rollout::status>("status").one_of(rollout_statuses),
@@ -81,11 +75,7 @@ constexpr std::array deployment_page_fields{
     field<&DeploymentPage::widens_to>(
         "widens_to", "Only if a request without `select` widens the deployment: the nodes that it adds")
         .omit_empty(),
-    computed<&added_for_where>("lacking").omit_empty().schema("Lacking"),
-    computed<&added_for_where>("where_warnings", "With `where`: the conditions that probably mislead, if any")
-        .omit_empty(),
-    computed<&added_for_where>("stale_facts", "With `where`: the nodes that were selected by a stale fact")
-        .omit_empty()};
+    embedded<&DeploymentPage::facts>()};
 constinit const DocumentType DeploymentPage::document =
     document_type<DeploymentPage>(deployment_page_fields, {.response_name = "Deployment"});
 

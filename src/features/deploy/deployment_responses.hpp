@@ -3,6 +3,7 @@
 
 #include "deploy/deployment.hpp"
 #include "deploy/deployment_request.hpp"
+#include "model/fact_remarks.hpp"
 
 namespace p2p {
 
@@ -54,6 +55,7 @@ struct DeploymentPage {
   bool is_dry_run = false;
   std::optional<std::vector<std::string>> warnings{}, widens_to{};
   std::vector<std::string> rules{};
+  FactRemarks facts{};  ///< for the schema; the HTTP layer adds them
   static const DocumentType document;
 };
 

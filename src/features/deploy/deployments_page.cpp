@@ -84,6 +84,7 @@ std::vector<FeatureProblem> Deployments::problems() const {
   std::vector<FeatureProblem> all;
   for (const SkippedEntry& row : skipped_entries(table_.snapshot())) {
     all.push_back(row.problem("deployment"));
+    all.back().id.scope.service = row.name;
     // Unlike other entries, a deployment cannot be set again.
     all.back().reason = table_.snapshot().check_readable(row.name).error().message();
   }
