@@ -89,7 +89,7 @@ class JobRun final : private RemoteCommandListener {
   [[nodiscard]] bool is_writing() const noexcept { return is_writing_; }
   [[nodiscard]] bool has_provisional_outcomes() const noexcept { return !provisional_.empty(); }
   [[nodiscard]] JobSummary summary(bool with_nodes) const;
-  /// The row of one node in `document`.
+  /// The row of one node in `summary`.
   [[nodiscard]] JobNodeRow shown_row(std::size_t index) const;
   [[nodiscard]] const std::shared_ptr<JobFeed>& feed() const noexcept { return feed_; }
 

@@ -88,6 +88,8 @@ struct ScheduleTable {
 
   /// Null unless this release cannot read the state of that schedule. Its claims are then unknown, so it must not run.
   [[nodiscard]] const KeptValue* skipped(std::string_view name) const;
+  /// Keeps an earlier pause. It also marks a skipped state, which would otherwise run again after an upgrade.
+  void pause(const std::string& name, std::string_view by);
   [[nodiscard]] static std::vector<TableRows> rows();
   /// After a merge, no due time that either copy has claimed runs again.
   void reconcile(const ScheduleTable& copy);

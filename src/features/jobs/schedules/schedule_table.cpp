@@ -60,6 +60,15 @@ const KeptValue* ScheduleTable::skipped(std::string_view name) const {
   return found == schedules.skipped.end() ? nullptr : &*found;
 }
 
+void ScheduleTable::pause(const std::string& name, std::string_view by) {
+  const auto kept = std::ranges::find(schedules.skipped, name, &KeptValue::key);
+  if (kept == schedules.skipped.end()) {
+    if (std::string& paused_by = schedules[name].paused_by; paused_by.empty()) paused_by = by;
+  } else if (kept->value["paused_by"] == Value("")) {
+    kept->value.set("paused_by", by);
+  }
+}
+
 std::vector<TableRows> ScheduleTable::rows() {
   const auto intent = [](const Value& row) -> std::string {
     return row["paused_by"] == Value("") ? "runs" : "paused";

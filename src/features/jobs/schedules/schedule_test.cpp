@@ -137,6 +137,17 @@ TEST(ScheduleState, an_edit_keeps_or_reports_the_due_times_that_are_open) {
   EXPECT_EQ(results("Mars/Base", "@hourly", 9000), "missed");
 }
 
+TEST(ScheduleTable, a_restore_also_pauses_a_schedule_that_only_a_later_release_can_read) {
+  const Value stored = Value::from_json(
+      R"({"version":2,"schedules":{"later":{"paused_by":"","min_level":999}},"restores":[]})");
+  ScheduleTable table = from_stored<ScheduleTable>(stored).value();
+  for (const char* by : {"a restore", "a recovery"})
+    for (const char* name : {"later", "usual"}) table.pause(name, by);
+  EXPECT_EQ(to_stored(table)["schedules"]["later"].to_json(), R"({"paused_by":"a restore","min_level":999})");
+  EXPECT_FALSE(table.schedules.contains("later"));
+  EXPECT_EQ(table.schedules.at("usual").paused_by, "a restore");
+}
+
 TEST(ScheduleTable, it_is_written_back_with_the_members_and_rows_of_a_later_release) {
   const std::string text =
       R"({"version":2,"schedules":{"b":{"min_level":999},"c":{"cron":"0 0 29 2 *","zone":"UTC","new":1,)"

@@ -152,12 +152,13 @@ void Scheduler::pause_returned(ScheduleTable& table, const Schedules& schedules)
 void Scheduler::adopt(ScheduleTable& table, const Schedules& schedules) const {
   const std::string mark = restore_mark();
   const bool is_restored = awaits_pause(table, mark);
+  const std::string_view cause =
+      mark.starts_with(recovery_mark_prefix) ? paused_by_recovery : paused_by_restore;
   if (is_restored) table.restores.push_back(mark);
   for (const auto& [name, spec] : schedules) {
+    if (is_restored) table.pause(name, cause);
     if (table.skipped(name) != nullptr) continue;
     ScheduleState& state = table.schedules[name];
-    if (is_restored && state.paused_by.empty())
-      state.paused_by = mark.starts_with(recovery_mark_prefix) ? paused_by_recovery : paused_by_restore;
     if (state.expression == spec.cron && state.zone == spec.zone) continue;
     if (state.expression.empty()) state.writer = writer();
     state.change(spec.cron, spec.zone, now());
