@@ -84,11 +84,11 @@ class Browser(unittest.TestCase):
             [CHROMIUM, *OPTIONS, *sandbox, f"--user-data-dir={profile.name}", url],
             env={**os.environ, "HOME": profile.name},
             stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
             preexec_fn=die_with(os.getpid()),
         )
-        self.addCleanup(browser.wait, 30)
+        self.addCleanup(browser.communicate, timeout=30)  # also waits for its children, which write to the profile
         self.addCleanup(browser.terminate)
 
     def test_a_page_logs_in_and_shows_the_page_of_a_service(self):
