@@ -10,6 +10,8 @@ const sum = await node.POST("/rpc/sums/add", {body: {params: {left: 2}}});
 const total: number | undefined = sum.data?.result;
 // @ts-expect-error: the generated types know the method's parameters
 const wrong = await node.POST("/rpc/sums/add", {body: {params: {left: "two"}}});
+// @ts-expect-error: this request needs a body
+export const withoutBody = () => node.POST("/admin/users");
 const ping = await node.POST("/rpc/system/ping", {});
 const first = await node.GET("/cluster/nodes", {params: {query: {limit: 1}}});
 const id: string = first.data?.nodes[0].node_id ?? "";

@@ -104,15 +104,17 @@ Result<Value> parameters(const Route& route, const ApiTexts& texts) {
   return all;
 }
 
-Value request_body(const RouteDoc& doc) {
-  Value media{{"schema", schema_value(doc.body, doc.body_type, DocumentForm::request)}};
-  if (!doc.example.empty()) media.set("example", json::parse(doc.example).value_or(Value()));
-  return Value{{"content", Value{{std::string(doc.body_media), std::move(media)}}}};
-}
-
 Value referenced(const Value& schema, const ApiTexts& texts) {
   const auto target = schema["$ref"].get<std::string>();
   return target.empty() ? schema : texts.schemas[target.substr(target.rfind('/') + 1)];
+}
+
+Value request_body(const RouteDoc& doc, const ApiTexts& texts) {
+  const Value schema = schema_value(doc.body, doc.body_type, DocumentForm::request);
+  Value media{{"schema", schema}}, body;
+  if (!doc.example.empty()) media.set("example", json::parse(doc.example).value_or(Value()));
+  if (referenced(schema, texts)["required"].size() > 0) body.set("required", true);
+  return body.set("content", Value{{std::string(doc.body_media), std::move(media)}});
 }
 
 bool selects_by_facts(const Route& route, const ApiTexts& texts) {
@@ -207,7 +209,7 @@ Result<Value> describe_route(const Route& route, const ApiTexts& texts, bool is_
   if (!doc.description.empty()) operation.set("description", doc.description);
   operation.set("security", security(policy, is_loopback));
   if (all_parameters->size() > 0) operation.set("parameters", *std::move(all_parameters));
-  if (!doc.body.empty() || doc.body_type != nullptr) operation.set("requestBody", request_body(doc));
+  if (!doc.body.empty() || doc.body_type != nullptr) operation.set("requestBody", request_body(doc, texts));
   operation.set("responses", responses(route, texts, needs_token));
   if (needs_token) operation.set("x-p2p", permission(policy));
   return operation;

@@ -37,8 +37,9 @@ constexpr std::array user_list_fields{field<&UserList::users>("users")};
 
 constexpr std::array user_request_fields{
     field<&UserRequest::name>("name").required().lenient(),
-    coded_field<ComparedName, &UserRequest::role>("role").schema(
-        R"({"type": "string", "enum": ["viewer", "operator", "admin"], "default": "viewer"})"),
+    coded_field<ComparedName, &UserRequest::role>(
+        "role", "If omitted, a new user is a viewer, and an existing one keeps their role")
+        .schema(R"({"type": "string", "enum": ["viewer", "operator", "admin"]})"),
     field<&UserRequest::wants_api_key>("api_key", "Create an API key for a program instead of a claim token")
         .lenient(),
     field<&UserRequest::lifetime>("ttl_seconds")

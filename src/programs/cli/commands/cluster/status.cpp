@@ -223,7 +223,8 @@ Value with_problems(Value status, WallTime now) {
     (problem.is_warning() ? warnings : problems)
         .push_back(to_response(problem.id)
                        .set(problem.is_warning() ? "warning" : "problem", problem.what)
-                       .set("hint", problem.hint));
+                       .set("hint", problem.hint)
+                       .set("nodes", Array(problem.nodes.begin(), problem.nodes.end())));
   std::erase_if(status.make_object(),
                 [](const Member& member) { return member.first == "cluster_problems"; });
   status.set("problems", std::move(problems)).set("warnings", std::move(warnings));
