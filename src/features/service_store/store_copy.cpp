@@ -13,8 +13,11 @@ namespace p2p {
 namespace {
 
 constexpr std::string_view restored_origin = "restored ";
+constexpr const char* store_lineage_folder = "store-lineage";
 
-std::string store_lineage_file(const std::string& name) { return "store-lineage/" + name + ".json"; }
+std::string store_lineage_file(const std::string& name) {
+  return fmt::format("{}/{}.json", store_lineage_folder, name);
+}
 std::string store_key_noun(const std::string& name) { return "store " + name + " key"; }
 std::string store_hash(std::string_view text) { return hex(as_text(sha256(text))); }
 
@@ -115,6 +118,11 @@ Object lost_to(const std::string& name, const StoreCopy& lost, const StoreCopy& 
 
 std::string store_file(const std::string& name) { return "stores/" + name + ".json"; }
 
+bool predates_store_lineages(const StateDir& state) {
+  std::error_code ignored;
+  return !std::filesystem::exists(state.path() / store_lineage_folder, ignored);
+}
+
 StoreCopy read_store_copy(const StateDir& state, const std::string& name) {
   const Result<Secret> text = state.read(store_file(name));
   const bool is_usable = text && !text->reveal().empty() && text->reveal().size() <= max_store_bytes;
@@ -134,6 +142,7 @@ Result<void> write_store_copy(const StateDir& state, const std::string& name, co
     descents.set(copy.hash, to_stored(StoreDescent{copy.origin, copy.lineage.text()}));
     if (auto written = state.write(store_lineage_file(name), json::dump(descents)); !written) return written;
   } else {
+    if (const auto folder = state.directory(store_lineage_folder); !folder) return fail(folder.error());
     std::error_code ignored;  // it describes no other text
     std::filesystem::remove(state.path() / store_lineage_file(name), ignored);
   }

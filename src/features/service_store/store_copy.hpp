@@ -43,6 +43,8 @@ struct StoreCopy {
 /// What is superseded if `kept` replaces `lost`. Neither is damaged.
 [[nodiscard]] Object lost_to(const std::string& name, const StoreCopy& lost, const StoreCopy& kept);
 [[nodiscard]] std::string store_file(const std::string& name);
+/// Whether only release 1.3.0 has written these stores. `write_store_copy` always creates the folder of lineages.
+[[nodiscard]] bool predates_store_lineages(const StateDir& state);
 /// A file that cannot be read gives a damaged copy.
 [[nodiscard]] StoreCopy read_store_copy(const StateDir& state, const std::string& name);
 [[nodiscard]] Result<void> write_store_copy(const StateDir& state, const std::string& name,

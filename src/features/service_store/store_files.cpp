@@ -73,7 +73,9 @@ Result<void> StoreFiles::load() {
   has_gone_back_ = generation > 0;
   if (generation > microseconds_of(node_.clock.wall() - recent_restore) && !control_.is_shared()) {
     awaits_standby_until_ = node_.clock.now() + time_for_standby;
-    for (auto& [name, copy] : copies_) copy.mark_as_restored();
+    // Texts from etcd have no lineage either, but the standby may have been off when they were written.
+    if (predates_store_lineages(node_.state))
+      for (auto& [name, copy] : copies_) copy.mark_as_restored();
   }
   return {};
 }
