@@ -90,8 +90,9 @@ class Problems(ClusterCase):
                 self.assertIn(place, shown)
                 self.assertIn(more if words == ("services",) else more + "  # service_update_failed", shown)
         self.assertRegex(self.cli(self.first, "status", "--explain").out, r"\nservice_update_failed: .*\n  Fix the new version")
-        self.assertIn(("service_update_failed", {"machine": True, "service": "shop"}),
-                      [(row["code"], row["scope"]) for row in self.cli(self.first, "status", "-o", "json").json["problems"]])
+        self.assertIn(("service_update_failed", {"machine": True, "service": "shop"}, 1),
+                      [(row["code"], row["scope"], len(row["nodes"]))
+                       for row in self.cli(self.first, "status", "-o", "json").json["problems"]])
         events = self.cli(self.first, "events", "--topic", "services", "--since", "1h", "--timeout", "500ms").out
         self.assertRegex(events, rf"{self.second.id} .*shop.*reloaded")
         self.assertRegex(events, rf"{self.second.id} .*shop.*failed")

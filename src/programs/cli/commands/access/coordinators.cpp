@@ -151,7 +151,9 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
     return fail(
         Errc::conflict,
         "the writer " + cell_text(rows[0]["node_id"]) + " is running, or has only just stopped responding",
-        Value{{"hint", "stop it, and wait until 'p2p_admin coordinators' shows it as off"}});
+        Value{{"hint",
+               "only if it is to be replaced: stop it, and wait until 'p2p_admin coordinators' shows it as "
+               "off"}});
   const Result<std::string> survivor =
       state.is_null() ? cell_text(rows[1]["node_id"]) : connected_coordinator(session, rows);
   if (!survivor) return fail(survivor.error());
