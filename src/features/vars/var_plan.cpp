@@ -214,7 +214,7 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
     if (is_for_services && !machine.is_older && entries.front().selection.selects(machine))
       change.machines.push_back({machine.id, may_read_vars(machine.id, entries, cluster.reports)});
   const auto readers = std::ranges::count(change.machines, true, &VarChange::Machine::is_reader);
-  change.batch = batch.resolve(static_cast<std::size_t>(readers), 1);
+  change.batch = batch.value_or(batch_for_null).resolve(static_cast<std::size_t>(readers), 1);
   std::ranges::move(var_warnings(change.entries, after, cluster), std::back_inserter(warnings));
   if (!table.changes.skipped.empty())
     warnings.emplace_back("this drops the record of an earlier change that this release cannot read");

@@ -33,8 +33,8 @@ constexpr std::array var_request_fields{
         .matching(&is_service_name, "the names of at most 64 services")
         .flag("--for")
         .omit_empty(),
-    field<&VarRequest::batch>("batch", "Machines per batch, as a number or a percentage; 25% if omitted")
-        .null_is_absent(),
+    field<&VarRequest::batch>(
+        "batch", "Machines per batch, as a number or a percentage; 25% if omitted, and 64 if null"),
     field<&VarRequest::healthy_for>("healthy_for_ms", "How long a batch must stay healthy; 5000 if omitted")
         .range(0s, 1h),
     field<&VarRequest::is_forced>("force", "Changes all machines at once, and is not undone"),

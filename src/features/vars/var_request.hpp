@@ -20,7 +20,8 @@ struct VarRequest {
   std::vector<std::string> remove{};
   Selection selection{};
   std::optional<std::vector<std::string>> services{};
-  Batch batch{.number = 25, .percent = true};
+  static constexpr Batch batch_for_null{.number = 64};
+  std::optional<Batch> batch = Batch{.number = 25, .percent = true};
   std::chrono::milliseconds healthy_for{5'000};
   bool is_forced = false, is_dry_run = false;
   VarEntries entries{};  ///< `validate` makes at least one

@@ -209,10 +209,10 @@ TEST(VarRollout, whatever_happens_a_refusal_stops_at_its_batch_and_all_machines_
   }
 }
 
-TEST(Vars, a_null_batch_is_the_default_of_a_quarter) {
+TEST(Vars, a_null_batch_means_64_machines_as_in_release_1_3_0) {
   VarWorld world(8);
   ASSERT_TRUE(world.set("x", R"({"nodes": ["*"], "for": ["shop"], "batch": null})"));
-  EXPECT_EQ(world.table.changes.back().batch, 2U);
+  EXPECT_EQ(world.table.changes.back().batch, 64U);
 }
 
 }  // namespace
