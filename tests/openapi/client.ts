@@ -26,12 +26,12 @@ function dataOf<T>({data, error}: {data?: T | string; error?: unknown}): T {
 
 const request: components["schemas"]["JobRequest"] = {command: "echo $WORD", env: {WORD: "hello"}, select: {nodes: [id]}, batch: "50%"};
 const plan = dataOf(await node.POST("/jobs", {body: {...request, dry_run: true}}));
-const batches: string[][] = "job_id" in plan ? [] : plan.batches;
+const batches: string[][] = plan.batches ?? [];
 // @ts-expect-error: the generated types know the selectors
 const select: typeof request.select = {machines: [id]};
 const misspelled = await node.POST("/jobs", {body: {command: "true", select}});
 const started = dataOf(await node.POST("/jobs", {body: request}));
-if (!("job_id" in started)) throw new Error("no job was started");
+if (started.job_id === undefined) throw new Error("no job was started");
 const ofJob = {params: {path: {id: started.job_id}}};
 await node.GET("/jobs/{id}/output", {params: {...ofJob.params, query: {follow: "1"}}, parseAs: "text"});
 const job = dataOf(await node.GET("/jobs/{id}", ofJob));

@@ -30,7 +30,7 @@ let stream: EventSource | null = null;
 let retry = 0;
 
 async function loadNodes(): Promise<void> {
-  nodes.value = (await getAll<Schemas['NodeList']>('/cluster/nodes', 'nodes')).nodes;
+  nodes.value = (await getAll<{nodes: Node[]}>('/cluster/nodes', 'nodes')).nodes;
 }
 async function loadServices(): Promise<void> {
   const list = await get<Schemas['ServiceList']>('/services?limit=1000');

@@ -1,7 +1,8 @@
 // The documents of the API that the page shows; docs/reference/http-api.md describes them.
 import type { Json, Schemas } from './api.ts';
 
-export type Node = Schemas['Node'];
+// The schema also allows null in these two, which no node sends.
+export type Node = Schemas['Node'] & {state: string; last_seen: string};
 
 /** How other nodes reach it: "10.0.0.6:8001", or "via dmz1,dmz2". */
 export const routeOf = (node: Node): string =>

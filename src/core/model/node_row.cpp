@@ -28,10 +28,11 @@ constexpr std::array node_row_fields{
     field<&NodeRow::role>("role").one_of("coordinator|worker"),
     computed<&node_capabilities>("capabilities", "`rpc`, and `admin` for a coordinator"),
     field<&NodeRow::last_seen>("last_seen", "When it was last known to be alive")
-        .schema(R"({"type": "string", "format": "date-time"})"),
+        .schema(R"({"type": ["string", "null"], "format": "date-time"})"),
     field<&NodeRow::metadata>("metadata"),
     field<&NodeRow::status>("status", "Its membership").one_of("alive|suspected|dead|left"),
-    field<&NodeRow::state>("state", "`ready`, `draining`, `degraded`, ..."),
+    field<&NodeRow::state>("state", "`ready`, `draining`, `degraded`, ...")
+        .schema(R"({"type": ["string", "null"]})"),
     field<&NodeRow::is_self>("self", "Whether it is the node that responds"),
     field<&NodeRow::tags>("tags", "Set by the machine itself"),
     field<&NodeRow::services>("services", "The services that run on it"),

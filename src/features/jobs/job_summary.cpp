@@ -105,6 +105,20 @@ constexpr std::array job_remark_fields{
         .omit_empty()};
 constinit const DocumentType JobRemarks::document = document_type<JobRemarks>(job_remark_fields, {});
 
+namespace {
+
+template <class T>
+std::optional<T> absent_from_job(const JobSummary&) {
+  return std::nullopt;
+}
+/// Clients that were written against release 1.3.0 use the type Job for plans too.
+template <class T>
+constexpr DocumentField member_of_plans(const char* name) {
+  return computed<&absent_from_job<T>>(name, "Only in a dry run; see JobPlan").omit_empty();
+}
+
+}  // namespace
+
 constexpr std::array job_summary_fields{
     field<&JobSummary::id>("job_id"),
     field<&JobSummary::command>("command", "The beginning of the command or script, or what the job does"),
@@ -159,7 +173,12 @@ constexpr std::array job_summary_fields{
         .omit_empty(),
     field<&JobSummary::write_error>("write_error", "Why the job cannot be saved at the moment").omit_empty(),
     field<&JobSummary::request>("request").schema("JobRequest").omit_empty(),
-    embedded<&JobSummary::remarks>()};
+    embedded<&JobSummary::remarks>(),
+    member_of_plans<bool>("dry_run"),
+    member_of_plans<std::vector<std::vector<std::string>>>("batches"),
+    member_of_plans<int>("batch_size"),
+    member_of_plans<std::optional<int>>("max_failures"),
+    member_of_plans<std::string>("last")};
 constinit const DocumentType JobSummary::document =
     document_type<JobSummary>(job_summary_fields, {.response_name = "Job"});
 

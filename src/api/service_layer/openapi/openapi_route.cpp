@@ -130,11 +130,37 @@ bool lacks_where_report(const Value& schema) {
          schema["properties"]["where_warnings"].is_null();
 }
 
+/// A composed response also lists the members of its parts, so that a client reads them without choosing a part first.
+void list_members_of(const Array& parts, const ApiTexts& texts, Value& schema) {
+  Value members = schema["properties"];
+  for (const Value& part : parts) {
+    const Value added = referenced(part, texts)["properties"];
+    if (!added.is_object()) return;
+    for (const auto& [name, type] : added.as_object()) {
+      const Value* const other = members.find(name);
+      members.set(name,
+                  other == nullptr || *other == type ? type : Value{{"anyOf", Value::array({*other, type})}});
+    }
+  }
+  schema.set("type", "object").set("properties", std::move(members));
+}
+
 Value success(const Route& route, const ApiTexts& texts) {
   const RouteDoc& doc = route.doc;
   Value schema = schema_value(doc.response, doc.response_type, DocumentForm::response);
-  if (selects_by_facts(route, texts) && lacks_where_report(referenced(schema, texts)))
-    schema = Value{{"allOf", Value::array({schema, component("schemas", "WhereReport")})}};
+  if (selects_by_facts(route, texts) && lacks_where_report(referenced(schema, texts))) {
+    Array parts{component("schemas", "WhereReport")};
+    if (schema["$ref"].is_string()) {
+      parts.push_back(schema);
+      schema = Value{{"allOf", parts}};
+    }
+    list_members_of(parts, texts, schema);
+  }
+  if (const Value parts = schema["anyOf"]; parts.is_array()) {
+    schema = Value{
+        {"allOf", Value::array({schema})}};  // generators take members beside `anyOf` for another alternative
+    list_members_of(parts.as_array(), texts, schema);
+  }
   Value content{{std::string(doc.media), Value{{"schema", std::move(schema)}}}};
   if (doc.streams) {
     content.set("application/x-ndjson", Value{{"schema", component("schemas", "Lines")}});
