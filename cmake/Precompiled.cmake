@@ -23,7 +23,7 @@ set(P2P_HEADERS_cli ${P2P_HEADERS_calls}
 function(p2p_precompiled target set variant)
   target_compile_options(${target} PRIVATE ${ARGN})
   if(NOT CMAKE_UNITY_BUILD)   # a missing include must be noticed there, so only GoogleTest is precompiled
-    if(NOT variant STREQUAL test)
+    if(NOT variant STREQUAL "test")
       return()
     endif()
     set(set none)
@@ -37,7 +37,7 @@ function(p2p_precompiled target set variant)
     target_compile_options(${library} PRIVATE ${ARGN} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")   # for ccache
     # With absolute paths, ccache never returns the precompiled header of another checkout.
     list(TRANSFORM P2P_HEADERS_${set} PREPEND ${PROJECT_SOURCE_DIR}/src/ REGEX "^[^<]" OUTPUT_VARIABLE headers)
-    if(variant STREQUAL test)
+    if(variant STREQUAL "test")
       list(APPEND headers <random> <gmock/gmock.h> <gtest/gtest.h>)
       target_link_libraries(${library} PRIVATE GTest::gmock)
     else()
