@@ -14,6 +14,7 @@
 
 #include <p2p/value.hpp>
 
+#include "framework/program_settings.hpp"
 #include "registry/method_override.hpp"
 
 namespace p2p {
@@ -54,6 +55,7 @@ struct ProcessSettings {
   std::vector<std::string> env;  ///< names of variables that are passed on from the node's environment
   Limits limits;
   Isolation isolation = Isolation::shared;  ///< the others imply `own_process`
+  std::optional<ProgramSettings> program{};
   [[nodiscard]] bool asks_for_account() const noexcept { return isolation != Isolation::shared; }
   [[nodiscard]] bool operator==(const ProcessSettings&) const = default;
 };

@@ -55,7 +55,8 @@ struct HostLaunch {
   std::shared_ptr<ProcessFence> fence{};            ///< of an exclusive service
   std::optional<AccountSpec> account{};  ///< if set, it runs under its own account, and `socket` is not used
   std::shared_ptr<StoppingUnits> stopping_units = std::make_shared<StoppingUnits>();
-  std::string why_shared{};  ///< as in Confinement
+  std::string why_shared{};                  ///< as in Confinement
+  std::optional<ProgramSettings> program{};  ///< if set, `argv` starts the runner, which is its host
 };
 
 class ServiceHost final : private HostListener {
