@@ -33,6 +33,21 @@ class Placements {
     return [](const std::string&) { return true; };
   }
 
+  /// A deployment of which some version that may be running has a [program].
+  struct Program {
+    std::string folder;
+    std::uint16_t relay = 0;  ///< 0: none. A changed port takes effect when its rollout is done
+    bool has_port = false, is_http = false;
+    std::chrono::milliseconds replace_after{};
+  };
+  [[nodiscard]] virtual std::vector<Program> programs() const { return {}; }
+  /// Whether the signed deployment puts a copy on `node`. One that moves stays selected until it has stopped.
+  [[nodiscard]] bool selects(std::string_view folder, std::string_view node) const {
+    return epoch(folder, node).has_value();
+  }
+  /// `changed` runs after each change of the table. There is one listener.
+  virtual void on_change(const std::function<void()>& /*changed*/) {}
+
   /// Why the copy on this node is cut off from its store; empty when it reaches it again.
   virtual void set_store_problem(const std::string& /*folder*/, const std::string& /*why*/) {}
 

@@ -6,7 +6,8 @@
 
 namespace p2p {
 
-inline constexpr int protocol_level = 12;
+inline constexpr int protocol_level = 13;
+inline constexpr int programs_level = 13;  ///< of nodes that know [program] and endpoints
 
 /// The level of the node with this row of /cluster/nodes. Nodes that announce none have level 1.
 [[nodiscard]] inline std::int64_t protocol_level_of(const Value& row) {
