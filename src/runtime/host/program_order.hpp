@@ -1,0 +1,29 @@
+// What a node and a runner add to the host protocol for a program (docs/protocol/runner.md).
+//
+// Threads: any.
+#pragma once
+
+#include "base/result.hpp"
+#include "framework/program_settings.hpp"
+
+namespace p2p {
+
+/// The member `program` of the response to `hello`.
+struct ProgramOrder {
+  ProgramSettings settings{};  ///< its ports, `linger` and `relay` are not sent
+  std::string host{};          ///< an IP address, without brackets
+  std::uint16_t port = 0;      ///< 0: none
+  ProgramVariables variables{};
+  std::chrono::milliseconds start_timeout{30'000}, stop_timeout{30'000}, check_timeout{5'000};
+  std::string identity{};  ///< repeated to the next node; at most 8 KiB
+
+  [[nodiscard]] bool operator==(const ProgramOrder&) const = default;
+};
+
+[[nodiscard]] Value to_value(const ProgramOrder& order);
+[[nodiscard]] Result<ProgramOrder> parse_program_order(const Value& document);
+
+/// From the `params` of `failed`: the cause, then the program's last lines. Secrets are masked.
+[[nodiscard]] std::string program_failure_text(const Value& params);
+
+}  // namespace p2p
