@@ -6,7 +6,9 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -33,6 +35,13 @@ struct CodeLeft {
 inline constexpr std::string_view ignored_hand_over_text =
     "hand_over() is ignored in this reload mode, because the new process starts before the old one stops; "
     "set `reload = \"stop-first\"` in service.toml, or keep the state in data_dir";
+
+/// The process of a service with `[program]`.
+struct ProgramProcess {
+  std::int64_t pid = 0;  ///< 0 until it is ready; set before initialize() only if it has survived the previous node
+  std::uint16_t port = 0;
+  std::string host{};
+};
 
 class ServiceInstance {
  public:
@@ -72,6 +81,20 @@ class ServiceInstance {
 
   /// Whether `recreate` uses the code that was loaded, even if the folder has changed since.
   [[nodiscard]] virtual bool has_loaded_code() const { return true; }
+
+  // Only for programs.
+  [[nodiscard]] virtual ProgramProcess program() const { return {}; }
+  /// Called before initialize(), with HOST and PORT.
+  virtual void set_address(const std::string& /*host*/, std::uint16_t /*port*/) {}
+  virtual void signal_program(int /*number*/) {}
+  /// Whether no other version may run while this one starts, whatever its port.
+  [[nodiscard]] virtual bool starts_alone() const { return false; }
+  /// If so, a stopping node calls `detach` instead of cleanup(), and `unload` then leaves the process running.
+  [[nodiscard]] virtual bool outlives_node() const { return false; }
+  virtual void detach() {}
+  /// Makes further instances from the same files, also after this one has been destroyed.
+  using Factory = std::function<std::unique_ptr<ServiceInstance>()>;
+  [[nodiscard]] virtual Factory factory() const { return {}; }
 
   struct Recreated {
     std::string problem{};  ///< why there is no new object; empty: there is one

@@ -106,6 +106,24 @@ class ServiceRegistry {
     if (hooks_.reload_folder && !stopping_) hooks_.reload_folder(folder);
   }
 
+  // Programs (service_registry_programs.cpp).
+  /// By service. A program that outlives the node stays listed while the node stops. Changes call `any_changed`.
+  [[nodiscard]] std::map<std::string, ProgramListing> listings() const;
+  /// Runs `done` once proxies know the current `listings`, or after a time limit. Unset: there are none to wait for.
+  std::function<void(Job done)> confirm_listings;
+  /// Sends each program its `endpoints_signal`. One that is starting gets it when it is ready.
+  void signal_endpoints_changed();
+  /// Whether a program with an `endpoints_signal` is loaded.
+  [[nodiscard]] bool needs_endpoints() const;
+  /// Called before such a program starts, since it needs the files.
+  std::function<void()> prepare_endpoints;
+  /// Before a reboot: unlists all programs, lets them linger and stops them. None starts until `resume_programs`.
+  void stop_programs(Job done);
+  void resume_programs();
+  /// Before `stop_all`, while other nodes can still ask this one: unlists the programs that end with the node, and runs
+  /// `done` when they have lingered; at once if there are none.
+  void unlist_programs(Job done);
+
   [[nodiscard]] CallRunner& home_runner() noexcept { return dependencies_.runner; }
 
   /// Stops every service, dependents first; `done` runs when all have ended. No service can be added

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "framework/live_service.hpp"
+#include "framework/program_listing.hpp"
 #include "framework/service_settings.hpp"
 
 namespace p2p {
@@ -127,6 +128,8 @@ struct ServiceSlot {
   [[nodiscard]] bool is_initializing() const noexcept {
     return activity == Activity::starting || activity == Activity::rolling_back;
   }
+  /// Of the program that is to get new requests, if it has a port. HealthChecker knows whether it is healthy.
+  [[nodiscard]] std::optional<ProgramListing> listing() const;
   /// Queues `offer`, replacing one that was queued before.
   void queue(ServiceOffer offer);
   /// The JSON of GET /local/services for this service.
