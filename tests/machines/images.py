@@ -22,7 +22,8 @@ TREE = Path(os.environ.get("P2P_TREE", ROOT / "build/release")).resolve()
 # Machines cannot reach a mirror, so what tests need there is listed here.
 TOOLS = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "curl", "nftables", "sudo", "python3-apt",
          "python3-cryptography", "etcd-server", "rpm", "dnf", "dnf-plugins-core", "openssh-server", "openssl", "prometheus",
-         "python3-venv"]
+         "python3-venv", "nginx-light", "haproxy", "redis-server", "gunicorn", "python3-redis"]
+DISABLED = ["etcd", "ssh", "prometheus", "nginx", "haproxy", "redis-server"]   # a test starts the servers that it needs
 
 
 def obstacle() -> str:
@@ -79,12 +80,10 @@ def debian(suite: str, packages: list[str]) -> Path:
 def bootstrap(suite: str, names: str, system: Path) -> None:
     part = system.with_name("unfinished")
     shutil.rmtree(part, ignore_errors=True)
+    hooks = [f'--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/{name}.service' for name in DISABLED]
     # In namespaces of its own, no mount and no process of an interrupted run is left behind.
     subprocess.run(["unshare", "--mount-proc", "--pid", "--kill-child", "mmdebstrap", "--quiet", "--variant=apt",
-                    "--dpkgopt=force-unsafe-io", '--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/etcd.service',
-                    '--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/ssh.service',
-                    '--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/prometheus.service',
-                    f"--include={names}", suite, part], check=True)
+                    "--dpkgopt=force-unsafe-io", *hooks, f"--include={names}", suite, part], check=True)
     part.rename(system)
 
 
