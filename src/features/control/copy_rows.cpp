@@ -72,7 +72,7 @@ Value copy_health(const Value& report) {
   return health;
 }
 
-/// Null unless all of it is well-formed, because a part could be mistaken for the whole.
+/// Returns null if any limit is malformed, because a shortened list would look complete.
 Value copy_confinement(const Value& given) {
   if (!given["limits"].is_array() || given["limits"].size() > max_copy_limits) return {};
   Value limits = Value::array();
