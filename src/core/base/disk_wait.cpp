@@ -68,12 +68,13 @@ LimitedDiskWaits::LimitedDiskWaits() { are_disk_waits_limited = true; }
 LimitedDiskWaits::~LimitedDiskWaits() { are_disk_waits_limited = false; }
 
 bool LimitedDiskWaits::apply() { return are_disk_waits_limited; }
+void LimitedDiskWaits::note_wait() { ++limited_disk_waits; }
 std::uint64_t LimitedDiskWaits::count() { return limited_disk_waits; }
 Result<void> LimitedDiskWaits::check() { return apply() ? check_disk_responds() : Result<void>(); }
 
 Result<void> LimitedDiskWaits::wait_for(std::move_only_function<Result<void>()> sync) {
   constexpr std::chrono::milliseconds check_interval{50};
-  ++limited_disk_waits;
+  note_wait();
   const auto task = std::make_shared<std::packaged_task<Result<void>()>>(std::move(sync));
   std::future<Result<void>> result = task->get_future();
   std::thread thread;

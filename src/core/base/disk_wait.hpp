@@ -48,7 +48,9 @@ class LimitedDiskWaits {
   [[nodiscard]] static Result<void> check();
   /// Runs `sync` on a new thread. If that stalls, it is left behind, and the error has the reason "outcome_unknown".
   [[nodiscard]] static Result<void> wait_for(std::move_only_function<Result<void>()> sync);
-  /// How often the calling thread has done so.
+  /// Counts a wait for the syncs of another thread.
+  static void note_wait();
+  /// How often the calling thread has waited in either way.
   [[nodiscard]] static std::uint64_t count();
 };
 

@@ -142,11 +142,13 @@ void WriteQueue::after_writes(Done done) {
 
 Result<void> WriteQueue::finish_all() {
   Lane& lane = *Lane::of_this_thread();
+  bool has_waited = false;
   for (;;) {
     if (auto responds = LimitedDiskWaits::check(); !responds) return responds;
     std::unique_lock lock(lane.mutex);
     if (lane.runner == std::this_thread::get_id()) return {};  // called by one of the writes
     if (lane.runner != std::thread::id()) {
+      if (!std::exchange(has_waited, true)) LimitedDiskWaits::note_wait();
       lane.is_idle.wait_for(lock, stall_check_interval);
       continue;
     }

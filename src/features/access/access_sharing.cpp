@@ -93,12 +93,11 @@ Result<void> AccessFeature::use_signing_key(const Secret& seed) {
   return store.saved(shared_seed_name, adopt_signing_key(seed.reveal()));
 }
 
+/// Every new writer applies the key again, and must not wait for the disk if it is unchanged.
 Result<void> AccessFeature::adopt_signing_key(std::string_view seed) {
   if (read_jwt_seed(node_.state).value_or(Secret()).reveal() != seed)
     if (auto written = write_jwt_seed(node_.state, Secret(std::string(seed))); !written) return written;
-  const Result<ClusterKeys> keys = load_cluster_keys(node_.state, node_.random);
-  if (!keys) return fail(keys.error());
-  return hooks_.use_token_keys([&] { return make_keys(node_.config, *keys, true); });
+  return hooks_.use_token_keys([&] { return make_keys(node_.config, Secret(std::string(seed)), true); });
 }
 
 }  // namespace p2p

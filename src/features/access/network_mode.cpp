@@ -111,11 +111,10 @@ Result<bool> choose_mode(const Config& config, const StateDir& state, const Cloc
 
 /// In network mode the configured secrets only verify, and only on the coordinator: a worker that knew them could issue
 /// tokens for administrators.
-Result<KeyRing> make_keys(const Config& config, const ClusterKeys& cluster, bool is_networked) {
+Result<KeyRing> make_keys(const Config& config, const Secret& seed, bool is_networked) {
   const bool has_secret = config.jwt_secret && (!is_networked || config.role == "coordinator");
-  if (!has_secret) return KeyRing::from_seed(cluster.jwt_seed);
-  Result<KeyRing> keys =
-      is_networked ? KeyRing::from_seed(cluster.jwt_seed) : KeyRing::from_secret(*config.jwt_secret);
+  if (!has_secret) return KeyRing::from_seed(seed);
+  Result<KeyRing> keys = is_networked ? KeyRing::from_seed(seed) : KeyRing::from_secret(*config.jwt_secret);
   if (!keys) return keys;
   if (is_networked)
     if (auto added = keys->add_previous_secret(*config.jwt_secret); !added) return fail(added.error());

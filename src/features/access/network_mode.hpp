@@ -20,6 +20,6 @@ namespace p2p {
 [[nodiscard]] bool is_node_running(const StateDir& state, std::uint16_t port);
 
 /// The keys for tokens, made from the configured secret or from the state directory.
-[[nodiscard]] Result<KeyRing> make_keys(const Config& config, const ClusterKeys& cluster, bool is_networked);
+[[nodiscard]] Result<KeyRing> make_keys(const Config& config, const Secret& seed, bool is_networked);
 
 }  // namespace p2p

@@ -40,7 +40,7 @@ Result<ClusterKeys> P2PAdminSystem::Parts::open_state(const Config& config) {
   if (!entered) return fail(entered.error());
   running.emplace(*std::move(entered));
   Result<ClusterKeys> keys = load_cluster_keys(*state, random);
-  Result<KeyRing> ring = keys ? make_keys(config, *keys, is_networked) : fail(keys.error());
+  Result<KeyRing> ring = keys ? make_keys(config, keys->jwt_seed, is_networked) : fail(keys.error());
   if (!ring) return fail(ring.error());
   authenticator.emplace(*std::move(ring), keys->cluster_id, random);
   return keys;
@@ -284,7 +284,7 @@ Result<void> P2PAdminSystem::Parts::make_loops(const Config& config, const Clust
   const SideLoop::Shared shared{clock,   random,  log,   pool,   loop,  handler,
                                 *runner, methods, calls, *audit, *node, api};
   for (unsigned number = 1; number < calls.loops(); ++number) {
-    Result<KeyRing> keys = make_keys(config, cluster_keys, is_networked);
+    Result<KeyRing> keys = make_keys(config, cluster_keys.jwt_seed, is_networked);
     if (!keys) return fail(keys.error());
     auto side_authenticator =
         std::make_unique<Authenticator>(*std::move(keys), cluster_keys.cluster_id, random);
