@@ -7,7 +7,7 @@
 #include "archive/package.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  const auto entries = p2p::list_package({reinterpret_cast<const char*>(data), size});
+  const auto entries = p2p::list_package(std::string(reinterpret_cast<const char*>(data), size));
   if (!entries) return 0;
   std::size_t bytes = 0;
   for (const p2p::PackageEntry& entry : *entries) {

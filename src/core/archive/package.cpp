@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <memory>
-#include <set>
 #include <system_error>
 #include <vector>
 
@@ -23,13 +22,6 @@ namespace p2p {
 namespace {
 
 namespace fs = std::filesystem;
-
-struct Item {
-  std::string path;  // relative to the folder
-  mode_t type = 0;   // S_IFREG, S_IFDIR or S_IFLNK
-  mode_t mode = 0;
-  std::string target{};
-};
 
 std::string reason(int error) { return std::generic_category().message(error); }
 
@@ -54,12 +46,12 @@ class Collector {
   Collector(const fs::path& folder, std::vector<std::string>& left_out)
       : folder_(folder), left_out_(left_out) {}
 
-  Result<std::vector<Item>> collect() {
+  Result<std::vector<PackageEntry>> collect() {
     Result<IgnoreRules> rules = IgnoreRules::of_folder(folder_);
     if (!rules) return fail(rules.error());
     rules_ = *std::move(rules);
     if (auto listed = list({}); !listed) return fail(listed.error());
-    std::ranges::sort(items_, {}, &Item::path);
+    std::ranges::sort(items_, {}, &PackageEntry::path);
     std::ranges::sort(left_out_);
     if (auto checked = check_links(); !checked) return fail(checked.error());
     return std::move(items_);
@@ -97,10 +89,11 @@ class Collector {
     if (const std::string problem = path_problem(path); !problem.empty())
       return refused(file, problem + "; move it, or list it in .deployignore");
     items_.push_back({path, type, package_mode(facts.st_mode)});
+    if (type == S_IFREG) items_.back().size = static_cast<std::size_t>(facts.st_size);
     if (type == S_IFDIR) return list(path);
     if (type != S_IFLNK) return {};
     std::error_code error;
-    items_.back().target = fs::read_symlink(file, error).native();
+    items_.back().content = fs::read_symlink(file, error).native();
     return error ? refused(file, "cannot be read: " + error.message()) : Result<void>();
   }
 
@@ -108,19 +101,17 @@ class Collector {
   [[nodiscard]] Result<void> check_links() const {
     std::error_code error;
     const fs::path root = fs::canonical(folder_, error);
-    std::set<std::string_view> packed;
-    for (const Item& item : items_) packed.insert(item.path);
-    for (const Item& item : items_) {
+    for (const PackageEntry& item : items_) {
       if (item.type != S_IFLNK) continue;
       const fs::path link = folder_ / item.path, real = fs::canonical(link, error);
-      const std::string leads = "is a symbolic link to " + item.target;
+      const std::string leads = "is a symbolic link to " + item.content;
       if (error) return refused(link, leads + ", which cannot be followed: " + error.message());
       const std::string inside = real.lexically_relative(root).native();
-      if (item.target.starts_with('/') || inside == ".." || inside.starts_with("../"))
+      if (item.content.starts_with('/') || inside == ".." || inside.starts_with("../"))
         return refused(
             link,
             leads + ", outside the service's folder; replace it with a copy, or list it in .deployignore");
-      if (inside != "." && !packed.contains(inside))
+      if (inside != "." && !std::ranges::binary_search(items_, inside, {}, &PackageEntry::path))
         return refused(link,
                        leads + ", which is not part of the package; list the link in .deployignore too");
     }
@@ -130,87 +121,141 @@ class Collector {
   const fs::path& folder_;
   std::vector<std::string>& left_out_;
   IgnoreRules rules_;
-  std::vector<Item> items_;
+  std::vector<PackageEntry> items_;
 };
 
-/// Writes an archive into memory.
+/// Refuses what is too large before any file is read.
+Result<std::size_t> expected_size(const fs::path& folder, const std::vector<PackageEntry>& items) {
+  constexpr std::size_t block = 512;
+  std::size_t bytes = 0, names = 0;
+  for (const PackageEntry& item : items) {
+    bytes += block + (item.size + block - 1) / block * block;
+    names += item.path.size() + item.content.size();
+    if (bytes > max_package_bytes) return too_much(folder, "1 GiB");
+    if (names > max_package_names) return too_much(folder, "40 MiB of file names");
+  }
+  return bytes;
+}
+
+/// Passes an archive on in pieces.
 class ArchiveWriter {
  public:
-  ArchiveWriter() : archive_(libarchive.write_new(), libarchive.write_free) {
+  using Output = std::function<Result<void>(std::string_view)>;
+
+  ArchiveWriter(Output output, bool hashes_files)
+      : output_(std::move(output)),
+        hashes_files_(hashes_files),
+        archive_(libarchive.write_new(), libarchive.write_free) {
     libarchive.write_set_format_gnutar(archive_.get());
     libarchive.write_set_bytes_per_block(archive_.get(), 0);
     const auto append = [](archive*, void* to, const void* bytes, std::size_t size) {
-      static_cast<std::string*>(to)->append(static_cast<const char*>(bytes), size);
+      auto& pending = *static_cast<std::string*>(to);
+      // Only the padding of an abandoned file gets that far.
+      if (pending.size() > 4 * piece_bytes) return la_ssize_t{-1};
+      pending.append(static_cast<const char*>(bytes), size);
       return static_cast<la_ssize_t>(size);
     };
-    libarchive.write_open(archive_.get(), &bytes_, nullptr, append, nullptr);
+    libarchive.write_open(archive_.get(), &pending_, nullptr, append, nullptr);
   }
 
-  [[nodiscard]] bool add(const Item& item, std::string_view content) {
+  /// Sets the size and the content of a file's `item`.
+  Result<void> add(PackageEntry& item, const fs::path& path) {
+    if (item.type != S_IFREG) return add_header(item, path);
+    const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    struct stat facts{};
+    if (!file || ::fstat(file.get(), &facts) != 0) return refused(path, "cannot be read: " + reason(errno));
+    item.size = static_cast<std::size_t>(facts.st_size);
+    if (auto added = add_header(item, path); !added) return added;
+    Sha256 sum;
+    for (std::size_t offset = 0; offset < item.size;) {
+      const auto piece =
+          read_at(file.get(), offset, std::min(piece_bytes, item.size - offset), path.native());
+      if (!piece) return fail(piece.error());
+      if (piece->empty()) return refused(path, "was changed while it was packed; try again");
+      if (libarchive.write_data(archive_.get(), piece->data(), piece->size()) != std::ssize(*piece))
+        return refused(path, problem());
+      if (auto passed = pass_on(); !passed) return passed;
+      if (hashes_files_) sum.add(*piece);
+      offset += piece->size();
+    }
+    if (hashes_files_) item.content = as_text(sum.finish());
+    return {};
+  }
+
+  Result<void> finish() {
+    libarchive.write_close(archive_.get());
+    return output_(pending_);
+  }
+
+ private:
+  static constexpr std::size_t piece_bytes = std::size_t{64} * 1024;
+
+  Result<void> add_header(const PackageEntry& item, const fs::path& path) {
     const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(libarchive.entry_new(),
                                                                          libarchive.entry_free);
     libarchive.entry_set_pathname(entry.get(), item.path.c_str());
     libarchive.entry_set_filetype(entry.get(), item.type);
     libarchive.entry_set_perm(entry.get(), item.mode);
     libarchive.entry_set_mtime(entry.get(), 0, 0);
-    libarchive.entry_set_size(entry.get(), static_cast<la_int64_t>(content.size()));
-    if (item.type == S_IFLNK) libarchive.entry_set_symlink(entry.get(), item.target.c_str());
-    return libarchive.write_header(archive_.get(), entry.get()) == ARCHIVE_OK &&
-           libarchive.write_data(archive_.get(), content.data(), content.size()) ==
-               static_cast<la_ssize_t>(content.size());
+    libarchive.entry_set_size(entry.get(), static_cast<la_int64_t>(item.size));
+    if (item.type == S_IFLNK) libarchive.entry_set_symlink(entry.get(), item.content.c_str());
+    if (libarchive.write_header(archive_.get(), entry.get()) != ARCHIVE_OK) return refused(path, problem());
+    return pass_on();
+  }
+
+  Result<void> pass_on() {
+    if (pending_.size() < piece_bytes) return {};
+    Result<void> passed = output_(pending_);
+    pending_.clear();
+    return passed;
   }
 
   [[nodiscard]] std::string problem() const {
     const char* text = libarchive.error_string(archive_.get());
     return text == nullptr ? "cannot be packed" : std::string("cannot be packed: ") + text;
   }
-  [[nodiscard]] std::size_t size() const noexcept { return bytes_.size(); }
-  [[nodiscard]] std::string finish() {
-    libarchive.write_close(archive_.get());
-    return std::move(bytes_);
-  }
 
- private:
-  std::string bytes_;
+  Output output_;
+  bool hashes_files_;
+  std::string pending_;
   std::unique_ptr<archive, int (*)(archive*)> archive_;
 };
 
 }  // namespace
 
-Result<Package> pack_folder(const fs::path& folder) {
+Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
+                            std::vector<PackageEntry>* entries) {
   std::error_code error;
   if (!fs::is_directory(folder, error)) return refused(folder, "is not a folder");
   Package package;
-  Result<std::vector<Item>> items = Collector(folder, package.left_out).collect();
+  Result<std::vector<PackageEntry>> items = Collector(folder, package.left_out).collect();
   if (!items) return fail(items.error());
   if (items->empty()) return refused(folder, "is empty: there is nothing to deploy");
   // The folder itself is listed only if it is private, so that other folders keep the hash that they have always had.
   if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) == 0)
     items->insert(items->begin(), {".", S_IFDIR, package_mode(facts.st_mode)});
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
-  ArchiveWriter writer;
-  const std::string most = std::to_string(max_package_bytes / 1024 / 1024) + " MiB";
-  for (const Item& item : *items) {
-    const fs::path path = folder / item.path;
-    std::string content;
-    if (item.type == S_IFREG) {
-      const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-      struct stat facts{};
-      if (!file || ::fstat(file.get(), &facts) != 0) return refused(path, "cannot be read: " + reason(errno));
-      if (static_cast<std::size_t>(facts.st_size) + writer.size() > max_package_bytes)
-        return too_much(folder, most);
-      Result<std::string> read =
-          read_at(file.get(), 0, static_cast<std::size_t>(facts.st_size), path.native());
-      if (!read) return fail(read.error());
-      content = *std::move(read);
-    }
-    if (!writer.add(item, content)) return refused(path, writer.problem());
+  const Result<std::size_t> expected = expected_size(folder, *items);
+  if (!expected) return fail(expected.error());
+  Sha256 sum;
+  const auto output = [&](std::string_view piece) -> Result<void> {
+    package.size += piece.size();
+    if (package.size > max_package_bytes) return too_much(folder, "1 GiB");
+    sum.add(piece);
+    return sink ? sink(piece, *expected) : Result<void>();
+  };
+  ArchiveWriter writer(output, entries != nullptr);
+  for (PackageEntry& item : *items) {
+    if (auto added = writer.add(item, folder / item.path); !added) return fail(added.error());
     if (item.type != S_IFDIR) ++package.file_count;
     if ((item.mode & S_IROTH) == 0) package.private_paths.push_back(item.path);
   }
-  package.archive = writer.finish();
-  if (package.archive.size() > max_package_bytes) return too_much(folder, most);
-  package.hash = hex(as_text(sha256(package.archive)));
+  if (auto finished = writer.finish(); !finished) return fail(finished.error());
+  package.hash = hex(as_text(sum.finish()));
+  if (entries == nullptr) return package;
+  if (items->front().path != ".") items->emplace(items->begin());
+  items->front().path.clear();
+  *entries = *std::move(items);
   return package;
 }
 

@@ -64,9 +64,10 @@ Result<std::string> name_in_package(archive_entry* entry) {
 
 class ArchiveReader {
  public:
-  explicit ArchiveReader(std::string_view bytes) : archive_(libarchive.read_new(), libarchive.read_free) {
+  explicit ArchiveReader(ArchiveFile file)
+      : file_(std::move(file)), archive_(libarchive.read_new(), libarchive.read_free) {
     libarchive.read_support_format_tar(archive_.get());  // and no compression, which has no bounds
-    libarchive.read_open_memory(archive_.get(), bytes.data(), bytes.size());
+    libarchive.read_open(archive_.get(), this, nullptr, &read_input, nullptr);
   }
 
   Result<void> each_entry(const std::function<Result<void>(const std::string& name, archive_entry*)>& take) {
@@ -89,6 +90,7 @@ class ArchiveReader {
         std::ranges::fill(piece_, '\0');
         got = std::min<la_int64_t>(left, std::ssize(piece_));
       }
+      got = std::min<la_int64_t>(got, left);  // a sparse map may exceed the declared size
       if (auto taken = take({piece_.data(), static_cast<std::size_t>(got)}); !taken) return taken;
       left -= got;
     }
@@ -96,26 +98,43 @@ class ArchiveReader {
   }
 
  private:
+  static la_ssize_t read_input(archive*, void* reader, const void** bytes) {
+    auto& self = *static_cast<ArchiveReader*>(reader);
+    self.input_ = self.file_.read(self.offset_, self.piece_.size());
+    if (!self.input_) return -1;
+    self.offset_ += self.input_->size();
+    *bytes = self.input_->data();
+    return std::ssize(*self.input_);
+  }
+
   [[nodiscard]] std::unexpected<Error> unreadable() const {
+    if (!input_) return fail(input_.error());
     const char* text = libarchive.error_string(archive_.get());
     return bad_package("the archive",
                        text == nullptr ? "cannot be read" : std::string("cannot be read: ") + text);
   }
 
+  ArchiveFile file_;
+  std::uint64_t offset_ = 0;
+  Result<std::string> input_;
   std::unique_ptr<archive, int (*)(archive*)> archive_;
   archive_entry* entry_ = nullptr;
-  std::vector<char> piece_ = std::vector<char>(std::size_t{256} * 1024);
+  std::vector<char> piece_ = std::vector<char>(std::size_t{64} * 1024);
 };
 
 class PackageLister {
  public:
-  explicit PackageLister(std::string_view archive) : reader_(archive) { entries_[""] = {}; }
+  PackageLister(const ArchiveFile& archive, bool hashes_files)
+      : reader_(archive), hashes_files_(hashes_files) {
+    entries_[""] = {};
+  }
 
   Result<std::vector<PackageEntry>> list() {
     const auto read = reader_.each_entry(
         [this](const std::string& name, archive_entry* entry) { return take(name, entry); });
     if (!read) return fail(read.error());
     std::vector<PackageEntry> all;
+    all.reserve(entries_.size());
     for (auto& [name, entry] : entries_) all.push_back(std::move(entry));
     return all;
   }
@@ -127,6 +146,7 @@ class PackageLister {
                        .type = libarchive.entry_filetype(from),
                        .mode = package_mode(libarchive.entry_mode(from))};
     if (entry.type == S_IFREG) {
+      entry.size = static_cast<std::size_t>(libarchive.entry_size(from));
       if (auto read = read_content(entry); !read) return read;
     } else if (entry.type == S_IFLNK) {
       const char* const target = libarchive.entry_symlink(from);
@@ -148,18 +168,17 @@ class PackageLister {
     return add(std::move(entry), true);
   }
 
-  /// Counts the bytes as they are read: a sparse file is larger than its place in the archive.
   Result<void> read_content(PackageEntry& entry) {
+    // A sparse file is larger than its place in the archive.
+    if (entry.size > max_package_bytes - size_)
+      return bad_package("the archive", "expands to more than 1 GiB");
+    size_ += entry.size;
     Sha256 sum;
     const Result<void> read = reader_.each_piece([&](std::string_view piece) -> Result<void> {
-      entry.size += piece.size();
-      if ((size_ += piece.size()) > max_package_bytes)
-        return bad_package("the archive",
-                           fmt::format("expands to more than {} MiB", max_package_bytes / 1024 / 1024));
-      sum.add(piece);
+      if (hashes_files_) sum.add(piece);
       return {};
     });
-    entry.content = as_text(sum.finish());
+    if (hashes_files_) entry.content = as_text(sum.finish());
     return read;
   }
 
@@ -170,6 +189,9 @@ class PackageLister {
                                          ? "is in the archive both as a folder and as a file or link"
                                          : "is in the archive twice");
     if (is_listed) known->second.mode = entry.mode;
+    if (is_new) names_ += entry.path.size() + (entry.type == S_IFLNK ? entry.content.size() : 0);
+    if (names_ > max_package_names)
+      return bad_package("the archive", "contains more than 40 MiB of file names");
     if (entries_.size() - 1 > max_package_files)
       return bad_package("the archive", fmt::format("contains more than {} files", max_package_files));
     return {};
@@ -177,8 +199,20 @@ class PackageLister {
 
   ArchiveReader reader_;
   std::map<std::string, PackageEntry> entries_;
-  std::size_t size_ = 0;
+  bool hashes_files_;
+  std::size_t size_ = 0, names_ = 0;
 };
+
+Result<std::vector<PackageEntry>> list_without_hashes(const ArchiveFile& archive) {
+  if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
+  return PackageLister(archive, false).list();
+}
+
+std::size_t unpacked_size(const std::vector<PackageEntry>& entries) {
+  std::size_t size = 0;
+  for (const PackageEntry& entry : entries) size += entry.size;
+  return size;
+}
 
 /// Modes are set explicitly: a node loads no files that others can write, and the umask may take too much.
 Result<void> unpack_folders(const std::vector<PackageEntry>& entries, const fs::path& folder) {
@@ -192,7 +226,7 @@ Result<void> unpack_folders(const std::vector<PackageEntry>& entries, const fs::
   return {};
 }
 
-Result<void> unpack_files(std::string_view archive, const fs::path& folder) {
+Result<void> unpack_files(const ArchiveFile& archive, const fs::path& folder) {
   ArchiveReader reader(archive);
   return reader.each_entry([&](const std::string& name, archive_entry* entry) -> Result<void> {
     if (libarchive.entry_filetype(entry) != AE_IFREG) return {};
@@ -242,14 +276,21 @@ const PackageEntry* resolve_entry(const std::vector<PackageEntry>& entries, std:
 
 }  // namespace
 
-Result<std::vector<PackageEntry>> list_package(std::string_view archive) {
+Result<std::vector<PackageEntry>> list_package(const ArchiveFile& archive) {
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
-  return PackageLister(archive).list();
+  return PackageLister(archive, true).list();
 }
 
-Result<std::string> read_package_file(std::string_view archive, const std::string& path,
+Result<bool> is_large_package(const ArchiveFile& archive) {
+  if (archive.size() > small_package_bytes) return true;
+  const Result<std::vector<PackageEntry>> entries = list_without_hashes(archive);
+  if (!entries) return fail(entries.error());
+  return entries->size() - 1 > small_package_files || unpacked_size(*entries) > small_package_bytes;
+}
+
+Result<std::string> read_package_file(const ArchiveFile& archive, const std::string& path,
                                       std::size_t max_bytes) {
-  const Result<std::vector<PackageEntry>> entries = list_package(archive);
+  const Result<std::vector<PackageEntry>> entries = list_without_hashes(archive);
   if (!entries) return fail(entries.error());
   const PackageEntry* const file = resolve_entry(*entries, path);
   if (file == nullptr || file->type != S_IFREG) return fail(Errc::not_found, "package: no file " + path);
@@ -267,9 +308,11 @@ Result<std::string> read_package_file(std::string_view archive, const std::strin
   return content;
 }
 
-Result<void> unpack_package(std::string_view archive, const fs::path& folder) {
-  const Result<std::vector<PackageEntry>> entries = list_package(archive);
+Result<void> unpack_package(const ArchiveFile& archive, const fs::path& folder) {
+  const Result<std::vector<PackageEntry>> entries = list_without_hashes(archive);
   if (!entries) return fail(entries.error());
+  if (const std::size_t size = unpacked_size(*entries); size > small_package_bytes)
+    if (auto room = check_room_for_package(folder, size); !room) return room;
   if (auto made = unpack_folders(*entries, folder); !made) return made;
   if (auto made = unpack_files(archive, folder); !made) return made;
   return unpack_links(*entries, folder);

@@ -66,10 +66,18 @@ inline std::string names_in(const fs::path& folder) {
   return all;
 }
 
-inline Package packed(const fs::path& folder) {
-  Result<Package> package = pack_folder(folder);
+struct Packed : Package {
+  std::string archive;
+};
+
+inline Packed packed(const fs::path& folder) {
+  std::string archive;
+  Result<Package> package = pack_folder(folder, [&](std::string_view piece, std::size_t) {
+    archive += piece;
+    return Result<void>();
+  });
   if (!package) throw std::runtime_error(package.error().message());
-  return *std::move(package);
+  return {*std::move(package), std::move(archive)};
 }
 
 inline std::string message_of(const auto& result) { return result ? "" : result.error().message(); }

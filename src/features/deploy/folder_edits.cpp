@@ -9,8 +9,6 @@
 #include <sys/stat.h>
 
 #include "archive/ignore_rules.hpp"
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
 
@@ -39,14 +37,14 @@ bool has_content(const fs::path& path, const struct stat& facts, const PackageEn
   if (static_cast<std::size_t>(facts.st_size) != entry.size) return false;
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (!file) return false;
-  const Result<std::string> bytes = read_at(file.get(), 0, entry.size, path.native());
-  return bytes && as_text(sha256(*bytes)) == entry.content;
+  return sha256_of_file(file.get(), entry.size, path.native()) == entry.content;
 }
 
 }  // namespace
 
 std::vector<FolderEdit> FolderEdits::find(const fs::path& folder) {
   std::vector<FolderEdit> all;
+  changed_bytes_ = 0;
   for (std::size_t i = 0; i < entries_.size(); ++i) {
     const PackageEntry& entry = entries_[i];
     const fs::path path = folder / entry.path;
@@ -59,6 +57,7 @@ std::vector<FolderEdit> FolderEdits::find(const fs::path& folder) {
     const decltype(seen.stamp) stamp{facts.st_ino, facts.st_size, facts.st_ctim.tv_sec,
                                      facts.st_ctim.tv_nsec};
     if (seen.stamp != stamp) {
+      if (seen.stamp != Seen().stamp) changed_bytes_ += entry.size;
       seen = {.stamp = stamp};
       if (!has_content(path, facts, entry))
         seen.edits.push_back({entry.path, FolderEdit::Kind::changed});

@@ -32,6 +32,9 @@ class FolderEdits {
 
   /// Sorted by path.
   [[nodiscard]] std::vector<FolderEdit> find(const std::filesystem::path& folder);
+  [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
+  /// The size of the files that the last call had to compare again.
+  [[nodiscard]] std::size_t changed_bytes() const noexcept { return changed_bytes_; }
 
  private:
   struct Seen {
@@ -43,6 +46,7 @@ class FolderEdits {
 
   std::vector<PackageEntry> entries_;
   std::vector<Seen> seen_;  // one for each entry
+  std::size_t changed_bytes_ = 0;
 };
 
 /// "main.py, util.py (deleted) and 3 more"; empty when there are none.

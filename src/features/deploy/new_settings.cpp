@@ -31,7 +31,7 @@ bool has_setting(const TomlNode& table, std::string_view key) {
 
 }  // namespace
 
-std::vector<std::string> new_settings_in(std::string_view archive) {
+std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
   std::vector<std::string> used;
   const Result<std::string> text =
       read_package_file(archive, std::string(service_toml_name), service_toml_limit);

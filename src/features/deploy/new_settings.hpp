@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/archive_file.hpp"
 #include "base/result.hpp"
 #include "model/node_row.hpp"
 
@@ -19,7 +20,7 @@ inline constexpr int new_settings_level = 10;  ///< the protocol level from whic
 inline constexpr std::string_view exclusive_setting = "exclusive=true";
 
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
-[[nodiscard]] std::vector<std::string> new_settings_in(std::string_view archive);
+[[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
 
 /// Those that came after `new_settings_level`. A coordinator that is too old for one ignores it, so the client checks them too.
 [[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);

@@ -96,7 +96,7 @@ void PackageCopies::read_settings(
   auto read = [this, hash, done = std::move(done)](const Result<void>& fetched) mutable {
     if (!fetched) return done(fail(fetched.error()));
     const auto work = [store = store_, hash]() -> Result<std::vector<std::string>> {
-      const Result<std::string> archive = store.load(hash);
+      const Result<ArchiveFile> archive = store.load(hash);
       if (!archive) return fail(archive.error());
       return new_settings_in(*archive);
     };

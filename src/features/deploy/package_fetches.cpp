@@ -13,6 +13,15 @@ void PackageFetches::get(const std::string& hash, Done done, const std::string& 
   start_next();
 }
 
+std::uint64_t PackageFetches::progress(const std::string& hash) const {
+  const auto found = fetches_.find(hash);
+  if (found == fetches_.end()) return 0;
+  if (found->second.running) return found->second.received;
+  std::uint64_t others = 0;
+  for (const auto& [name, fetch] : fetches_) others += fetch.received;
+  return others;
+}
+
 void PackageFetches::start_next() {
   auto running = std::ranges::count_if(fetches_, [](const auto& fetch) { return fetch.second.running; });
   for (auto& [hash, fetch] : fetches_) {
@@ -37,7 +46,8 @@ void PackageFetches::look(const std::string& hash) {
 }
 
 void PackageFetches::read_piece(const std::string& hash, std::uint64_t offset) {
-  const Fetch& fetch = fetches_.at(hash);
+  Fetch& fetch = fetches_.at(hash);
+  fetch.received = std::max(fetch.received, offset);
   if (fetch.nodes.empty()) {
     const std::string name = "package " + std::string(short_hash(hash));
     if (!fetch.problem)
@@ -49,7 +59,7 @@ void PackageFetches::read_piece(const std::string& hash, std::uint64_t offset) {
                 [this, alive = std::weak_ptr(alive_), hash, offset](Result<std::string> piece) {
                   if (alive.expired()) return;
                   piece ? add_piece(hash, offset, *std::move(piece))
-                        : try_next_node(hash, std::move(piece.error()));
+                        : on_lost_piece(hash, offset, std::move(piece.error()));
                 });
 }
 
@@ -64,13 +74,23 @@ void PackageFetches::add_piece(const std::string& hash, std::uint64_t offset, st
   run_on_pool(
       loop_, alive_,
       [store = store_, hash, offset, is_last, bytes = std::move(piece)] {
-        return store.add(hash, offset, bytes, is_last ? offset + bytes.size() : 0);
+        return store.add(hash, offset, bytes, is_last ? offset + bytes.size() : store.max_bytes());
       },
       [this, hash](Result<PackageStore::Progress> progress) {
         if (progress) return progress->complete ? finish(hash, {}) : read_piece(hash, progress->received);
         if (progress.error().code() == Errc::unavailable) return finish(hash, fail(progress.error()));
         on_wrong_bytes(hash, std::move(progress.error()));
       });
+}
+
+/// A long transfer may be interrupted many times, so a node that has advanced it gets another turn.
+void PackageFetches::on_lost_piece(const std::string& hash, std::uint64_t offset, Error why) {
+  Fetch& fetch = fetches_.at(hash);
+  if (offset > std::max(fetch.begun_at, fetch.interrupted_at)) {
+    fetch.interrupted_at = offset;
+    fetch.nodes.push_back(fetch.nodes.front());
+  }
+  try_next_node(hash, std::move(why));
 }
 
 /// The store has discarded them. If some came from elsewhere, this node's bytes may be right: once more.

@@ -19,8 +19,7 @@ namespace p2p {
 
 class PackageFetches {
  public:
-  static constexpr std::size_t max_running =
-      4;  ///< of different packages; each needs its size in memory at the end
+  static constexpr std::size_t max_running = 4;  ///< of different packages
 
   struct Network {
     /// Other nodes that are alive, in the order in which they are tried.
@@ -38,13 +37,16 @@ class PackageFetches {
   /// `done` runs in a later turn, when the package is in the store. Errors: not_found when no node has it; unavailable
   /// when some cannot be reached, or the disk is full. `holder`: the node to try first, if one is known to have it.
   void get(const std::string& hash, Done done, const std::string& holder = {});
+  /// How far the fetch has come, in bytes; 0 if there is none. One that waits for its turn counts the bytes of the others.
+  [[nodiscard]] std::uint64_t progress(const std::string& hash) const;
 
  private:
   struct Fetch {
     std::vector<Done> waiting;
-    std::vector<std::string> nodes;  // not tried yet; the first one is being read from
-    std::uint64_t begun_at = 0;      // the bytes before came from elsewhere
-    Result<void> problem{};          // with a node that may have the package
+    std::vector<std::string> nodes;                  // not tried yet; the first one is being read from
+    std::uint64_t begun_at = 0;                      // the bytes before came from elsewhere
+    std::uint64_t received = 0, interrupted_at = 0;  // the furthest offsets
+    Result<void> problem{};                          // with a node that may have the package
     std::string holder{};
     bool running = false;
   };
@@ -52,6 +54,7 @@ class PackageFetches {
   void look(const std::string& hash);
   void read_piece(const std::string& hash, std::uint64_t offset);
   void add_piece(const std::string& hash, std::uint64_t offset, std::string piece);
+  void on_lost_piece(const std::string& hash, std::uint64_t offset, Error why);
   void on_wrong_bytes(const std::string& hash, Error why);
   void try_next_node(const std::string& hash, Error why);
   void finish(const std::string& hash, const Result<void>& result);

@@ -54,12 +54,12 @@ struct FakeSources {
   }
 
   TempFolder temp;
-  Package package;
+  Packed package;
   std::vector<std::string> names, requests;
   std::map<std::string, Read> reads;
   ManualClock clock;
   ManualExecutor loop{clock};
-  PackageStore store{temp / "store"};
+  PackageStore store{temp / "store", 8 * package_piece};
   PackageFetches fetches{loop, store, network()};
 };
 
@@ -98,6 +98,17 @@ TEST(PackageFetches, wrong_bytes_of_one_node_do_not_keep_the_right_ones_out) {
   at.add_good("b");
   EXPECT_EQ(at.get(), "");
   EXPECT_THAT(at.requests, ElementsAre("liar 0", "liar 1", "b 1", "b 2", "b 0", "b 1", "b 2"));
+}
+
+TEST(PackageFetches, the_only_source_is_asked_again_as_long_as_the_fetch_advances) {
+  FakeSources at;
+  at.add("a", [&](std::uint64_t offset) -> Result<std::string> {
+    EXPECT_EQ(at.fetches.progress(at.package.hash), offset);
+    if (at.requests.size() % 2 == 0) return fail(Errc::timeout, "timed out");
+    return at.piece(offset);
+  });
+  EXPECT_EQ(at.get(), "");
+  EXPECT_THAT(at.requests, ElementsAre("a 0", "a 1", "a 1", "a 2", "a 2"));
 }
 
 TEST(PackageFetches, a_node_that_never_ends_is_left) {

@@ -18,8 +18,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::chrono::seconds package_lock_timeout{10};  // a holder checks and syncs at most one package
+constexpr std::chrono::seconds package_lock_timeout{10};  // a holder writes one piece
 constexpr std::size_t tar_end = 1024;                     // an archive ends with so many zeros
+// One sync of a whole large package would look like a stalled disk.
+constexpr std::uint64_t package_sync_step = std::uint64_t{16} << 20;
 
 std::uint64_t size_of(const fs::path& file) {
   struct stat facts{};
@@ -47,6 +49,15 @@ std::unexpected<Error> give_up(const fs::path& part, const Error& why) {
   return fail(why.code(), why.message() + "; the package was not stored", why.detail());
 }
 
+Result<void> append_piece(int file, const fs::path& path, std::string_view piece) {
+  const auto before = static_cast<std::uint64_t>(::lseek(file, 0, SEEK_END)), after = before + piece.size();
+  if (after > small_package_bytes)
+    if (auto room = check_room_for_package(path.parent_path(), piece.size()); !room) return room;
+  if (auto written = write_all(file, piece, path.native()); !written) return written;
+  return before / package_sync_step == after / package_sync_step ? Result<void>()
+                                                                 : sync_file(file, path.native());
+}
+
 bool ends_like_an_archive(int file, std::uint64_t size) {
   if (size < tar_end) return false;
   const Result<std::string> end = read_at(file, size - tar_end, tar_end, {});
@@ -72,16 +83,19 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
                                                  std::string_view piece, std::uint64_t size) const {
   if (!is_package_hash(hash))
     return fail(Errc::invalid_request, "a package name must be 64 lowercase hexadecimal digits");
-  const auto too_large = [] {
+  // Without a size, the whole is hashed after each piece that may be the last.
+  const std::uint64_t limit = size > 0 ? max_bytes_ : small_package_bytes;
+  const auto too_large = [size] {
     return fail(Errc::too_large,
-                "a package may be at most " + std::to_string(max_package_bytes / 1024 / 1024) + " MiB");
+                size > 0 ? "a package may be at most 1 GiB"
+                         : "a package may be at most 64 MiB without the parameter `size`, and 1 GiB with it");
   };
-  if (size > max_package_bytes || offset > max_package_bytes) return too_large();
+  if (size > limit || offset > limit) return too_large();
   if (size > 0 && offset + piece.size() > size)
     return fail(Errc::invalid_request,
                 "upload refused: the chunk extends beyond the size of the package; check the offset and the "
                 "size in the request");
-  const Result<UniqueFd> lock = lock_packages(directory_);
+  Result<UniqueFd> lock = lock_packages(directory_);
   if (!lock) return fail(lock.error());
   const Progress before = progress(hash);
   if (before.complete) return before;
@@ -90,7 +104,7 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
                 "the bytes before this chunk are missing; resume at " + std::to_string(before.received),
                 Value{{"received", static_cast<std::int64_t>(before.received)}});
   const fs::path path = partial_file(hash);
-  if (offset + piece.size() > max_package_bytes) {
+  if (offset + piece.size() > limit) {
     ::unlink(path.c_str());  // it cannot become a package any more
     return too_large();
   }
@@ -98,12 +112,12 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
   if (!file) return system_failure(path.native(), "open");
   const std::uint64_t known = before.received - offset;
   if (known < piece.size()) {
-    ::lseek(file.get(), 0, SEEK_END);
-    const auto written = write_all(file.get(), piece.substr(known), path.native());
+    const auto written = append_piece(file.get(), path, piece.substr(known));
     if (!written) return give_up(path, written.error());
   }
   const std::uint64_t received = std::max(before.received, offset + piece.size());
   const bool is_all = size > 0 ? received >= size : ends_like_an_archive(file.get(), received);
+  lock->reset();  // hashing takes seconds
   return is_all ? finish(hash, file.get(), received, size > 0) : Progress{size, received, false};
 }
 
@@ -111,9 +125,15 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
 Result<PackageStore::Progress> PackageStore::finish(std::string_view hash, int part, std::uint64_t size,
                                                     bool is_size_known) const {
   const fs::path path = partial_file(hash);
-  const Result<std::string> all = read_at(part, 0, size, path.native());
-  if (!all) return fail(all.error());
-  if (hex(as_text(sha256(*all))) != hash) {
+  const Result<std::string> digest = sha256_of_file(part, size, path.native());
+  if (!digest) return fail(digest.error());
+  const Result<UniqueFd> lock = lock_packages(directory_);
+  if (!lock) return fail(lock.error());
+  const Progress now = progress(hash);  // another sender may have completed, extended or discarded it
+  if (struct stat facts{};
+      now.complete || now.received != size || ::fstat(part, &facts) != 0 || facts.st_nlink == 0)
+    return now;
+  if (hex(*digest) != hash) {
     if (!is_size_known) return Progress{0, size, false};
     ::unlink(path.c_str());
     return fail(Errc::invalid_request, "package " + std::string(short_hash(hash)) +
@@ -135,13 +155,14 @@ Result<std::string> PackageStore::read(std::string_view hash, std::uint64_t offs
   return read_at(file.get(), std::min<std::uint64_t>(offset, max_package_bytes), package_piece, hash);
 }
 
-Result<std::string> PackageStore::load(std::string_view hash) const {
+Result<ArchiveFile> PackageStore::load(std::string_view hash) const {
   const fs::path path = complete_file(hash);
-  const UniqueFd file(is_package_hash(hash) ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1);
+  UniqueFd file(is_package_hash(hash) ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1);
   if (!file) return fail(Errc::not_found, "this node has no package " + std::string(short_hash(hash)));
   const std::uint64_t size = std::min<std::uint64_t>(size_of(path), max_package_bytes);
-  Result<std::string> all = read_at(file.get(), 0, size, path.native());
-  if (!all || hex(as_text(sha256(*all))) == hash) return all;
+  const Result<std::string> digest = sha256_of_file(file.get(), size, path.native());
+  if (!digest) return fail(digest.error());
+  if (hex(*digest) == hash) return ArchiveFile(std::move(file));
   ::unlink(path.c_str());
   return fail(Errc::not_found,
               path.native() + ": was damaged and has been removed; fetch or upload it again");

@@ -33,21 +33,24 @@ class PackageStore {
   };
 
   /// `directory` exists and is private.
-  explicit PackageStore(std::filesystem::path directory) : directory_(std::move(directory)) {}
+  explicit PackageStore(std::filesystem::path directory, std::uint64_t max_bytes = max_package_bytes)
+      : directory_(std::move(directory)), max_bytes_(max_bytes) {}
 
+  [[nodiscard]] std::uint64_t max_bytes() const noexcept { return max_bytes_; }
   [[nodiscard]] Progress progress(std::string_view hash) const;
   [[nodiscard]] bool has(std::string_view hash) const { return progress(hash).complete; }
 
   /// Adds a piece that begins at `offset`. Bytes that are here already are skipped. `size`: of the whole package; 0
-  /// when the sender has not said it. Errors: conflict when the bytes before it are missing; invalid_request when the
+  /// when the sender has not said it, which limits it to `small_package_bytes`.
+  /// Errors: conflict when the bytes before it are missing; invalid_request when the
   /// whole does not have this hash, which begins anew; too_large; unavailable when the disk is full, which discards
   /// the earlier pieces too.
   [[nodiscard]] Result<Progress> add(std::string_view hash, std::uint64_t offset, std::string_view piece,
                                      std::uint64_t size) const;
   /// Up to package_piece bytes of a complete package, fewer at its end; not_found when it is not here.
   [[nodiscard]] Result<std::string> read(std::string_view hash, std::uint64_t offset) const;
-  /// A whole package, checked against its hash. A damaged one is removed: not_found.
-  [[nodiscard]] Result<std::string> load(std::string_view hash) const;
+  /// Opens a package, checked against its hash. A damaged one is removed: not_found.
+  [[nodiscard]] Result<ArchiveFile> load(std::string_view hash) const;
 
   void discard(std::string_view hash) const;
   /// Keeps a complete package at least until then. Meanwhile any node of the cluster may read it.
@@ -63,6 +66,7 @@ class PackageStore {
                                         bool is_size_known) const;
 
   std::filesystem::path directory_;
+  std::uint64_t max_bytes_;
 };
 
 }  // namespace p2p

@@ -23,7 +23,7 @@ struct Upload {
                      tells_size ? package.archive.size() : 0);
   }
   TempFolder temp;
-  Package package;
+  Packed package;
   PackageStore store{temp / "store"};
 };
 
@@ -39,7 +39,7 @@ TEST(PackageStore, a_package_is_complete_when_its_content_has_its_hash) {
   ASSERT_TRUE(done) << done.error().message();
   EXPECT_TRUE(done->complete);
   EXPECT_EQ(done->size, all);
-  EXPECT_EQ(at.store.load(at.package.hash), at.package.archive);
+  EXPECT_EQ(at.store.load(at.package.hash)->read(0, all + 1), at.package.archive);
   EXPECT_EQ(at.store.read(at.package.hash, all - 5)->size(), 5U);
   EXPECT_EQ(at.store.read(at.package.hash, all)->size(), 0U);
   EXPECT_TRUE(at.add(0, 600)->complete);  // sent again

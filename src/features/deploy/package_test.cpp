@@ -25,7 +25,7 @@ TEST(Package, equal_content_has_an_equal_hash_whatever_the_order_and_the_times) 
   put(temp / "b/main.py", "one");
   fs::last_write_time(temp / "b/main.py", fs::file_time_type::clock::now() - std::chrono::hours(99));
   fs::permissions(temp / "b/main.py", fs::perms(0664));
-  const Package package = packed(temp / "a");
+  const Packed package = packed(temp / "a");
   EXPECT_TRUE(is_package_hash(package.hash));
   EXPECT_EQ(package.hash, packed(temp / "b").hash);
   fs::permissions(temp / "b/main.py", fs::perms::owner_exec, fs::perm_options::add);
@@ -50,7 +50,7 @@ TEST(Package, is_unpacked_as_it_was_packed) {
   fs::permissions(temp / "a/run.sh", fs::perms(0775));
   fs::create_directories(temp / "a/empty");
   fs::create_symlink("../main.py", temp / "a/empty/link");
-  const Package package = packed(temp / "a");
+  const Packed package = packed(temp / "a");
   fs::create_directories(temp / "b");
   ASSERT_EQ(message_of(unpack_package(package.archive, temp / "b")), "");
   EXPECT_EQ(names_in(temp / "a"), names_in(temp / "b"));
@@ -69,7 +69,7 @@ TEST(Package, private_files_and_folders_stay_private) {
   }
   fs::permissions(temp / "a/secrets", fs::perms(0700));
   fs::permissions(temp / "a", fs::perms(0750));
-  const Package package = packed(temp / "a");
+  const Packed package = packed(temp / "a");
   EXPECT_EQ(package.private_paths.size(), 6U);
   fs::create_directories(temp / "b");
   ASSERT_EQ(message_of(unpack_package(package.archive, temp / "b")), "");
@@ -115,11 +115,39 @@ TEST(Package, too_much_is_refused_with_what_to_do) {
   put(temp / "a/big", "");
   fs::resize_file(temp / "a/big", max_package_bytes + 1);
   EXPECT_THAT(message_of(pack_folder(temp / "a")),
-              testing::AllOf(HasSubstr("contains more than 64 MiB"), HasSubstr(".deployignore")));
+              testing::AllOf(HasSubstr("contains more than 1 GiB"), HasSubstr(".deployignore")));
   fs::remove(temp / "a/big");
-  for (std::size_t i = 0; i < max_package_files; ++i)
-    fs::create_hard_link(temp / "a/main.py", temp / "a" / std::to_string(i));
-  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("contains more than 10000 files"));
+  for (std::size_t i = 0; i < max_package_files; ++i) {
+    const fs::path first = temp / "a" / std::to_string(i - i % 1000);  // a file's links are limited
+    if (i % 1000 == 0)
+      put(first, "");
+    else
+      fs::create_hard_link(first, temp / "a" / std::to_string(i));
+  }
+  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("contains more than 100000 files"));
+}
+
+TEST(Package, packing_yields_the_entries_of_the_archive) {
+  const TempFolder temp;
+  put(temp / "a/bin/tool", std::string(200'000, 'x'));
+  put(temp / "a/-empty", "");
+  fs::create_symlink("bin/tool", temp / "a/link");
+  for (const int mode : {0755, 0700}) {
+    fs::permissions(temp / "a", fs::perms(mode));
+    std::vector<PackageEntry> entries;
+    ASSERT_TRUE(pack_folder(temp / "a", {}, &entries));
+    EXPECT_TRUE(list_package(packed(temp / "a").archive) == entries);
+  }
+}
+
+TEST(Package, a_file_that_shrinks_while_it_is_packed_is_not_padded) {
+  const TempFolder temp;
+  put(temp / "big", std::string(package_piece, 'x'));
+  const auto shrink = [&](std::string_view, std::size_t) {
+    put(temp / "big", "");
+    return Result<void>();
+  };
+  EXPECT_THAT(message_of(pack_folder(temp.path(), shrink)), HasSubstr("big was changed while it was packed"));
 }
 
 TEST(Package, a_missing_an_empty_and_a_strange_folder_are_refused) {
@@ -141,7 +169,7 @@ struct Strange {
 };
 
 std::string archive_of(const std::vector<Strange>& entries) {
-  std::string bytes(1024 * 1024, '\0');
+  std::string bytes(std::size_t{4} << 20, '\0');
   std::size_t used = 0;
   archive* const out = archive_write_new();
   archive_write_set_format_gnutar(out);
@@ -215,20 +243,20 @@ TEST(Package, nothing_is_written_of_an_archive_beyond_the_limits) {
   const std::string deep = nested(1500);
   EXPECT_THAT(message_of(unpack_package(archive_of({{"main.py"}, {deep.c_str()}}), temp.path())),
               HasSubstr("is more than 64 folders deep"));
-  std::vector<std::string> names(200);  // of few files in many folders that the archive does not list
+  std::vector<std::string> names(1700);  // of few files in many folders that the archive does not list
   std::vector<Strange> entries;
   for (std::string& name : names) {
     name = std::to_string(entries.size()) + '/' + nested(60);
     entries.push_back({name.c_str()});
   }
   EXPECT_THAT(message_of(unpack_package(archive_of(entries), temp.path())),
-              HasSubstr("more than 10000 files"));
+              HasSubstr("more than 100000 files"));
   const TempFolder source;
   put(source / "hole", "");
   fs::resize_file(source / "hole", max_package_bytes + 1);
   ASSERT_EQ(std::system(("cd " + source.path().native() + " && tar --sparse -cf x.tar hole").c_str()), 0);
   EXPECT_THAT(message_of(unpack_package(content(source / "x.tar"), temp.path())),
-              HasSubstr("expands to more than 64 MiB"));
+              HasSubstr("expands to more than 1 GiB"));
   EXPECT_EQ(names_in(temp.path()), "");
 }
 

@@ -32,11 +32,16 @@ PackageVersions::~PackageVersions() {
 }
 
 void PackageVersions::start() {
-  if (auto cleaned = folders_.clean_up(); !cleaned)
-    log_.warn("Deploy",
-              "cannot check for and clean up an interrupted deployment in the services folder: {}; this is "
-              "tried again at the next deployment",
-              cleaned.error().message());
+  run_on_pool(
+      loop_, alive_, [folders = folders_] { return folders.clean_up(); },
+      [this](const Result<void>& cleaned) {
+        if (cleaned) return;
+        log_.warn(
+            "Deploy",
+            "cannot check for and clean up an interrupted deployment in the services folder: {}; this is "
+            "tried again at the next deployment",
+            cleaned.error().message());
+      });
   installed_ = folders_.installed();
   look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });
   keep_packages();
@@ -129,6 +134,8 @@ void PackageVersions::report(const Task& task, const ServiceFolders::Change& cha
 }
 
 void PackageVersions::look() {
+  if (std::exchange(tasks_at_look_, tasks_done_) != tasks_done_)
+    for (auto& [service, cache] : *edit_caches_) cache.calls_to_skip = 0;
   run_on_pool(
       loop_, alive_,
       [folders = folders_, store = store_, caches = edit_caches_] {

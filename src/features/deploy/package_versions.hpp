@@ -38,7 +38,7 @@ class PackageVersions final : public ServiceVersions {
                   PackageFetches::Network network, Hooks hooks);
   ~PackageVersions() override;
 
-  /// Finishes what a crash has interrupted. Reads the disk on this thread, once.
+  /// Reads the installed versions on this thread, and finishes on the pool what a crash has interrupted.
   void start();
   [[nodiscard]] PackageFetches& fetches() noexcept { return fetches_; }
 
@@ -46,6 +46,9 @@ class PackageVersions final : public ServiceVersions {
   void restore(std::string service, std::string package, Restored done) override;
   void remove(std::string service, Done done) override;
   [[nodiscard]] std::vector<Installed> installed() const override { return installed_; }
+  [[nodiscard]] std::uint64_t fetch_progress(const std::string& package) const override {
+    return fetches_.progress(package);
+  }
 
  private:
   using Change = Result<ServiceFolders::Change>;
@@ -71,7 +74,7 @@ class PackageVersions final : public ServiceVersions {
   using EditCaches = std::map<std::string, ServiceFolders::EditCache>;
   std::shared_ptr<EditCaches> edit_caches_ =
       std::make_shared<EditCaches>();  // only `look` uses it, on the pool
-  std::uint64_t tasks_done_ = 0;
+  std::uint64_t tasks_done_ = 0, tasks_at_look_ = 0;
   std::map<std::string, std::string> reported_;  // service -> package
   std::deque<Task> tasks_;
   bool busy_ = false;

@@ -24,7 +24,7 @@ struct PackageNode {
   /// A package that only another node has.
   std::string package(const std::string& text) {
     put(temp / "source/main.py", text);
-    const Package made = packed(temp / "source");
+    const Packed made = packed(temp / "source");
     elsewhere[made.hash] = made.archive;
     return made.hash;
   }
@@ -98,7 +98,7 @@ TEST(PackageVersions, changes_run_one_after_another) {
 TEST(PackageVersions, what_another_node_of_the_machine_installs_is_seen) {
   PackageNode at;
   const std::string hash = at.package("1");
-  const Package package{hash, at.elsewhere[hash]};
+  const Packed package{{hash}, at.elsewhere[hash]};
   ASSERT_TRUE(at.store.add(hash, 0, package.archive, package.archive.size()));
   ASSERT_TRUE(ServiceFolders(at.temp / "services").install("web", hash, false, at.store));
   EXPECT_EQ(at.versions.installed().size(), 0U);

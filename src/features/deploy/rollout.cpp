@@ -76,6 +76,7 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
     since_ = now;
     reported_.clear();
     warmed_at_.clear();
+    fetch_progress_.clear();
   }
   if (!rollout.nodes.empty() && std::exchange(last_node_, rollout.nodes.back().id) != rollout.nodes.back().id)
     since_ = now;  // a replacement has joined the step
@@ -151,6 +152,9 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
       report.healthy_for >= rollout.healthy_for)
     return end_node(node, Outcome::good);
   if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
+  if (knows_it && report.fetch_progress > 0 &&
+      std::exchange(fetch_progress_[node.id], report.fetch_progress) != report.fetch_progress)
+    warmed_at_[node.id] = now;
   const std::string& why = report.error.empty() ? report.readiness_detail : report.error;
   const auto warmed = warmed_at_.find(node.id);
   if ((warmed == warmed_at_.end() ? age : now - warmed->second) > longest_start + rollout.healthy_for)

@@ -64,6 +64,7 @@ class RolloutWatch {
   Instant since_{};  // when it was first seen
   std::map<std::string, Instant> reported_;
   std::map<std::string, Instant> warmed_at_;  // a declared warm-up does not count for `longest_start`
+  std::map<std::string, std::int64_t> fetch_progress_;  // nor does a download that advances
 };
 
 struct NodeToPlan {

@@ -51,6 +51,19 @@ struct Fleet {
   Instant now{1h};
 };
 
+TEST(Rollout, waits_for_a_download_as_long_as_it_advances) {
+  Fleet fleet({"a"});
+  ServiceReport& report = fleet.nodes["a"].report;
+  report.wanted = "new";
+  report.state = ServiceState::fetching;
+  for (int i = 0; i < 10; ++i) {
+    ++report.fetch_progress;
+    EXPECT_FALSE(fleet.advance(10min));
+  }
+  EXPECT_TRUE(fleet.advance(16min));
+  EXPECT_EQ(fleet.rollout().count(Outcome::failed), 1U);
+}
+
 TEST(Rollout, roaming_nodes_come_last_and_never_share_the_first_step_with_others) {
   const auto steps = [](const std::vector<NodeToPlan>& nodes) {
     std::string text;

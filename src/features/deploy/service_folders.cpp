@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
+#include <set>
 #include <system_error>
 #include <utility>
 
@@ -72,8 +73,13 @@ Result<void> make_private_folder(const fs::path& path) {
   return system_failure(path.native(), "mkdir");
 }
 
-/// Not syncfs, which waits for what other programs write.
-Result<void> sync_folder(const fs::path& folder) {
+/// syncfs also waits for what other programs write, so only a large package uses it: its files would take minutes one by one.
+Result<void> sync_folder(const fs::path& folder, const ArchiveFile& archive) {
+  if (is_large_package(archive).value_or(false)) {
+    const UniqueFd open(::open(folder.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    if (!open || ::syncfs(open.get()) != 0) return system_failure(folder.native(), "sync");
+    return {};
+  }
   std::vector<fs::path> paths{folder};
   std::error_code error;
   for (fs::recursive_directory_iterator entry(folder, error), end; !error && entry != end;
@@ -104,6 +110,11 @@ std::string content_of(const fs::path& folder) {
   return hex(as_text(sha256("inode " + std::to_string(facts.st_ino))));
 }
 
+/// How many looks for edits are skipped after one that has read so much.
+std::size_t looks_to_skip(std::size_t files, std::size_t bytes) {
+  return files / small_package_files + (bytes > small_package_bytes ? bytes >> 20 : 0);
+}
+
 /// Moves `path` of `folder` into `backup`, which is created in `kept` at its first use.
 Result<void> back_up(const fs::path& folder, const std::string& path, const fs::path& kept,
                      fs::path& backup) {
@@ -124,10 +135,11 @@ Result<void> back_up(const fs::path& folder, const std::string& path, const fs::
 Result<fs::path> restore_paths(const std::vector<FolderEdit>& edits, const fs::path& fresh,
                                const fs::path& folder, const fs::path& kept) {
   fs::path backup;
-  std::vector<std::string> replaced;  // with all that is below them
+  std::set<fs::path> replaced;  // with all that is below them
   for (const FolderEdit& edit : edits) {
-    if (std::ranges::any_of(replaced, [&](const std::string& above) { return edit.path.starts_with(above); }))
-      continue;
+    fs::path above = edit.path;
+    while (!above.empty() && !replaced.contains(above)) above = above.parent_path();
+    if (!above.empty()) continue;
     const fs::path original = fresh / edit.path, path = folder / edit.path;
     if (edit.kind == FolderEdit::Kind::mode) {
       struct stat facts{};
@@ -138,7 +150,7 @@ Result<fs::path> restore_paths(const std::vector<FolderEdit>& edits, const fs::p
     Result<void> done = is_there(path) ? back_up(folder, edit.path, kept, backup) : Result<void>();
     if (done && edit.kind != FolderEdit::Kind::added) done = move(original, path);
     if (!done) return fail(done.error());
-    replaced.push_back(edit.path + '/');
+    replaced.insert(edit.path);
   }
   return backup;
 }
@@ -217,20 +229,30 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
   const fs::path folder = services_ / service;
   const std::optional<Mark> mark = read_mark(folder, service);
   if (!mark) return {};
-  if (std::exchange(cache.package, mark->package) != mark->package) cache.edits.reset();
+  if (std::exchange(cache.package, mark->package) != mark->package) {
+    cache.edits.reset();
+    cache.calls_to_skip = 0;
+  }
+  if (cache.calls_to_skip > 0) {
+    --cache.calls_to_skip;
+    return cache.summary;
+  }
+  cache.summary = "some files";  // unknown, so they must not be overwritten
   if (!cache.edits) {
-    // A folder that was deployed in its place may never have been a package on this machine.
-    Result<std::string> archive = store.load(mark->package);
-    if (!archive) {
-      Result<Package> packed = pack_folder(folder);
-      if (!packed || packed->hash != mark->content) return "some files";
-      archive = std::move(packed->archive);
+    Result<std::vector<PackageEntry>> entries;
+    if (const Result<ArchiveFile> archive = store.load(mark->package)) {
+      entries = list_package(*archive);
+    } else {  // a folder that was deployed in its place may never have been a package on this machine
+      const Package packed = pack_folder(folder, {}, &*entries).value_or(Package());
+      cache.calls_to_skip = looks_to_skip(packed.file_count, packed.size);
+      if (packed.hash != mark->content) return cache.summary;
     }
-    Result<std::vector<PackageEntry>> entries = list_package(*archive);
-    if (!entries) return "some files";  // unknown, so they must not be overwritten
+    if (!entries) return cache.summary;
     cache.edits.emplace(*std::move(entries));
   }
-  return summarise_edits(cache.edits->find(folder));
+  cache.summary = summarise_edits(cache.edits->find(folder));
+  cache.calls_to_skip = looks_to_skip(cache.edits->size(), cache.edits->changed_bytes());
+  return cache.summary;
 }
 
 // ---------------------------------------------------------------- changes
@@ -244,7 +266,8 @@ Result<UniqueFd> ServiceFolders::lock() const {
     lock = UniqueFd(::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!lock) return not_writable(services_, error ? error.value() : errno);
   if (!lock_file(lock.get(), folder_lock_timeout))
-    return fail(Errc::unavailable, file.string() + ": another node is changing the folder; try again later");
+    return fail(Errc::unavailable, file.string() + ": another node is changing the folder; try again later",
+                Value{{"reason", "folder_locked"}});
   for (const char* kind : {"new", "swap", "kept", "adopted"})
     if (auto made = make_private_folder(place(kind)); !made) return fail(made.error());
   if (auto finished = finish_interrupted(); !finished) return fail(finished.error());
@@ -333,13 +356,13 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
     mark.by_hand = !before || before->by_hand;
     return write_mark(swap, mark);
   }
-  const Result<std::string> archive = store.load(mark.package);
+  const Result<ArchiveFile> archive = store.load(mark.package);
   if (!archive) return fail(archive.error());
   if (auto made = make_private_folder(fresh); !made) return made;
   Result<void> done = unpack_package(*archive, fresh);
   if (done) mark.content = content_of(fresh);
   if (done) done = write_mark(fresh, mark);
-  if (done) done = sync_folder(fresh);  // the files must be on disk before the exchange is
+  if (done) done = sync_folder(fresh, *archive);  // the files must be on disk before the exchange is
   if (done) done = move(fresh, swap);
   std::error_code ignored;  // finish_interrupted tries again
   if (!done) fs::remove_all(fresh, ignored);
@@ -348,14 +371,14 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
 
 /// File by file, since an exchange would take the service's own data away. After a crash the remaining edits are reported.
 Result<ServiceFolders::Change> ServiceFolders::undo_edits(const Mark& mark, const PackageStore& store) const {
-  const Result<std::string> archive = store.load(mark.package);
+  const Result<ArchiveFile> archive = store.load(mark.package);
   if (!archive) return fail(archive.error());
   Result<std::vector<PackageEntry>> entries = list_package(*archive);
   if (!entries) return fail(entries.error());
   const fs::path folder = services_ / mark.service, fresh = place("new") / mark.service;
   Result<void> ready = make_private_folder(fresh);
   if (ready) ready = unpack_package(*archive, fresh);
-  if (ready) ready = sync_folder(fresh);
+  if (ready) ready = sync_folder(fresh, *archive);
   Result<fs::path> kept = ready ? restore_paths(FolderEdits(*std::move(entries)).find(folder), fresh, folder,
                                                 place("kept") / mark.service)
                                 : fail(ready.error());

@@ -40,6 +40,8 @@ class ServiceFolders {
   struct EditCache {
     std::string package;
     std::optional<FolderEdits> edits;
+    std::string summary;
+    std::size_t calls_to_skip = 0;  ///< a large folder is compared less often
   };
   /// The files of a deployed service that differ from its package, as one line; empty when none do.
   [[nodiscard]] std::string edits(const std::string& service, const PackageStore& store,

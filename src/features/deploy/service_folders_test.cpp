@@ -21,7 +21,7 @@ struct Services {
   /// A package whose main.py is `text`, in the store.
   std::string package(const std::string& text) const {
     put(temp / "source/main.py", text);
-    const Package made = packed(temp / "source");
+    const Packed made = packed(temp / "source");
     EXPECT_TRUE(store.add(made.hash, 0, made.archive, made.archive.size()));
     return made.hash;
   }

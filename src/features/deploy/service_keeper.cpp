@@ -141,7 +141,8 @@ void ServiceKeeper::end_work(const std::string& name, const std::string& what, c
   const auto pause = service.is_final
                          ? longest_pause
                          : Backoff{first_pause, longest_pause}.pause(static_cast<unsigned>(service.tries));
-  ++service.tries;
+  // Another node of this machine may need minutes to unpack a large package.
+  if (done.error().detail()["reason"] != Value("folder_locked")) ++service.tries;
   service.is_final =
       service.is_final || is_full_disk(done.error());  // reported at once, and retried as usual
   service.next_try = loop_.clock().now() + pause;
@@ -188,6 +189,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   if (service.wanted.kind == Kind::package) report.wanted = service.wanted.package;
   report.error = service.error;
   report.edits = service.edits;
+  report.fetch_progress = static_cast<std::int64_t>(versions_.fetch_progress(report.wanted));
   report.is_up = !service.installed.empty() && (loaded.state == LoadedState::running || loaded.is_leaving);
   report.attempt = service.attempt;
   const auto state = [&] {

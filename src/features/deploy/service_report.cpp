@@ -80,6 +80,7 @@ Value ServiceReport::to_value() const {
   if (!name.empty()) value.set("name", name);
   if (!why_shared.empty()) value.set("why_shared", why_shared);
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
+  if (fetch_progress > 0) value.set("fetch_progress", fetch_progress);
   return value;
 }
 
@@ -101,7 +102,8 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .stated_readiness = readiness_in(value["readiness"]),
         .readiness_detail = value["readiness_detail"].get<std::string>().substr(0, 500),
         .name = value["name"].get<std::string>().substr(0, 128),
-        .why_shared = value["why_shared"].get<std::string>().substr(0, 500)};
+        .why_shared = value["why_shared"].get<std::string>().substr(0, 500),
+        .fetch_progress = value["fetch_progress"].get<std::int64_t>()};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

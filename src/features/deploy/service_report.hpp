@@ -40,8 +40,9 @@ struct ServiceReport {
   bool is_up = false;                           ///< some deployed version runs, healthy or not
   std::optional<Readiness> stated_readiness{};  ///< none from a node of an earlier release
   std::string readiness_detail{};
-  std::string name{};        ///< by which it is called, if that differs from `service`, its folder
-  std::string why_shared{};  ///< as in Confinement
+  std::string name{};               ///< by which it is called, if that differs from `service`, its folder
+  std::string why_shared{};         ///< as in Confinement
+  std::int64_t fetch_progress = 0;  ///< as in ServiceVersions
 
   /// For an earlier release, as far as its other members tell.
   [[nodiscard]] Readiness readiness() const;

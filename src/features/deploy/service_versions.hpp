@@ -6,6 +6,7 @@
 // Lifetime: after its destruction no callback runs.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -40,6 +41,8 @@ class ServiceVersions {
   /// conflict.
   virtual void remove(std::string service, Done done) = 0;
   [[nodiscard]] virtual std::vector<Installed> installed() const = 0;
+  /// Changes for as long as the download of this package advances; 0 if there is none.
+  [[nodiscard]] virtual std::uint64_t fetch_progress(const std::string& /*package*/) const { return 0; }
 };
 
 }  // namespace p2p

@@ -59,13 +59,13 @@ HostingResult<void> remove_private_headers(const PreparedBuild& build) {
 }
 
 /// The unit has written the archive, so only expected names are taken from it.
-std::string receive_results(const PreparedBuild& build, const std::string& archive,
+std::string receive_results(const PreparedBuild& build, const ArchiveFile& archive,
                             std::size_t& commands_run) {
   std::vector<std::string> names{std::string(library_name)};
   for (std::size_t i = 0; i < build.commands.size(); ++i)
     names.insert(names.end(), {fmt::format("output-{}", i), dependency_name(i)});
   for (const std::string& name : names) {
-    const Result<std::string> bytes = read_package_file(archive, name, max_package_bytes);
+    const Result<std::string> bytes = read_package_file(archive, name, small_package_bytes);
     if (!bytes && bytes.error().code() == Errc::not_found) continue;
     if (!bytes)
       return "the compiler's results are incomplete or larger than 64 MiB: " + bytes.error().message();
@@ -100,7 +100,7 @@ HostingResult<CompileTask> account_build_task(const PreparedBuild& build, Accoun
 
 CompileResult receive_account_build(const PreparedBuild& build, CompileResult end) {
   const std::string output = build.work + "/output-0";
-  const std::string archive = read_text(output, max_package_bytes);
+  const ArchiveFile archive = read_text(output, small_package_bytes);
   std::error_code ignored;
   fs::remove(output, ignored);
   end.commands_run = 0;

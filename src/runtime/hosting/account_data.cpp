@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/archive_file.hpp"
 #include "base/file_io.hpp"
 #include "base/random.hpp"
 #include "base/read_text.hpp"

@@ -1,6 +1,5 @@
 #include "hosting/account_package.hpp"
 
-#include <cstdlib>
 #include <filesystem>
 
 #include <fcntl.h>
@@ -18,16 +17,28 @@ namespace {
 
 namespace fs = std::filesystem;
 
-HostingResult<AccountSpec::Archive> store_archive(std::string name, std::string_view bytes,
-                                                  const std::string& folder) {
-  Result<UniqueFd> file = create_unnamed_file(folder);
+struct StoredArchive {
+  std::shared_ptr<const UniqueFd> file;
+  std::vector<std::string> left_out;
+};
+
+/// Packs `folder` into a file on the disk of `place`.
+HostingResult<StoredArchive> store_archive(const std::string& folder, const std::string& place,
+                                           std::vector<PackageEntry>* entries = nullptr) {
+  const Result<UniqueFd> file = create_unnamed_file(place);
   if (!file) return failed_step("load", file.error().message());
-  if (auto written = write_all(file->get(), bytes, folder); !written)
-    return failed_step("load", written.error().message());
+  Result<void> written;
+  const auto write = [&](std::string_view piece, std::size_t expected) {
+    if (expected > small_package_bytes) written = check_room_for_package(place, piece.size());
+    if (written) written = write_all(file->get(), piece, place);
+    return written;
+  };
+  Result<Package> package = pack_folder(folder, write, entries);
+  if (!package) return failed_step(written ? "folder" : "load", package.error().message());
   // Read-only, so that a service cannot change the files of its next start.
   UniqueFd reader(::open(fmt::format("/proc/self/fd/{}", file->get()).c_str(), O_RDONLY | O_CLOEXEC));
-  if (!reader) return failed_step("load", system_failure(folder, "open").error().message());
-  return AccountSpec::Archive{std::move(name), std::make_shared<const UniqueFd>(std::move(reader))};
+  if (!reader) return failed_step("load", system_failure(place, "open").error().message());
+  return StoredArchive{std::make_shared<const UniqueFd>(std::move(reader)), std::move(package->left_out)};
 }
 
 /// Also finds links that .deployignore names, which would still reach the compiler.
@@ -53,33 +64,23 @@ std::string digest_of_entries(const std::vector<PackageEntry>& entries, bool has
 
 }  // namespace
 
-Result<UniqueFd> create_unnamed_file(const std::string& folder) {
-  std::string path = folder + "/.archive-XXXXXX";
-  UniqueFd file(::mkostemp(path.data(), O_CLOEXEC));
-  if (!file || ::unlink(path.c_str()) != 0) return system_failure(folder, "creating a file");
-  return file;
-}
-
 HostingResult<AccountPackage> pack_service(const AccountPolicy& policy, const std::string& services_dir,
                                            const FolderListing& listing) {
   const std::string folder = services_dir + '/' + listing.name;
   if (auto checked = check_links_stay_inside(folder, listing); !checked) return failed_step(checked.error());
-  Result<Package> package = pack_folder(folder);
-  if (!package) return failed_step("folder", package.error().message());
-  const auto entries = list_package(package->archive);
-  if (!entries) return failed_step("folder", entries.error().message());
-  const auto archive = store_archive(listing.name, package->archive, policy.folder);
-  if (!archive) return failed_step(archive.error());
+  std::vector<PackageEntry> entries;
+  auto package = store_archive(folder, policy.folder, &entries);
+  if (!package) return failed_step(package.error());
   std::erase_if(package->left_out, [](const std::string& path) { return path.ends_with("__pycache__/"); });
-  return AccountPackage{{policy.port, listing.name, {*archive}},
-                        digest_of_entries(*entries, listing.has_page()),
+  return AccountPackage{{policy.port, listing.name, {{listing.name, package->file}}},
+                        digest_of_entries(entries, listing.has_page()),
                         std::move(package->left_out)};
 }
 
 HostingResult<AccountSpec::Archive> pack_archive(std::string name, const std::string& folder) {
-  const Result<Package> package = pack_folder(folder);
-  if (!package) return failed_step("load", package.error().message());
-  return store_archive(std::move(name), package->archive, folder);
+  const auto archive = store_archive(folder, folder);
+  if (!archive) return failed_step("load", archive.error().message);
+  return AccountSpec::Archive{std::move(name), archive->file};
 }
 
 HostingResult<AccountSpec::Archive> pack_library(const std::string& library) {

@@ -34,6 +34,4 @@ struct AccountPackage {
 /// Moves a staged library into an archive.
 [[nodiscard]] HostingResult<AccountSpec::Archive> pack_library(const std::string& library);
 
-[[nodiscard]] Result<UniqueFd> create_unnamed_file(const std::string& folder);
-
 }  // namespace p2p

@@ -11,7 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/package.hpp"
 #include "base/digest.hpp"
+#include "base/file_io.hpp"
+#include "base/toml.hpp"
 #include "hosting/folder_check.hpp"
 #include "hosting/misnamed_files.hpp"
 #include "hosting/open_beneath.hpp"
@@ -50,11 +53,28 @@ WallTime changed_at(const struct stat& facts) {
   return WallTime(std::chrono::duration_cast<WallTime::duration>(since_epoch));
 }
 
+/// Whether its service.toml has a [program]. So does a malformed one with that text: its error matters more than a limit.
+bool declares_program(const UniqueFd& services, const std::string& name) {
+  const std::string path = name + '/' + std::string(service_toml_name);
+  struct stat facts{};
+  if (::fstatat(services.get(), path.c_str(), &facts, 0) != 0 || !S_ISREG(facts.st_mode)) return false;
+  const UniqueFd file = open_following(services, path, O_RDONLY | O_NONBLOCK);
+  const std::size_t size = std::min(static_cast<std::size_t>(facts.st_size), service_toml_limit);
+  const std::string text = read_at(file.get(), 0, size, path).value_or("");
+  if (!text.contains("program") && !text.contains('\0')) return false;  // zeros: UTF-16
+  const Result<TomlNode> settings = read_toml(text);
+  return settings ? settings->find("program") != nullptr : text.contains("[program]");
+}
+
 /// Lists one service's folder recursively.
 class Lister {
  public:
   Lister(FolderListing& listing, const UniqueFd& services, const std::string& shown, uid_t us)
-      : listing_(listing), services_(services), shown_(shown), us_(us) {}
+      : listing_(listing),
+        services_(services),
+        shown_(shown),
+        us_(us),
+        is_program_(declares_program(services, listing.name)) {}
 
   void list_recursively(const std::string& inside, int level) {
     const std::string path = inside.empty() ? listing_.name : listing_.name + '/' + inside;
@@ -63,22 +83,25 @@ class Lister {
       listing_.cannot_open = listing_.cannot_open || inside.empty();
       return add_problem(path, "cannot be opened: " + std::generic_category().message(errno));
     }
-    listing_.folders.push_back(inside);
-    for (const std::string& name : names_in(folder, FolderListing::max_files)) {
-      if (listing_.files.size() >= FolderListing::max_files || level > FolderListing::max_levels)
-        return add_problem(path, level > FolderListing::max_levels
-                                     ? "is nested too deeply: a service can have up to 8 levels of folders; "
-                                       "move its files to a higher level"
-                                     : "the service has too many files: the limit is 1000, including those "
-                                       "in subfolders; move some out of the service's folder");
+    if (!is_program_ || listing_.folders.size() < FolderListing::max_program_folders)
+      listing_.folders.push_back(inside);
+    for (const std::string& name :
+         names_in(folder, is_program_ ? max_package_files : FolderListing::max_files)) {
+      if (const char* const excess = exceeded_limit(level)) return add_problem(path, excess);
+      ++entries_;
       struct stat facts{};
       if (::fstatat(folder.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0)
         continue;  // gone meanwhile
       if (S_ISDIR(facts.st_mode) && is_environment(folder, name)) continue;
       const std::string part = inside.empty() ? name : inside + '/' + name;
-      if (S_ISLNK(facts.st_mode) && !follow(facts, part)) continue;
+      const bool is_link = S_ISLNK(facts.st_mode);
+      if (is_link && is_program_ && level > 1) {
+        add_to_stamp(facts);
+        continue;
+      }
+      if (is_link && !follow(facts, part)) continue;
       add_entry(facts, part);
-      if (S_ISDIR(facts.st_mode)) list_recursively(part, level + 1);
+      if (S_ISDIR(facts.st_mode) && !(is_link && is_program_)) list_recursively(part, level + 1);
     }
   }
 
@@ -87,7 +110,7 @@ class Lister {
     add_to_stamp(facts);
     stamp_.add(path).add({"\0", 1});
     listing_.newest = std::max(listing_.newest, changed_at(facts));
-    if (!S_ISDIR(facts.st_mode))
+    if (!S_ISDIR(facts.st_mode) && !(is_program_ && inside.contains('/')))
       listing_.files.push_back(inside);  // for special files `problem` is set below
     if (std::string found =
             permission_problem(without_open_volume(facts, shown_ + '/' + path), shown_ + '/' + path, us_);
@@ -125,6 +148,22 @@ class Lister {
   }
 
  private:
+  /// Null if there is room for another entry.
+  [[nodiscard]] const char* exceeded_limit(int level) const {
+    if (is_program_)
+      return entries_ < max_package_files && level <= static_cast<int>(max_package_depth)
+                 ? nullptr
+                 : "a program can have up to 100000 files and folders, on up to 64 levels; move some out of "
+                   "its folder";
+    if (level > FolderListing::max_levels)
+      return "is nested too deeply: a service can have up to 8 levels of folders; move its files to a higher "
+             "level";
+    if (listing_.files.size() >= FolderListing::max_files)
+      return "the service has too many files: the limit is 1000, including those in subfolders; move some "
+             "out of the service's folder";
+    return nullptr;
+  }
+
   void add_problem(const std::string& path, std::string message) {
     if (!listing_.problem) listing_.problem = FailureReason{"folder", std::move(message), path, 0, 0, {}};
   }
@@ -175,6 +214,8 @@ class Lister {
   const UniqueFd& services_;
   const std::string& shown_;
   uid_t us_;
+  bool is_program_;
+  std::size_t entries_ = 0;
   Sha256 stamp_;
 };
 

@@ -5,6 +5,9 @@
 // Hidden files, __pycache__, node_modules and virtual environments of Python are ignored. Symbolic links count as what
 // they lead to, which must be in the services folder.
 //
+// The folder of a [program] may be as large as a package. Only its top level is named in `files`, and only there are
+// links followed; the others are checked when it is packed.
+//
 // Threads: any; made on the pool.
 #pragma once
 
@@ -25,6 +28,8 @@ namespace p2p {
 struct FolderListing {
   static constexpr std::size_t max_files = 1000;
   static constexpr int max_levels = 8;
+  /// Each takes an inotify watch. Changes in the others are found by the periodic scan.
+  static constexpr std::size_t max_program_folders = 200;
 
   std::string name;
   bool exists = false;

@@ -30,6 +30,24 @@ TEST(FolderListing, lists_all_files_except_hidden_ones) {
   EXPECT_FALSE(list_service(services.path("none"), "a").unknown);
 }
 
+TEST(FolderListing, only_a_program_may_have_many_files_and_levels) {
+  const TempFolder services;
+  for (std::size_t i = 0; i <= FolderListing::max_files; ++i)
+    services.write("a/lib/" + std::to_string(i) + "/x", "");
+  services.write("a/ui/index.html", "");
+  services.write("a/z/2/3/4/5/6/7/8/9/deep", "");
+  fs::create_symlink("..", services.path("a/z/up"));
+  services.write("a/service.toml", "# [program]");
+  EXPECT_TRUE(list_service(services.path(), "a").problem.has_value());
+  services.write("a/service.toml", "program.run = ['x']");
+  const FolderListing listing = list_service(services.path(), "a");
+  EXPECT_FALSE(listing.problem.has_value());
+  EXPECT_FALSE(listing.has_page());
+  EXPECT_EQ(listing.folders.size(), FolderListing::max_program_folders);
+  services.write("a/z/2/3/4/5/6/7/8/9/deep", "changed");
+  EXPECT_NE(list_service(services.path(), "a").stamp, listing.stamp);
+}
+
 TEST(FolderListing, the_stamp_changes_exactly_when_a_file_changes) {
   const TempFolder services;
   services.write("a/main.cpp", "one");

@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <string>
 
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
@@ -18,15 +17,9 @@
 namespace p2p {
 namespace {
 
-/// Leaves the archive mapped.
 Result<void> unpack_file(int archive, const std::string& folder) {
-  struct stat facts{};
-  if (::fstat(archive, &facts) != 0) return system_failure("package", "fstat");
-  const auto size = static_cast<std::size_t>(facts.st_size);
-  const void* const bytes = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, archive, 0);
-  if (bytes == MAP_FAILED) return system_failure("package", "mmap");
   if (::mkdir(folder.c_str(), S_IRWXU) != 0) return system_failure(folder, "mkdir");
-  return unpack_package({static_cast<const char*>(bytes), size}, folder);
+  return unpack_package(ArchiveFile(UniqueFd(archive)), folder);
 }
 
 Result<void> serve_node(const std::string& socket, const std::string& node_uid, const std::string& folder) {

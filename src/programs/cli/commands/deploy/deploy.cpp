@@ -144,7 +144,7 @@ Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std
 }
 
 /// Warns about the nodes of the plan that would make private files readable. Returns it as a risk to confirm.
-Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const Package& package,
+Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const LocalPackage& package,
                                        const Value& plan) {
   if (package.private_paths.empty()) return std::string();
   const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
@@ -184,7 +184,8 @@ std::string warn_of_widening(CliContext& cli, const Value& plan) {
 
 // ---------------------------------------------------------------- deploy
 
-Result<Value> deployment_body(const Invocation& args, const std::string& service, const Package& package) {
+Result<Value> deployment_body(const Invocation& args, const std::string& service,
+                              const LocalPackage& package) {
   Value body{{"service", service}, {"package", package.hash}};
   if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
   if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
@@ -274,7 +275,7 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
 }
 
 /// A dry run names all that is left out of the package, and adds it to the `plan` that programs get.
-void show_contents(const Invocation& args, CliContext& cli, const Package& package, Value& plan) {
+void show_contents(const Invocation& args, CliContext& cli, const LocalPackage& package, Value& plan) {
   constexpr std::size_t most_named = 5;
   const bool is_dry_run = args.has("dry-run");
   Value left_out = Value::array();
@@ -296,7 +297,7 @@ void show_contents(const Invocation& args, CliContext& cli, const Package& packa
 }
 
 Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
-                           const Package& package, Value body) {
+                           const LocalPackage& package, Value body) {
   P2PClient& client = session.client();
   // A token that may deploy need not be allowed to list the nodes.
   if (auto checked = check_selection(args, cli, session);
@@ -349,7 +350,7 @@ const ListLayout deployment_list{"deployments",      "deploy ls", deployment_col
 Result<int> deploy_service(const Invocation& args, CliContext& cli) {
   const Result<std::filesystem::path> folder = folder_of(args.text("FOLDER"));
   if (!folder) return fail(folder.error());
-  const Result<Package> package = pack_folder(*folder);
+  const Result<LocalPackage> package = pack_for_upload(cli, *folder);
   if (!package) return fail(package.error());
   const std::string service = folder->filename().string();
   if (!is_service_name(service))

@@ -1,9 +1,11 @@
 #include "cli/commands/deploy/package_upload.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include <fmt/format.h>
 
+#include "base/file_io.hpp"
 #include "cli/output/cells.hpp"
 #include "client/response_error.hpp"
 
@@ -17,9 +19,46 @@ std::size_t received_of(const Value& progress) {
   return received.kind() == Value::Kind::integer ? static_cast<std::size_t>(received.as_int()) : 0;
 }
 
+void show_package_progress(CliContext& cli, std::string_view step, std::size_t done, std::size_t size) {
+  cli.terminal.note(fmt::format("\r\x1b[K{} {} of {}", step, text_of_bytes(static_cast<double>(done)),
+                                text_of_bytes(static_cast<double>(std::max(done, size)))));
+}
+
+/// Creates `file` at the first piece. Not in /tmp, which is often in memory.
+Result<void> spool_piece(Result<UniqueFd>& file, std::string_view piece) {
+  const char* const given = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe)
+  const std::string folder = given != nullptr && *given != '\0' ? given : "/var/tmp";
+  if (!*file) file = create_unnamed_file(folder);
+  Result<void> written = file ? write_all(file->get(), piece, folder) : fail(file.error());
+  if (written) return {};
+  return fail(Error(written.error()).with("hint", "set TMPDIR to a folder that has room for the package"));
+}
+
 }  // namespace
 
-Result<void> upload_package(CliContext& cli, P2PClient& client, const Package& package) {
+Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder) {
+  std::string bytes;
+  Result<UniqueFd> file;
+  std::size_t spooled = 0;
+  const bool is_shown = cli.terminal.info().err_is_terminal;
+  Result<Package> package = pack_folder(folder, [&](std::string_view piece, std::size_t expected) {
+    if (expected <= small_package_bytes) {
+      bytes.reserve(expected + package_piece);
+      bytes += piece;
+      return Result<void>();
+    }
+    spooled += piece.size();
+    if (is_shown && spooled % (4 * package_piece) < piece.size())
+      show_package_progress(cli, "packing", spooled, expected);
+    return spool_piece(file, piece);
+  });
+  if (is_shown && spooled > 0) cli.terminal.note("\r\x1b[K");
+  if (!package) return fail(package.error());
+  return LocalPackage{*std::move(package),
+                      *file ? ArchiveFile(*std::move(file)) : ArchiveFile(std::move(bytes))};
+}
+
+Result<void> upload_package(CliContext& cli, P2PClient& client, const LocalPackage& package) {
   const std::string target = "/packages/" + package.hash;
   const std::size_t size = package.archive.size();
   const bool is_shown = cli.terminal.info().err_is_terminal && size > package_piece;
@@ -29,14 +68,15 @@ Result<void> upload_package(CliContext& cli, P2PClient& client, const Package& p
   if (!progress && progress.error().code() != Errc::not_found) return fail(progress.error());
   while (!progress || (*progress)["complete"] != Value(true)) {
     const std::size_t offset = progress ? std::min(received_of(*progress), size) : 0;
-    if (is_shown)
-      cli.terminal.note(fmt::format("\r\x1b[Kuploading {} of {}", text_of_bytes(static_cast<double>(offset)),
-                                    text_of_bytes(static_cast<double>(size))));
-    if (!has_limit) client.set_timeout(longest_piece);
+    if (is_shown) show_package_progress(cli, "uploading", offset, size);
+    Result<std::string> piece = package.archive.read(offset, package_piece);
+    if (!piece) return fail(piece.error());
+    const bool is_last_of_large = size > small_package_bytes && offset + package_piece >= size;
+    if (!has_limit) client.set_timeout(is_last_of_large ? longest_package_check : longest_piece);
     const Result<ClientResponse> response =
         client.send({.method = "PUT",
                      .target = fmt::format("{}?offset={}&size={}", target, offset, size),
-                     .body = package.archive.substr(offset, package_piece),
+                     .body = *std::move(piece),
                      .content_type = "application/octet-stream"});
     progress = response ? parse_response(*response, client.address()) : fail(response.error());
     if (!progress) break;

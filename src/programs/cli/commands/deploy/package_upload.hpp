@@ -1,4 +1,4 @@
-// Uploads a package to a node in pieces, and resumes an interrupted upload. Shows the progress on a terminal.
+// Packs a folder, uploads the package to a node in pieces, and resumes an interrupted upload. Shows the progress on a terminal.
 #pragma once
 
 #include "archive/package.hpp"
@@ -7,6 +7,16 @@
 
 namespace p2p {
 
-[[nodiscard]] Result<void> upload_package(CliContext& cli, P2PClient& client, const Package& package);
+/// For a request during which the node reads all of a large package.
+inline constexpr std::chrono::seconds longest_package_check{300};
+
+struct LocalPackage : Package {
+  ArchiveFile archive;
+};
+
+/// Keeps a small package in memory, and a large one in an unnamed file in $TMPDIR or /var/tmp.
+[[nodiscard]] Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder);
+
+[[nodiscard]] Result<void> upload_package(CliContext& cli, P2PClient& client, const LocalPackage& package);
 
 }  // namespace p2p

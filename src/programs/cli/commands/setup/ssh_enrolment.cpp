@@ -80,7 +80,7 @@ Result<EnrolmentPlan> read_enrolment_plan(const Invocation& args) {
   for (const char* key : {"allow-root", "roaming"})
     if (args.has(key)) plan.options.push_back(fmt::format("--{}", key));
   if (!args.has("package")) return plan;
-  Result<std::string> bytes = read_file_or_stdin(args.text("package"), max_package_bytes);
+  Result<std::string> bytes = read_file_or_stdin(args.text("package"), small_package_bytes);
   Result<RemotePackage> package =
       bytes ? RemotePackage::of(*std::move(bytes), args.text("package")) : fail(bytes.error());
   if (!package) return fail(package.error());

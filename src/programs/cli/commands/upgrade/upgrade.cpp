@@ -21,11 +21,11 @@ namespace p2p {
 namespace {
 
 /// `key`: the argument or option with the files.
-Result<std::vector<Package>> read_packages(const Invocation& args, std::string_view key) {
+Result<std::vector<LocalPackage>> read_packages(const Invocation& args, std::string_view key) {
   const bool is_new = key == "FILE";
-  std::vector<Package> packages;
+  std::vector<LocalPackage> packages;
   for (const std::string& path : is_new ? args.all(key) : args.values_of(key)) {
-    Result<std::string> bytes = read_file_or_stdin(path, max_package_bytes);
+    Result<std::string> bytes = read_file_or_stdin(path, small_package_bytes);
     if (!bytes) return fail(bytes.error());
     const Result<std::string_view> kind = package_file_kind(*bytes, path);
     if (!is_new && kind.value_or("") != "rpm")
@@ -37,14 +37,14 @@ Result<std::vector<Package>> read_packages(const Invocation& args, std::string_v
       return fail(Errc::invalid_params,
                   path + ": its SHA-256 is " + hash + ", which --sha256 does not name; nothing was changed");
     if (std::ranges::count(packages, hash, &Package::hash) == 0)
-      packages.push_back({std::move(hash), *std::move(bytes)});
+      packages.push_back({{std::move(hash)}, *std::move(bytes)});
   }
   return packages;
 }
 
-Value hashes_of(const std::vector<Package>& packages) {
+Value hashes_of(const std::vector<LocalPackage>& packages) {
   Value hashes = Value::array();
-  for (const Package& package : packages) hashes.push_back(package.hash);
+  for (const LocalPackage& package : packages) hashes.push_back(package.hash);
   return hashes;
 }
 
@@ -100,11 +100,11 @@ Result<Value> confirm_upgrade(const Invocation& args, CliContext& cli, NodeSessi
   return plan;
 }
 
-Result<void> share_packages(CliContext& cli, P2PClient& client, const std::vector<Package>& packages,
+Result<void> share_packages(CliContext& cli, P2PClient& client, const std::vector<LocalPackage>& packages,
                             const Value& plan) {
   const auto keep =
       std::chrono::seconds(plan["wait_offline_ms"].get<std::int64_t>() / 1000) + std::chrono::days(1);
-  for (const Package& package : packages) {
+  for (const LocalPackage& package : packages) {
     client.set_timeout(std::chrono::hours(1));
     if (auto uploaded = upload_package(cli, client, package); !uploaded) return uploaded;
     const Result<Value> shared = client.post(
@@ -115,16 +115,16 @@ Result<void> share_packages(CliContext& cli, P2PClient& client, const std::vecto
 }
 
 Result<int> install_upgrade(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<std::vector<Package>> packages = read_packages(args, "FILE");
+  const Result<std::vector<LocalPackage>> packages = read_packages(args, "FILE");
   if (!packages) return fail(packages.error());
-  const Result<std::vector<Package>> previous = read_packages(args, "previous");
+  const Result<std::vector<LocalPackage>> previous = read_packages(args, "previous");
   if (!previous) return fail(previous.error());
   Result<Value> body =
       rollout_body(args, Value{{"packages", hashes_of(*packages)}, {"previous", hashes_of(*previous)}});
   const Result<Value> plan = body ? confirm_upgrade(args, cli, session, "upgrade", *body) : body;
   if (!plan) return fail(plan.error());
   if (plan->is_null()) return report_no_match(args, cli);
-  for (const std::vector<Package>* files : {&*packages, &*previous})
+  for (const std::vector<LocalPackage>* files : {&*packages, &*previous})
     if (auto shared = share_packages(cli, session.client(), *files, *plan); !shared)
       return fail(shared.error());
   const auto live = std::ranges::count_if((*plan)["nodes"].as_array(), [](const Value& node) {
@@ -150,7 +150,7 @@ Result<int> check_something_was_rolled_back(const Invocation& args, P2PClient& c
 }
 
 Result<int> roll_back_upgrade(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<std::vector<Package>> packages = read_packages(args, "FILE");
+  const Result<std::vector<LocalPackage>> packages = read_packages(args, "FILE");
   if (!packages) return fail(packages.error());
   Result<Value> body = rollout_body(args, Value{{"action", "rollback"}, {"packages", hashes_of(*packages)}});
   const Result<Value> plan = body ? confirm_upgrade(args, cli, session, "upgrade rollback", *body) : body;
