@@ -131,6 +131,16 @@ std::set<std::string> sockets_of(const fs::path& process) {
 
 }  // namespace
 
+std::vector<Endpoint> listening_addresses(const std::vector<pid_t>& pids) {
+  std::set<std::string> sockets;
+  for (const pid_t pid : pids) sockets.merge(sockets_of(fmt::format("/proc/{}", pid)));
+  std::vector<Endpoint> addresses;
+  for (const ProcNetRow& row : tcp_sockets())
+    if (row.state == "0A" && sockets.contains(fmt::format("socket:[{}]", row.inode)))
+      addresses.push_back(row.local.unmapped());
+  return addresses;
+}
+
 std::optional<PortHolder> public_client_of(const Endpoint& node,
                                            const std::function<bool(const Endpoint&)>& is_public) {
   std::vector<Socket> listening, connected;

@@ -36,6 +36,9 @@ struct PortHolder {
 /// The process that listens on `wanted`, else the one that uses it for UDP; nullopt when there is none.
 [[nodiscard]] std::optional<PortHolder> port_holder(const Endpoint& endpoint);
 
+/// Where these processes accept TCP connections.
+[[nodiscard]] std::vector<Endpoint> listening_addresses(const std::vector<pid_t>& pids);
+
 /// A process that has a connection to the port `node` on loopback, and itself listens on an address for which
 /// `is_public` holds, as a reverse proxy does. Sees only connections that are open now.
 [[nodiscard]] std::optional<PortHolder> public_client_of(

@@ -30,17 +30,6 @@ std::vector<std::int64_t> numbers_in(std::string_view text) {
   return numbers;
 }
 
-/// /proc lists child processes by the thread that created them.
-std::vector<std::int64_t> children_of(std::int64_t pid) {
-  std::vector<std::int64_t> children;
-  std::error_code error;
-  const std::string tasks = "/proc/" + std::to_string(pid) + "/task";
-  for (std::filesystem::directory_iterator it(tasks, error), end; !error && it != end; it.increment(error))
-    for (const std::int64_t child : numbers_in(read_text(it->path().string() + "/children")))
-      children.push_back(child);
-  return children;
-}
-
 void add(std::int64_t pid, GroupUsage& usage) {
   const std::string stat = read_text("/proc/" + std::to_string(pid) + "/stat");
   const auto name_end = stat.rfind(')');  // the process name may contain any character
@@ -58,6 +47,17 @@ void add(std::int64_t pid, GroupUsage& usage) {
 }
 
 }  // namespace
+
+/// /proc lists child processes by the thread that created them.
+std::vector<std::int64_t> children_of(std::int64_t pid) {
+  std::vector<std::int64_t> children;
+  std::error_code error;
+  const std::string tasks = "/proc/" + std::to_string(pid) + "/task";
+  for (std::filesystem::directory_iterator it(tasks, error), end; !error && it != end; it.increment(error))
+    for (const std::int64_t child : numbers_in(read_text(it->path().string() + "/children")))
+      children.push_back(child);
+  return children;
+}
 
 GroupUsage read_group_usage(pid_t leader) {
   GroupUsage usage;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <sys/types.h>
 
@@ -20,6 +21,7 @@ struct GroupUsage {
   std::int64_t tasks = 0;           ///< threads
 };
 
+[[nodiscard]] std::vector<std::int64_t> children_of(std::int64_t pid);
 /// The usage of `leader` and all its descendants, from /proc. Threads: any.
 [[nodiscard]] GroupUsage read_group_usage(pid_t leader);
 /// The memory of `leader` and its descendants as proportional set size (PSS), which counts shared pages once.

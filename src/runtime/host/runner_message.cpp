@@ -24,12 +24,13 @@ struct RunnerPacket {
 };
 
 /// `use` is bind or connect.
-Result<UniqueFd> abstract_socket(const std::string& name, int (*use)(int, const sockaddr*, socklen_t)) {
+Result<UniqueFd> abstract_socket(const std::string& name, int (*use)(int, const sockaddr*, socklen_t),
+                                 int flags = 0) {
   sockaddr_un address{AF_UNIX, {}};
   if (name.size() >= sizeof address.sun_path)
     return fail(Errc::invalid_params, name + ": the name is too long");
   const std::size_t size = offsetof(sockaddr_un, sun_path) + 1 + name.copy(address.sun_path + 1, name.size());
-  UniqueFd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
+  UniqueFd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | flags, 0));
   if (!socket || use(socket.get(), reinterpret_cast<sockaddr*>(&address), static_cast<socklen_t>(size)) != 0)
     return system_failure('@' + name, "opening the socket");
   return socket;
@@ -113,7 +114,9 @@ Result<UniqueFd> listen_for_runner(const std::string& name) {
   return socket;
 }
 
-Result<UniqueFd> connect_as_runner(const std::string& name) { return abstract_socket(name, &::connect); }
+Result<UniqueFd> connect_as_runner(const std::string& name, int flags) {
+  return abstract_socket(name, &::connect, flags);
+}
 
 Result<void> send_runner_message(int socket, const RunnerMessage& message) {
   Result<std::string> bytes = encode_runner_message(message);

@@ -43,7 +43,8 @@ struct RunnerMessage {
 
 /// `name` is an abstract address, which every local user can reach: check the peer.
 [[nodiscard]] Result<UniqueFd> listen_for_runner(const std::string& name);
-[[nodiscard]] Result<UniqueFd> connect_as_runner(const std::string& name);
+/// `flags`: of socket(2).
+[[nodiscard]] Result<UniqueFd> connect_as_runner(const std::string& name, int flags = 0);
 
 /// Never waits: it fails if the other end has stopped reading.
 [[nodiscard]] Result<void> send_runner_message(int socket, const RunnerMessage& message);

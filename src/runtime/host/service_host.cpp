@@ -450,6 +450,9 @@ void ServiceHost::write_log(const Value& params) {
   if (const Value& lost = params["lost"];
       process_ != nullptr && lost.kind() == Value::Kind::integer && lost.as_int() > 0)
     return process_->count_dropped(lost.as_int());
+  if (const Value& lost = params["lost_bytes"]; launch_.program && lost.kind() == Value::Kind::integer)
+    return log_.warn(name(), "{} bytes of its output were dropped while the node was away or busy",
+                     lost.as_int());
   // A line that the service's own settings ask for is written like its output.
   const bool is_wanted = params["wanted"] == Value(true) && log_.enabled(LogLevel::info);
   if (!message.is_string() || !(is_wanted || log_.enabled(level)) ||

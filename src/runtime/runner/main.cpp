@@ -1,4 +1,5 @@
 // p2p_runner SOCKET NODE_UID STATE CACHE PRIVATE: started by the launcher, as the main process of a service's unit.
+// p2p_runner --program FOLDER SOCKET: started by the node, as the host of a program that shares its account.
 // p2p_runner --unpack FOLDER: started by the runner, with an archive as its input.
 #include <csignal>
 #include <cstdio>
@@ -12,6 +13,7 @@
 #include "base/clock.hpp"
 #include "base/file_io.hpp"
 #include "net/unix_socket.hpp"
+#include "runner/child_runner.hpp"
 #include "runner/runner.hpp"
 
 namespace p2p {
@@ -53,6 +55,12 @@ int main(int count, char** arguments) {
     const p2p::Result<void> unpacked = p2p::unpack_file(STDIN_FILENO, arguments[2]);
     if (!unpacked) std::fputs(unpacked.error().message().c_str(), stderr);
     return unpacked ? 0 : 1;
+  }
+  std::signal(SIGPIPE, SIG_IGN);
+  if (count == 4 && std::string_view(arguments[1]) == "--program") {
+    const p2p::Result<int> status = p2p::run_as_child(arguments[2], arguments[3]);
+    if (!status) std::fprintf(stderr, "p2p_runner: %s\n", status.error().message().c_str());
+    return status.value_or(1);
   }
   if (count < 6) {
     std::fputs("p2p_runner: a node starts this program for a service with isolation = \"account\"\n", stderr);

@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "base/file_io.hpp"
@@ -13,9 +15,19 @@
 #include "base/signal_text.hpp"
 #include "base/spawn.hpp"
 #include "host/group_usage.hpp"
+#include "net/unix_socket.hpp"
 
 namespace p2p {
 namespace {
+
+constexpr std::chrono::milliseconds reconnect_pause{100};
+
+void lower_own_limit(int which, rlim_t most) {
+  rlimit limit{};
+  if (::getrlimit(which, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max = std::min(limit.rlim_max, most);
+  ::setrlimit(which, &limit);
+}
 
 /// Makes the kernel kill this process when the other end closes (fcntl(2), F_SETSIG).
 Result<void> arm_lifeline(int lifeline) {
@@ -62,37 +74,46 @@ RunnerMessage failure_message(const Error& error) {
 Runner::Runner(Loop& loop, UniqueFd node, UniqueFd signals, std::string folder)
     : loop_(loop),
       node_(std::move(node)),
+      node_uid_(local_peer(node_).uid),
       signals_(std::move(signals)),
       folder_(std::move(folder)),
-      node_watch_(loop, node_.get(), [this] { receive(); }),
+      node_watch_(std::in_place, loop, node_.get(), [this] { receive(); }),
       signal_watch_(loop, signals_.get(), [this] { on_signal(); }) {}
 
 void Runner::send(const RunnerMessage& message) {
-  if (!send_runner_message(node_.get(), message)) loop_.stop();
+  if (!send_runner_message(node_.get(), message)) ::shutdown(node_.get(), SHUT_RDWR);  // receive() notices
 }
 
 void Runner::receive() {
   auto received = receive_runner_message(node_.get(), max_bytes_to_runner);
-  if (!received) return loop_.stop();
+  if (!received) return on_node_lost();
   std::optional<RunnerMessage>& message = *received;
   if (!message) return;
   if (message->type == "measure") measure();
+  if (program_) return on_program_message(*message);
   if (message->type == "signal" && child_) child_->signal(static_cast<int>(message->number("number")));
   if (message->type != "run" || lifeline_) return;
   if (const Result<void> started = run(*message); !started) send(failure_message(started.error()));
 }
 
 Result<void> Runner::run(RunnerMessage& order) {
-  if (const std::string needed = order.text("requires"); !needed.empty())
-    return fail(Errc::unavailable, "the installed runner does not support " + needed + "; restart the node");
+  const std::vector<std::string> features = order.all("requires");
+  for (const std::string& needed : features)
+    if (needed != "program")
+      return fail(Errc::unavailable,
+                  "the installed runner does not support " + needed + "; restart the node");
   lifeline_ = order.take_descriptor("lifeline");
-  if (auto armed = arm_lifeline(lifeline_.get()); !armed) return armed;
+  const bool is_program = !features.empty();
+  if (is_program) reconnect_ = order.text("reconnect");
+  if (reconnect_.empty())
+    if (auto armed = arm_lifeline(lifeline_.get()); !armed) return armed;
   for (const std::string& name : order.all("archive"))
     if (auto unpacked = unpack_in_child(order.take_descriptor("archive " + name), folder_ + '/' + name);
         !unpacked)
       return unpacked;
   send({"unpacked"});
-  return start_command(order);
+  polled_memory_ = order.number("polled_memory_mib") * 1024 * 1024;
+  return is_program ? host_program(order) : start_command(order);
 }
 
 Result<void> Runner::start_command(RunnerMessage& order) {
@@ -110,7 +131,6 @@ Result<void> Runner::start_command(RunnerMessage& order) {
   spec.data_size = static_cast<std::uint64_t>(order.number("data_size", INT64_MAX));
   spec.cpu_seconds = static_cast<std::uint64_t>(order.number("cpu_seconds"));
   spec.open_files = static_cast<std::uint64_t>(order.number("open_files"));
-  polled_memory_ = order.number("polled_memory_mib") * 1024 * 1024;
   if (polled_memory_ > 0) spec.data_size = static_cast<std::uint64_t>(allocation_limit(polled_memory_, 0, 0));
   if (order.number("host") > 0) {
     const Result<std::string> socket = listen_for_host();
@@ -119,8 +139,7 @@ Result<void> Runner::start_command(RunnerMessage& order) {
   }
   auto child = ChildProcess::start(loop_, spec, [this](const ChildResult& result) {
     if (listener_) listener_->accept_connection();  // a host that failed at once has sent the reason
-    send({"exited",
-          {{"status", std::to_string(result.exit_code)}, {"signal", std::to_string(result.signal)}}});
+    report_exit(result.exit_code, result.signal);
   });
   if (!child) return fail(child.error());
   child_ = *std::move(child);
@@ -140,9 +159,74 @@ Result<std::string> Runner::listen_for_host() {
   return path;
 }
 
+void Runner::report_exit(int status, int signal) {
+  if (!node_) return loop_.stop();
+  send({"exited", {{"status", std::to_string(status)}, {"signal", std::to_string(signal)}}});
+}
+
+Result<void> Runner::host_program(RunnerMessage& order) {
+  lower_own_limit(RLIMIT_CORE, 0);
+  if (const std::int64_t files = order.number("open_files"); files > 0)
+    lower_own_limit(RLIMIT_NOFILE, static_cast<rlim_t>(files));
+  labels_ = order.all("label");
+  const ProgramPlace place{order.text("directory"), folder_ + "/secrets", order.all("variable")};
+  program_ = std::make_unique<ProgramHost>(
+      loop_, place, [this](int status) { report_exit(WEXITSTATUS(status), WTERMSIG(status)); });
+  return attach_program(order, place.variables()["P2P_TOKEN"]);
+}
+
+Result<void> Runner::attach_program(RunnerMessage& message, const std::string& token) {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0)
+    return system_failure("the host's connection", "create");
+  const UniqueFd for_node(ends[1]);
+  program_->attach(UniqueFd(ends[0]), token,
+                   {message.take_descriptor("output"), message.take_descriptor("errors")});
+  RunnerMessage connected{"connected"};
+  connected.attach("host", for_node.get());
+  send(connected);
+  return {};
+}
+
+void Runner::on_program_message(RunnerMessage& message) {
+  if (message.type == "signal" && message.number("number") == SIGTERM) program_->stop();
+  if (message.type == "signal" && message.number("number") == SIGKILL) program_->kill();
+  if (message.type != "adopt") return;
+  if (const Result<void> attached = attach_program(message, message.text("token")); !attached)
+    send(failure_message(attached.error()));
+}
+
+void Runner::on_node_lost() {
+  node_watch_.reset();
+  node_.reset();
+  if (!program_ || program_->phase() == ProgramHost::Phase::ended) return loop_.stop();
+  if (reconnect_.empty()) return program_->kill();
+  if (program_->phase() != ProgramHost::Phase::ready) program_->stop();
+  loop_.post_at(loop_.clock().now() + reconnect_pause, [this] { reconnect(); });
+}
+
+/// Any user can take the socket's name while the node is away.
+void Runner::reconnect() {
+  Result<UniqueFd> node = connect_as_runner(reconnect_, SOCK_NONBLOCK);
+  if (!node || local_peer(*node).uid != node_uid_) return on_node_lost();
+  node_ = *std::move(node);
+  node_watch_.emplace(loop_, node_.get(), [this] { receive(); });
+  RunnerMessage message{"running"};
+  for (const std::string& label : labels_) message.add("label", label);
+  message.add("identity", program_->order().identity);
+  message.add("port", program_->order().port);
+  message.add("pid", program_->pid());
+  message.add("stopping", program_->phase() == ProgramHost::Phase::ready ? 0 : 1);
+  send(message);
+}
+
 void Runner::on_signal() {
   signalfd_siginfo received{};
   if (::read(signals_.get(), &received, sizeof received) <= 0) return;
+  if (program_ && program_->phase() != ProgramHost::Phase::ended) {
+    if (received.ssi_signo == SIGTERM) program_->stop();
+    return program_->reap();
+  }
   const pid_t command = child_ ? child_->pid() : 0;
   if (received.ssi_signo == SIGTERM) return command > 0 ? child_->signal(SIGTERM) : loop_.stop();
   for (;;) {  // reaps orphans, and leaves the command to ChildProcess

@@ -2,7 +2,7 @@
 // it for the node, and passes on a host's connection (docs/protocol/runner.md). It decides nothing.
 //
 // Threads:  the only one of its process.
-// Lifetime: it stops the loop when the node has closed the connection.
+// Lifetime: it stops the loop when the node has closed the connection, unless a program is to outlive the node.
 #pragma once
 
 #include <memory>
@@ -12,6 +12,7 @@
 #include "net/child_process.hpp"
 #include "net/fd_watch.hpp"
 #include "net/one_shot_unix_listener.hpp"
+#include "runner/program_host.hpp"
 
 namespace p2p {
 
@@ -25,18 +26,30 @@ class Runner {
   [[nodiscard]] Result<void> run(RunnerMessage& order);
   [[nodiscard]] Result<void> start_command(RunnerMessage& order);
   [[nodiscard]] Result<std::string> listen_for_host();
+  [[nodiscard]] Result<void> host_program(RunnerMessage& order);
+  [[nodiscard]] Result<void> attach_program(RunnerMessage& message, const std::string& token);
+  void on_program_message(RunnerMessage& message);
+  void on_node_lost();
+  void reconnect();
+  void report_exit(int status, int signal);
   void on_signal();
   void measure();
   void send(const RunnerMessage& message);
 
   Loop& loop_;
-  const UniqueFd node_, signals_;
+  UniqueFd node_;
+  const uid_t node_uid_;
+  const UniqueFd signals_;
   const std::string folder_;
-  FdWatch node_watch_, signal_watch_;
+  std::optional<FdWatch> node_watch_;
+  FdWatch signal_watch_;
   UniqueFd lifeline_;
   std::int64_t polled_memory_ = 0;  // bytes; 0: there is no limit, or the kernel enforces it
   std::unique_ptr<OneShotUnixListener> listener_;
-  std::unique_ptr<ChildProcess> child_;
+  std::unique_ptr<ChildProcess> child_;  // either this or `program_`
+  std::unique_ptr<ProgramHost> program_;
+  std::string reconnect_;  // where the next node listens; empty: the program ends with this one
+  std::vector<std::string> labels_;
 };
 
 }  // namespace p2p

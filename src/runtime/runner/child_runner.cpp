@@ -1,0 +1,73 @@
+#include "runner/child_runner.hpp"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+
+#include "base/file_io.hpp"
+#include "net/try_connect_unix.hpp"
+#include "runner/descendants.hpp"
+#include "runner/program_host.hpp"
+
+namespace p2p {
+namespace {
+
+int shell_status(int status) { return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status); }
+
+int guard_host(pid_t host, const sigset_t& signals, const ProgramPlace& place) {
+  int status = 0;
+  while (::waitpid(host, &status, WNOHANG) == 0)
+    if (::sigwaitinfo(&signals, nullptr) == SIGTERM) ::kill(host, SIGTERM);
+  kill_descendants();
+  place.remove_secrets();
+  if (WIFSIGNALED(status)) ::raise(WTERMSIG(status));
+  return shell_status(status);
+}
+
+Result<int> host_program(pid_t guard, const sigset_t& handled, const ProgramPlace& place,
+                         const std::string& socket) {
+  // The node kills the guard's whole process group. SIGCONT also reaches a stopped process.
+  const UniqueFd signals(::signalfd(-1, &handled, SFD_CLOEXEC | SFD_NONBLOCK));
+  if (!signals || ::setsid() < 0 || ::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
+      ::prctl(PR_SET_PDEATHSIG, SIGCONT) != 0)
+    return system_failure("process", "setup");
+  if (::getppid() != guard) return 1;
+  Result<UniqueFd> node = try_connect_unix(socket);
+  if (!node) return fail(node.error());
+  const SystemClock clock;
+  Loop loop(clock, nullptr);
+  int result = 0;
+  ProgramHost host(loop, place, [&](int status) {
+    result = shell_status(status);
+    loop.stop();
+  });
+  const FdWatch watch(loop, signals.get(), [&] {
+    signalfd_siginfo received{};
+    if (::read(signals.get(), &received, sizeof received) > 0 && received.ssi_signo == SIGTERM) host.stop();
+    if (::getppid() != guard) host.kill();
+    host.reap();
+  });
+  const auto copy = [](int stream) { return UniqueFd(::fcntl(stream, F_DUPFD_CLOEXEC, 0)); };
+  host.attach(*std::move(node), place.variables()["P2P_TOKEN"], {copy(STDOUT_FILENO), copy(STDERR_FILENO)});
+  loop.run();
+  return result;
+}
+
+}  // namespace
+
+Result<int> run_as_child(const std::string& directory, const std::string& socket) {
+  ProgramPlace place{directory, socket + ".secrets"};
+  for (char* const* variable = environ; *variable != nullptr; ++variable)
+    place.environment.emplace_back(*variable);
+  sigset_t handled;
+  ::sigemptyset(&handled);
+  for (const int number : {SIGCHLD, SIGTERM, SIGCONT, SIGUSR1}) ::sigaddset(&handled, number);
+  ::pthread_sigmask(SIG_BLOCK, &handled, nullptr);
+  if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) return system_failure("process", "prctl");
+  const pid_t guard = ::getpid(), host = ::fork();
+  if (host < 0) return system_failure("process", "fork");
+  return host == 0 ? host_program(guard, handled, place, socket) : guard_host(host, handled, place);
+}
+
+}  // namespace p2p

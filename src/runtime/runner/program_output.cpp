@@ -1,0 +1,126 @@
+#include "runner/program_output.hpp"
+
+#include <thread>
+
+#include <fcntl.h>
+#include <sys/ioctl.h>
+
+#include "base/file_io.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::size_t max_buffered_output = 1024 * 1024;
+constexpr std::size_t max_output_line = 128 * 1024;  ///< far more than the node logs of a line
+constexpr std::size_t max_last_lines = 10, max_last_line = 2048;
+constexpr std::chrono::milliseconds output_pause{10};
+
+}  // namespace
+
+Result<ProgramOutput::Pipes> ProgramOutput::open() {
+  Pipes pipes;
+  for (std::size_t i = 0; i < pipes.size(); ++i) {
+    std::array<int, 2> ends{};
+    if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("the program's output", "pipe");
+    ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
+    pipes[i].reset(ends[1]);
+    streams_[i].program.reset(ends[0]);
+    streams_[i].watch.emplace(loop_, ends[0], [this, i] { read(streams_[i]); });
+  }
+  return pipes;
+}
+
+void ProgramOutput::attach(Pipes node) {
+  for (std::size_t i = 0; i < node.size(); ++i) {
+    Stream& stream = streams_[i];
+    if (int unread = 0; ::ioctl(stream.node.get(), FIONREAD, &unread) == 0)  // by the previous node
+      dropped_ += static_cast<std::size_t>(unread);
+    stream.node = std::move(node[i]);
+    stream.written = 0;
+    ::fcntl(stream.node.get(), F_SETFL, O_NONBLOCK);
+  }
+  flush();
+}
+
+/// False if there is nothing to read now.
+bool ProgramOutput::read(Stream& stream) {
+  char bytes[16 * 1024];
+  const ssize_t size = ::read(stream.program.get(), bytes, sizeof bytes);
+  if (size == 0) stream.watch.reset();
+  if (size <= 0) return false;
+  for (std::string_view rest(bytes, static_cast<std::size_t>(size)); !rest.empty();) {
+    const std::size_t end = rest.find('\n');
+    stream.line += rest.substr(0, std::min(end, max_output_line - stream.line.size()));
+    if (end == rest.npos) break;
+    end_line(stream);
+    rest.remove_prefix(end + 1);
+  }
+  flush();
+  return true;
+}
+
+void ProgramOutput::end_line(Stream& stream) {
+  std::string line = std::exchange(stream.line, {}) + '\n';
+  if (streams_[0].buffer.size() + streams_[1].buffer.size() + line.size() <= max_buffered_output)
+    stream.buffer += line;
+  else
+    dropped_ += line.size();
+  if (line.size() > max_last_line) line = "(a long line; see the log)\n";
+  if (line == "\n" || (!last_lines_.empty() && last_lines_.back() == line)) return;
+  last_lines_.push_back(std::move(line));
+  if (last_lines_.size() > max_last_lines) last_lines_.pop_front();
+}
+
+void ProgramOutput::warn(const std::string& text) {
+  streams_[1].buffer += text + '\n';
+  flush();
+}
+
+void ProgramOutput::flush() {
+  const bool output_is_full = write(streams_[0]), errors_are_full = write(streams_[1]);
+  loop_.cancel(std::exchange(retry_, 0));
+  if (output_is_full || errors_are_full)
+    retry_ = loop_.post_at(loop_.clock().now() + output_pause, [this] {
+      retry_ = 0;
+      flush();
+    });
+}
+
+/// True if the node's pipe is full.
+bool ProgramOutput::write(Stream& stream) {
+  std::string& buffer = stream.buffer;
+  while (!buffer.empty()) {
+    const ssize_t size =
+        ::write(stream.node.get(), buffer.data() + stream.written, buffer.size() - stream.written);
+    if (size <= 0) return errno == EAGAIN;
+    stream.written += static_cast<std::size_t>(size);
+    const std::size_t whole = buffer.rfind('\n', stream.written - 1) + 1;
+    buffer.erase(0, whole);
+    stream.written -= whole;
+  }
+  buffer.shrink_to_fit();
+  return false;
+}
+
+void ProgramOutput::finish() {
+  constexpr int most_steps = 100;
+  for (Stream& stream : streams_) {
+    for (int i = 0; i < most_steps && read(stream); ++i) {
+    }
+    if (!stream.line.empty()) end_line(stream);
+  }
+  flush();
+  for (int i = 0; i < most_steps && retry_ != 0; ++i) {
+    std::this_thread::sleep_for(output_pause);
+    flush();
+  }
+  for (Stream& stream : streams_) dropped_ += std::exchange(stream.buffer, {}).size();
+}
+
+std::string ProgramOutput::last_lines() const {
+  std::string text;
+  for (const std::string& line : last_lines_) text += line;
+  return text;
+}
+
+}  // namespace p2p
