@@ -40,6 +40,15 @@ void check(const ServiceSettings::Build& build) {
     must(!folder.empty() && !folder.starts_with("../") && folder.find("/../") == folder.npos);
 }
 
+void check(const ProgramSettings& program) {
+  must(!program.run.empty() && !program.run.front().empty());
+  must(program.has_port() || (program.check_path.empty() && program.relay == 0));
+  must(program.check_path.find_first_of(" \r\n") == std::string::npos);
+  must(program.relay < first_auto_port || program.relay > last_auto_port);
+  for (const std::string& text : program.run) must(!expand_variables(text, program.env).contains('\0'));
+  for (const auto& [name, text] : program.env) must(!name.empty() && !name.contains('='));
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -53,5 +62,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   must(settings->role >= Role::viewer && settings->role <= Role::admin);
   for (const auto& [name, words] : settings->methods) check(words);
   check(settings->build);
+  if (const auto& program = settings->process.program) check(*program);
   return 0;
 }

@@ -61,6 +61,16 @@ Value confinement_json(const Confinement& confinement) {
   return shown;
 }
 
+Value process_json(const ProgramProcess& process, const ProgramSettings& settings) {
+  Value shown{{"pid", process.pid}};
+  if (process.port != 0) {
+    const std::string host = process.host.contains(':') ? '[' + process.host + ']' : process.host;
+    shown.set("address", host + ':' + std::to_string(process.port)).set("port", process.port);
+  }
+  if (settings.relay != 0) shown.set("relay", settings.relay);
+  return shown;
+}
+
 }  // namespace
 
 bool ServiceSlot::is_called_by_folder() const noexcept {
@@ -93,6 +103,8 @@ Value ServiceSlot::describe(std::string_view node_id) const {
     if (live->settings() != ServiceSettings{})
       entry.set("settings", settings_json(live->settings(), *live->generation()));
     entry.set("language", live->instance().language()).set("isolation", live->instance().isolation());
+    if (const auto& settings = live->settings().process.program)
+      entry.set("process", process_json(live->instance().program(), *settings));
     if (live->instance().isolation() != "builtin")
       entry.set("confinement", confinement_json(live->instance().confinement()));
   }

@@ -8,6 +8,8 @@ p2p_embed_text(p2p_hosting python_template_files ${templates}/python/main.py ${t
   ${templates}/python/test.sh ${templates}/python/test_NAME.py ${shared} ${templates}/python/README.md)
 p2p_embed_text(p2p_hosting node_template_files ${templates}/node/main.js
   ${PROJECT_SOURCE_DIR}/services/examples/node_clock/host.js ${templates}/node/service.toml ${templates}/node/test.sh ${shared})
+p2p_embed_text(p2p_hosting program_template_files ${templates}/program/server.py ${templates}/program/service.toml
+  ${templates}/program/README.md)
 
 # A library in a process that was built with sanitizers needs the same ones.
 string(REGEX MATCHALL "-f(no-)?sanitize[^ ]*" sanitizers "${CMAKE_CXX_FLAGS}")

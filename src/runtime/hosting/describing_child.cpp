@@ -146,6 +146,7 @@ HostingResult<Value> DescribingChild::of_host(HostLaunch launch) {
   // Replace the quoted last line by more of the output: any of the lines may name the cause.
   FailureReason reason = start_failure_reason(result->error());
   reason.message.resize(std::min(reason.message.size(), reason.message.find("; its last output: ")));
+  reason.message += program_hint(result->error());
   reason.message += last_output(printed.text());
   return failed_step(std::move(reason));
 }

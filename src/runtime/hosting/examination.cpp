@@ -134,6 +134,28 @@ bool is_of_page(const FolderListing& listing, std::string_view file) {
   return listing.has_page() && file.starts_with("ui/") && !file.ends_with(".py");
 }
 
+ExaminationResult with_environment(ExaminationResult done, const ExaminationRequest& request,
+                                   const ServiceAccount& account, std::string_view requirements,
+                                   const PipInputs& inputs) {
+  const std::string folder = request.services_dir + '/' + request.listing.name;
+  if (account.own) {
+    if (const auto name = std::ranges::find_if(inputs.variables, is_credential_of_node);
+        name != inputs.variables.end())
+      return failed({"dependencies",
+                     *name + " may hold a credential of the node; use another variable",
+                     request.listing.name + "/requirements.txt",
+                     0,
+                     0,
+                     {}});
+    done.environment = account_environment_for(requirements, inputs, done.settings.process.python,
+                                               request.search_path, folder);
+    return done;
+  }
+  done.environment = environment_for(requirements, inputs, done.settings.process.python, request.search_path,
+                                     folder, request.environments);
+  return done;
+}
+
 /// Services that are not C++ need no build; the files are only hashed here.
 ExaminationResult examine_script(const ExaminationRequest& request, const ServiceAccount& account,
                                  ServiceSource::Kind kind, ServiceSettings settings, Snapshot files_so_far) {
@@ -166,22 +188,36 @@ ExaminationResult examine_script(const ExaminationRequest& request, const Servic
   done.kind = kind;
   if (inputs.outside) done.shared_packages = inputs.for_service;
   if (need_not_load(request, done)) return done;
-  if (account.own) {
-    if (const auto name = std::ranges::find_if(inputs.variables, is_credential_of_node);
-        name != inputs.variables.end())
-      return failed({"dependencies",
-                     *name + " may hold a credential of the node; use another variable",
-                     request.listing.name + "/requirements.txt",
-                     0,
-                     0,
-                     {}});
-    done.environment = account_environment_for(requirements, inputs, done.settings.process.python,
-                                               request.search_path, folder);
-    return done;
+  return with_environment(std::move(done), request, account, requirements, inputs);
+}
+
+/// Any file can matter to a program, so its version is the whole package.
+ExaminationResult examine_package(const ExaminationRequest& request, const ServiceAccount& account,
+                                  ServiceSettings settings) {
+  const auto work = request.store.create_work_folder(request.listing.name, request.number);
+  if (!work) return failed(work.error());
+  const auto copy = std::make_shared<ProgramCopy>(*work);
+  const HostingResult<AccountPackage> package =
+      account.own ? *account.own : pack_service({.folder = *work}, request.services_dir, request.listing);
+  if (!package) return failed(package.error());
+  const std::string folder = request.services_dir + '/' + request.listing.name;
+  const std::string requirements = read_text(folder + "/requirements.txt");
+  const PipInputs inputs = read_pip_inputs(requirements, folder);
+  ExaminationResult done;
+  done.kind = ServiceSource::Kind::program;
+  done.code = done.program = package->digest;
+  if (inputs.outside) {
+    done.shared_packages = inputs.for_service;
+    done.code = hex(as_text(sha256(done.code + inputs.for_service)));
   }
-  done.environment = environment_for(requirements, inputs, done.settings.process.python, request.search_path,
-                                     folder, request.environments);
-  return done;
+  done.content = content_of(done.code, settings);
+  done.settings = std::move(settings);
+  if (need_not_load(request, done)) return done;
+  if (!account.own) {
+    if (const auto unpacked = copy->unpack(*package); !unpacked) return failed(unpacked.error());
+    done.copy = copy;
+  }
+  return with_environment(std::move(done), request, account, requirements, inputs);
 }
 
 HostingResult<std::shared_ptr<PreparedBuild>> prepare(const ExaminationRequest& request,
@@ -282,6 +318,7 @@ ExaminationResult examine_sources(const ExaminationRequest& request, const Servi
 ExaminationResult examine_program(const ExaminationRequest& request, const ServiceAccount& account,
                                   ServiceSettings settings, Snapshot files_so_far) {
   const FolderListing& listing = request.listing;
+  if (settings.process.program) return examine_package(request, account, std::move(settings));
   if (!settings.process.command.empty())
     return examine_script(request, account, ServiceSource::Kind::command, std::move(settings),
                           std::move(files_so_far));
@@ -309,14 +346,14 @@ ExaminationResult examine_program(const ExaminationRequest& request, const Servi
                    0,
                    {}});
   if (source->kind == ServiceSource::Kind::none)
-    return failed(
-        {"load",
-         "there is nothing to run: add a main.cpp, a main.py, a .so, or a `command` in service.toml" +
-             (misnamed.empty() ? misnamed : " (" + misnamed + ')'),
-         listing.name,
-         0,
-         0,
-         {}});
+    return failed({"load",
+                   "there is nothing to run: add a main.cpp, a main.py, a .so, or a `command` or [program] "
+                   "in service.toml" +
+                       (misnamed.empty() ? misnamed : " (" + misnamed + ')'),
+                   listing.name,
+                   0,
+                   0,
+                   {}});
   if (is_portable_build)
     return failed({"load",
                    "this is the portable build of p2p_admin, which has its own C++ library linked in and so "

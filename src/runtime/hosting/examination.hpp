@@ -15,6 +15,7 @@
 #include "hosting/compile_command.hpp"
 #include "hosting/compiler.hpp"
 #include "hosting/folder_listing.hpp"
+#include "hosting/program_copy.hpp"
 #include "hosting/python_environment.hpp"
 #include "hosting/sdk_header.hpp"
 #include "hosting/service_source.hpp"
@@ -78,6 +79,7 @@ struct ExaminationResult {
   std::shared_ptr<PreparedBuild> build;
   std::optional<PythonEnvironment> environment;  ///< virtual environment of a Python service
   ServiceAccount account;
+  std::shared_ptr<const ProgramCopy> copy;  ///< of a program without its own account
 
   ServiceSettings settings;
   std::string code;                    ///< SHA-256 of the library, or of all build inputs

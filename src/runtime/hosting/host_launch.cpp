@@ -36,6 +36,8 @@ class OwnedFile {
 std::vector<std::string> command_of(const HostPaths& paths, ServiceSource::Kind kind, const std::string& runs,
                                     const ProcessSettings& process) {
   if (kind == ServiceSource::Kind::command) return process.command;
+  if (kind == ServiceSource::Kind::program)
+    return {std::filesystem::path(paths.program).replace_filename("p2p_runner"), "--program"};
   if (kind == ServiceSource::Kind::python) return {runs, "-s", "-c", run_framework};
   return {paths.program, runs};
 }
@@ -49,7 +51,15 @@ std::vector<std::string> environment_of(const HostPaths& paths, ServiceSource::K
     if (const auto found = paths.variables.find(name); found != paths.variables.end())
       environment.push_back(name + '=' + found->second);
   if (kind == ServiceSource::Kind::python) environment.push_back("PYTHONPATH=" + paths.python_sdk);
+  if (process.program && process.program->endpoints_signal != 0)
+    environment.push_back("ENDPOINTS_DIR=" + paths.endpoints_dir);
   return environment;
+}
+
+void prefix_search_path(std::vector<std::string>& environment, const std::string& prefix) {
+  constexpr std::string_view start = "PATH=";
+  for (std::string& variable : environment)
+    if (variable.starts_with(start)) variable.insert(start.size(), prefix);
 }
 
 /// For starting the host by hand, for example in a debugger: writes its environment variables and command.
@@ -82,6 +92,8 @@ HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& 
   if (error) launch.directory = std::filesystem::absolute(directory, error).lexically_normal().string();
   launch.argv = command_of(paths, kind, program, settings.process);
   launch.environment = environment_of(paths, kind, settings.process);
+  launch.program = settings.process.program;
+  if (launch.program && !program.empty()) prefix_search_path(launch.environment, program + "/bin:");
   launch.limits = settings.process.limits;
   launch.start_timeout = settings.start;
   launch.node = paths.node;
@@ -115,7 +127,10 @@ AccountSpec as_host(AccountSpec account, ServiceSource::Kind kind, bool has_envi
   account.complete = [name = account.service, kind, has_environment](ChildSpec& command,
                                                                      const AccountFolders& folders) {
     command.directory = folders.files + '/' + name;
-    if (has_environment) command.argv[0].insert(0, folders.cache + '/');
+    if (has_environment && kind == ServiceSource::Kind::program)
+      prefix_search_path(command.environment, folders.cache + '/');
+    else if (has_environment)
+      command.argv[0].insert(0, folders.cache + '/');
     if (kind == ServiceSource::Kind::sources)
       command.argv[1] = fmt::format("{}/{}/{}", folders.files, library_archive, library_name);
   };
@@ -126,6 +141,11 @@ FailureReason start_failure_reason(const Error& error) {
   FailureReason reason{"start", error.message(), {}, 0, 0, {}};
   reason.set_location(error.detail());
   return reason;
+}
+
+std::string_view program_hint(const Error& error) {
+  if (error.code() != Errc::timeout && error.code() != Errc::unavailable) return {};
+  return "; for an ordinary program, replace `command` with `run` in a [program] table";
 }
 
 }  // namespace p2p

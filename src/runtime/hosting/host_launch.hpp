@@ -21,8 +21,9 @@ struct HostPaths {
   std::string run_dir;       ///< private; for sockets
   std::string python_sdk;    ///< folder with the Python package service_framework
   std::string environments;  ///< folder for virtual environments of Python services
-  std::string program;       ///< path of p2p_service_host
+  std::string program;       ///< path of p2p_service_host; p2p_runner is beside it
   std::map<std::string, std::string, std::less<>> variables{};  ///< the node's environment variables
+  std::string endpoints_dir{};                                  ///< for programs with `endpoints_signal`
   Random* random = nullptr;
   CallAudit* audit = nullptr;
   LeftoverProcesses* leftovers = nullptr;
@@ -35,7 +36,8 @@ struct HostPaths {
   }
 };
 
-/// `program`: for C++ the library, which is deleted together with the result; for Python the interpreter.
+/// `program`: for C++ the library, which is deleted together with the result; for Python the interpreter; for a
+/// [program] the folder of its virtual environment, if any.
 /// `paths` must outlive the result.
 [[nodiscard]] HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& services_dir,
                                                    const std::string& folder, ServiceSource::Kind kind,
@@ -46,10 +48,12 @@ struct HostPaths {
 /// Runs a command in the unit's copy of the service's folder.
 [[nodiscard]] AccountSpec in_service_folder(AccountSpec account);
 /// The same for the service itself. The command from `make_launcher` lacks the path of its library, and names
-/// the interpreter of its virtual environment relative to the cache folder.
+/// its virtual environment relative to the cache folder.
 [[nodiscard]] AccountSpec as_host(AccountSpec account, ServiceSource::Kind kind, bool has_environment);
 
 /// Converts the error of a failed start, with the file and line that the process has reported.
 [[nodiscard]] FailureReason start_failure_reason(const Error& error);
+/// What to append to the error of a `command` that has ended or timed out before `hello`; otherwise empty.
+[[nodiscard]] std::string_view program_hint(const Error& error);
 
 }  // namespace p2p

@@ -19,6 +19,7 @@
 #include "hosting/describing_child.hpp"
 #include "hosting/examination.hpp"
 #include "hosting/folder_check.hpp"
+#include "hosting/lint_program.hpp"
 #include "hosting/lint_warnings.hpp"
 #include "hosting/misnamed_files.hpp"
 #include "hosting/misplaced_settings.hpp"
@@ -87,10 +88,10 @@ class Linter {
 
  private:
   void check_program() {
-    read_settings();
+    if (!read_settings()) return;
     for (const std::string& text : misplaced_settings(settings_)) warn(text, shown(settings_.file));
     for (const MisnamedFile& file : misnamed_files(listing_.files))
-      warn(file.text(), shown(name_ + '/' + file.name));
+      if (!settings_.process.program) warn(file.text(), shown(name_ + '/' + file.name));
     const HostingResult<Kind> kind = program_kind();
     if (!kind) return add_error(kind.error());
     if (*kind == Kind::none) return report_no_program();
@@ -99,6 +100,7 @@ class Linter {
                   shown(settings_.file));
     const ExaminationResult found = prepare_program(*kind);
     if (found.has_failed()) return add_error(found.reason);
+    if (found.kind == Kind::program) return add_program_problems(found);
     if (found.environment && !found.environment->ready())
       return warn(
           "the service's Python packages are not installed here; a node installs them when it loads the "
@@ -108,7 +110,15 @@ class Linter {
     description ? check_description(*description) : add_error(description.error());
   }
 
+  void add_program_problems(const ExaminationResult& found) {
+    for (LintFinding& finding : find_program_problems(found, request_.hosts.path())) {
+      finding.file = shown(settings_.file);
+      report_.findings.push_back(std::move(finding));
+    }
+  }
+
   HostingResult<Kind> program_kind() const {
+    if (settings_.process.program) return Kind::program;
     if (!settings_.process.command.empty()) return Kind::command;
     const auto source = detect_source(name_, listing_.files, settings_.entry);
     if (!source) return failed_step(source.error());
@@ -162,17 +172,19 @@ class Linter {
     return report_.findings.empty();
   }
 
-  /// After an error in service.toml the other checks go on without it.
-  void read_settings() {
+  /// After an error in service.toml the other checks go on without it, unless they might run a program's main.py.
+  bool read_settings() {
     const auto file = std::ranges::find(listing_.files, service_toml_name);
-    if (file == listing_.files.end()) return;
-    auto settings = read_service_toml(name_, read_text(place_ / service_toml_name));
+    if (file == listing_.files.end()) return true;
+    const std::string text = read_text(place_ / service_toml_name);
+    auto settings = read_service_toml(name_, text);
     if (settings) {
       settings_ = *std::move(settings);
-      return;
+      return true;
     }
     add_error(settings.error());
     listing_.files.erase(file);
+    return !text.contains("program");
   }
 
   void report_no_program() {

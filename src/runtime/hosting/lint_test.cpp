@@ -159,13 +159,15 @@ TEST_F(Lint, a_service_with_a_command_is_started_until_it_says_hello) {
 TEST_F(Lint, a_command_that_sends_no_hello_is_reported_with_its_output) {
   put("ends/service.toml", "command = [\"sh\", \"-c\", \"echo no disk; echo bye >&2; exit 3\"]\n");
   EXPECT_EQ(text_of("ends"),
-            "services/ends: error: it exited with status 3; it printed: no disk\n"
+            "services/ends: error: it exited with status 3; for an ordinary program, replace `command` with "
+            "`run` in a [program] table; it printed: no disk\n"
             "bye\n"
             "ends: 1 error, 0 warnings\n");
   put("silent/service.toml", "command = [\"sh\", \"-c\", \"tail -f /dev/null\"]\n");
   EXPECT_EQ(text(of("silent", std::chrono::seconds(1))),
             "services/silent: error: its process did not complete the handshake within 1 s; it must connect "
-            "to the node and send hello\nsilent: 1 error, 0 warnings\n");
+            "to the node and send hello; for an ordinary program, replace `command` with `run` in a "
+            "[program] table\nsilent: 1 error, 0 warnings\n");
   put("none/service.toml", "command = [\"no-such-program\"]\n");
   EXPECT_TRUE(text_of("none").starts_with("services/none: error: program 'no-such-program' not found in "));
 }

@@ -13,6 +13,7 @@ std::vector<std::string> main_files(const std::vector<std::string>& files, const
     if (std::ranges::find(files, file) != files.end()) found.push_back(file);
   };
   add(std::string(service_toml_name));
+  if (settings.process.program) return found;
   for (const std::string& word : settings.process.command)
     add(std::filesystem::path(word).lexically_normal().string());
   if (!settings.process.command.empty()) return found;

@@ -15,8 +15,9 @@ struct ServiceSource {
     none,
     sources,
     library,
-    python,  ///< a main.py
-    command  ///< the `command` in service.toml
+    python,   ///< a main.py
+    command,  ///< the `command` in service.toml
+    program   ///< [program] in service.toml
   };
   Kind kind = Kind::none;
   std::vector<std::string>

@@ -10,6 +10,7 @@
 #include "base/digest.hpp"
 #include "hosting/account_choice.hpp"
 #include "hosting/folder_check.hpp"
+#include "hosting/impl/program_toml.hpp"
 #include "hosting/impl/toml_reader.hpp"
 #include "model/event_name.hpp"
 #include "model/var_name.hpp"
@@ -242,6 +243,7 @@ void read_isolation(TomlReader& reader, const Node& node, const std::string& pat
   static constexpr std::string_view names[] = {"in_process", "process", "account", "auto"};
   const std::string_view name = names[reader.choice(node, path, names)];
   into.process.own_process = name != "in_process";
+  if (name == "process") into.process.isolation = Isolation::shared;
   if (name == "account") into.process.isolation = Isolation::account;
   if (name == "auto") into.process.isolation = Isolation::automatic;
 }
@@ -283,6 +285,7 @@ constexpr Key<ServiceSettings> keys[] = {
     {"role", [](auto& r, auto& n, auto& p, auto& s) { s.role = role(r, n, p); }},
     {"domain", [](auto& r, auto& n, auto& p, auto& s) { s.domain = r.word(n, p).substr(0, 64); }},
     {"command", [](auto& r, auto& n, auto& p, auto& s) { s.process.command = r.words(n, p); }},
+    {"program", &read_program},
     {"python", [](auto& r, auto& n, auto& p, auto& s) { s.process.python = r.word(n, p); }},
     {"timeouts",
      [](auto& r, auto& n, auto& p, auto& s) {
@@ -318,12 +321,13 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
                                      detail["column"].get<int>(0),
                                      {}});
   }
-  ServiceSettings settings;
+  ServiceSettings settings = parsed->find("program") == nullptr ? ServiceSettings() : program_defaults();
   settings.file = file;
   const Digest digest = sha256(text);
   settings.hash = hex(as_text(digest));
   TomlReader reader(file);
   reader.table(*parsed, "", keys, settings);
+  if (!reader.reason()) complete_program(reader, *parsed, settings);
   if (!reader.reason()) check_account_keys(reader, *parsed, settings);
   if (reader.reason()) return failed_step(*std::move(reader.reason()));
   if (!settings.exclusive) return settings;

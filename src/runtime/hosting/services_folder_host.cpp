@@ -12,6 +12,26 @@
 #include "hosting/services_folder.hpp"
 
 namespace p2p {
+namespace {
+
+/// Deleting many files would block the loop.
+std::shared_ptr<const ProgramCopy> deleted_on_pool(Loop& loop, std::weak_ptr<const void> alive,
+                                                   std::shared_ptr<const ProgramCopy> copy) {
+  if (!copy) return {};
+  const ProgramCopy* const same = copy.get();
+  return {same, [&loop, alive = std::move(alive), copy = std::move(copy)](const ProgramCopy*) mutable {
+            if (!alive.expired())
+              (void)loop.run_blocking([last = std::move(copy)]() mutable { last.reset(); });
+          }};
+}
+
+void log_left_out(Log& log, const std::string& name, const std::vector<std::string>& paths) {
+  if (paths.empty()) return;
+  log.info("Hosting", "{}: as with `deploy`, its copy of the folder lacks {}", name,
+           fmt::format("{}", fmt::join(paths, ", ")));
+}
+
+}  // namespace
 
 void ServicesFolder::prepare_host(Folder& at, ExaminationResult result) {
   if (!result.environment) return start_host(at, std::move(result));
@@ -139,17 +159,21 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
   std::string runs = result.staged_library;
   if (result.kind == ServiceSource::Kind::python)
     runs = result.environment ? result.environment->python() : result.settings.process.python;
+  if (result.kind == ServiceSource::Kind::program && result.environment) runs = result.environment->folder;
   auto plain = make_launcher(settings_.hosts, settings_.services_dir, name, result.kind, runs,
                              result.settings, std::move(fence));
   std::optional<AccountSpec> account;
   if (result.account.own)
     account = as_host(result.account.own->spec, result.kind, result.environment.has_value());
-  auto orders = [plain = std::move(plain), account, why_shared = result.account.why_shared] {
+  auto orders = [plain = std::move(plain), account, why_shared = result.account.why_shared,
+                 copy = deleted_on_pool(loop_, alive_, result.copy)] {
     HostLaunch launch = plain();
     launch.account = account;
+    if (copy) launch.directory = copy->directory();
     launch.why_shared = why_shared;
     return launch;
   };
+  if (const auto copy = std::exchange(result.copy, nullptr)) log_left_out(log_, name, copy->left_out());
   const std::string content = result.content;
   return HostInstance::start({loop_, log_, registry_.home_runner()}, std::move(orders), content,
                              [this, name, job, result = std::move(result)](auto instance) mutable {
@@ -161,7 +185,10 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
                                if (instance) this->enter_account(name, result, **instance);
                                if (instance) return register_service(*folder, result, *std::move(instance));
                                folder->code.clear();
-                               registry_.report_start_failure(name, start_failure_reason(instance.error()));
+                               FailureReason reason = start_failure_reason(instance.error());
+                               if (result.kind == ServiceSource::Kind::command)
+                                 reason.message += program_hint(instance.error());
+                               registry_.report_start_failure(name, std::move(reason));
                                this->on_work_done(*folder);
                              });
 }
@@ -169,9 +196,7 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
 void ServicesFolder::enter_account(const std::string& name, ExaminationResult& result,
                                    HostInstance& instance) {
   if (!result.account.own) return;
-  if (const auto& left_out = result.account.own->left_out; !left_out.empty())
-    log_.info("Hosting", "{}: as with `deploy`, its copy of the folder lacks {}", name,
-              fmt::format("{}", fmt::join(left_out, ", ")));
+  log_left_out(log_, name, result.account.own->left_out);
   const AccountRecord record(settings_.accounts, name);
   if (record.exists()) return;
   const FirstStart start{loop_, log_, settings_.accounts, name};

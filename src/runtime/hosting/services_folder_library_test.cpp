@@ -174,9 +174,9 @@ TEST_F(ServicesFolderWithLibrary, a_folder_that_cannot_be_loaded_has_a_reason) {
   node.start();
   ASSERT_TRUE(node.until_status("empty", "failed") && node.until_status("both", "failed") &&
               node.until_status("limited", "failed"));
-  EXPECT_EQ(
-      node.reason_of("empty"),
-      "load: there is nothing to run: add a main.cpp, a main.py, a .so, or a `command` in service.toml");
+  EXPECT_EQ(node.reason_of("empty"),
+            "load: there is nothing to run: add a main.cpp, a main.py, a .so, or a `command` or [program] in "
+            "service.toml");
   EXPECT_EQ(
       node.reason_of("both"),
       "load: there are main.cpp and both.so: keep only one of them, or name the one to run as `entry` in "

@@ -69,7 +69,12 @@ std::vector<std::string> TomlReader::words(const TomlNode& node, const std::stri
     add_error(node.value_position, path + ": at most " + std::to_string(max_items) + " items");
   } else {
     for (const Value& item : node.value.as_array())
-      if (check_word(node, item, path)) list.push_back(item.as_string());
+      if (item == Value(""))
+        add_error(node.value_position,
+                  path + ": item " + std::to_string(list.size() + 1) + " is empty; remove it" +
+                      (path == "command" ? ", or use [program], whose `run` allows empty arguments" : ""));
+      else if (check_word(node, item, path))
+        list.push_back(item.as_string());
   }
   return list;
 }

@@ -38,6 +38,11 @@ std::vector<RouteTool> make_route_tools() {
       {.name = "list_fact_keys",
        .operation = "listFactKeys",
        .description = "Lists the keys of the facts that machines have, for list_facts and for `where`",
+       .only_reads = true},
+      {.name = "list_endpoints",
+       .operation = "listEndpoints",
+       .description = "Lists the address and port of each copy of the services that are ordinary programs, "
+                      "and whether proxies send it requests. Example: {\"service\": \"shop\"}",
        .only_reads = true}};
   std::ranges::move(job_tools(), std::back_inserter(tools));
   return tools;

@@ -157,6 +157,7 @@ Result<int> show_with_copies(const Invocation& args, CliContext& cli, P2PClient&
   if (!details) details = find_in_cluster(cli, client, name, details.error());
   if (details) {
     if (details->find("calls") != nullptr) details->set("calls", (*copies)["calls"]);
+    if (!(*details)["confinement"]["account"].is_null()) details->set("isolation", "account");
     std::erase_if(details->make_object(), [](const Member& member) { return member.first == "confinement"; });
     cli.terminal.out(details_text(with_whole_logs(*details, client), cli.clock.wall(), cli.terminal) + '\n');
   } else if ((*copies)["copies"].size() == 0 || details.error().code() != Errc::service_not_found) {

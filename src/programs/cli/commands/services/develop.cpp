@@ -28,14 +28,13 @@ void print_new_service(const NewService& made, const std::string& name, CliConte
   for (const std::string& file : made.files) cli.terminal.out(file + '\n');
 }
 
-void print_next_steps(const NewService& made, const std::string& name, const std::string& services,
+void print_next_steps(const NewService& made, const std::string& first_command, const std::string& services,
                       CliContext& cli) {
   if (!made.warning.empty())
     cli.terminal.err("warning: nodes will not load a service from this folder: " + made.warning + '\n');
   if (made.created_services_dir) cli.terminal.note("created the folder " + services + "\n");
-  cli.terminal.note("a running node with --services-dir " + services +
-                    " loads it now. Try:\n  p2p_admin call " + name + ".greet name=you\n  p2p_admin lint " +
-                    quoted_for_shell(made.folder) + '\n');
+  cli.terminal.note("a running node with --services-dir " + services + " loads it now. Try:\n  p2p_admin " +
+                    first_command + "\n  p2p_admin lint " + quoted_for_shell(made.folder) + '\n');
 }
 
 std::string temporary_root() {
@@ -80,7 +79,9 @@ Result<int> new_service(const Invocation& args, CliContext& cli) {
       make_service(services, name, service_template(args.text("lang", "cpp"), name));
   if (!made) return fail(made.error());
   print_new_service(*made, name, cli);
-  print_next_steps(*made, name, services, cli);
+  const bool is_program = args.text("lang", "cpp") == "program";
+  print_next_steps(*made, is_program ? "services " + name : "call " + name + ".greet name=you", services,
+                   cli);
   return 0;
 }
 
@@ -112,7 +113,7 @@ Command new_command() {
                      .required = true}},
       .options = {{.names = "--lang",
                    .value = "LANG",
-                   .purpose = "the language: cpp, python, or node for Node.js",
+                   .purpose = "cpp, python, node for Node.js, or program for an existing program",
                    .default_value = "cpp",
                    .choices = template_languages},
                   {.names = "--dir",
@@ -122,6 +123,7 @@ Command new_command() {
                    .value_kind = ValueKind::folder}},
       .option_sets = message_options | output_options,
       .examples = {"p2p_admin new service hello", "p2p_admin new service stock --lang python",
+                   "p2p_admin new service shop --lang program",
                    "p2p_admin new service prices --dir /srv/services"}};
   return {.name = "new",
           .purpose = "create services/NAME/ with code, a test and a README",

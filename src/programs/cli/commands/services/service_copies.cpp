@@ -22,6 +22,7 @@ constexpr Column service_totals_columns[] = {
     {.title = "METHODS", .member = "methods", .cell = Cell::count, .drop_order = 4},
     {.title = "CALLS", .member = "calls", .cell = Cell::count, .drop_order = 3},
     {.title = "ERRORS", .member = "errors", .cell = Cell::count, .drop_order = 2},
+    {.title = "KIND", .member = "kind", .hides_if_empty = true},
     {.title = "ON", .member = "nodes", .wide = true},
 };
 
@@ -30,6 +31,7 @@ constexpr Column service_copy_columns[] = {
     {.title = "STATE", .member = "status", .cell = Cell::state},
     {.title = "HEALTH", .member = "health_text", .cell = Cell::state},
     {.title = "VERSION", .member = "version"},
+    {.title = "ADDRESS", .member = "process.address", .hides_if_empty = true},
     {.title = "PROGRAM", .member = "program", .drop_order = 4, .hides_if_empty = true},
     {.title = "CALLS", .member = "calls", .cell = Cell::count},
     {.title = "ERRORS", .member = "errors", .cell = Cell::count},
@@ -171,7 +173,8 @@ void add_service_totals(Value& list, const Result<Value>& totals, std::string_vi
       if (is_coming && !places.contains(string_or_empty(sum["name"]))) continue;
       const auto [place, is_new] = places.try_emplace(string_or_empty(sum["name"]), rows.size());
       Value& row = is_new ? rows.emplace_back() : rows[place->second];
-      for (const char* key : {"name", "total", "calls", "errors", "sharing_account"}) row.set(key, sum[key]);
+      for (const char* key : {"name", "total", "calls", "errors", "sharing_account", "kind"})
+        row.set(key, sum[key]);
       if (is_new) row.set("status", sum["status"]);
       row.set("health_text", overall_health(sum));
     }

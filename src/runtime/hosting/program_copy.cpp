@@ -1,0 +1,26 @@
+#include "hosting/program_copy.hpp"
+
+#include <filesystem>
+
+#include "archive/package.hpp"
+
+namespace p2p {
+
+ProgramCopy::~ProgramCopy() {
+  std::error_code ignored;  // BuildStore::remove_leftovers tries again
+  std::filesystem::remove_all(work_, ignored);
+}
+
+HostingResult<void> ProgramCopy::unpack(const AccountPackage& package) {
+  const auto& [name, file] = package.spec.archives.front();
+  directory_ = work_ + "/files/" + name;
+  left_out_ = package.left_out;
+  std::error_code error;
+  std::filesystem::create_directories(directory_, error);
+  if (error) return failed_step("load", "the state directory cannot be written: " + error.message());
+  if (const auto unpacked = unpack_package(ArchiveFile(file->get()), directory_); !unpacked)
+    return failed_step("load", unpacked.error().message());
+  return {};
+}
+
+}  // namespace p2p
