@@ -143,14 +143,16 @@ Value CopyTotals::row(const std::string& name) const {
   Value health;
   for (std::size_t at = 0; at < by_health_.size() && health.is_null(); ++at)
     if (by_health_[at] > 0) health = Value{{"state", health_states[at]}, {"copies", by_health_[at]}};
-  return {{"name", name},
-          {"status", status_},
-          {"total", copies_},
-          {"running", running_},
-          {"sharing_account", name == "system" ? 0 : sharing_},
-          {"health", std::move(health)},
-          {"calls", counted_ > 0 ? Value(calls_) : Value()},
-          {"errors", counted_ > 0 ? Value(errors_) : Value()}};
+  Value totals{{"name", name},
+               {"status", status_},
+               {"total", copies_},
+               {"running", running_},
+               {"sharing_account", name == "system" ? 0 : sharing_},
+               {"health", std::move(health)},
+               {"calls", counted_ > 0 ? Value(calls_) : Value()},
+               {"errors", counted_ > 0 ? Value(errors_) : Value()}};
+  if (is_program_) totals.set("kind", "program");
+  return totals;
 }
 
 }  // namespace p2p

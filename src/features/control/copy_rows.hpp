@@ -31,6 +31,7 @@ class CopyTotals {
  private:
   std::string status_ = "unknown";
   std::int64_t copies_ = 0, running_ = 0, sharing_ = 0, counted_ = 0, calls_ = 0, errors_ = 0;
+  bool is_program_ = false;
   std::array<std::int64_t, health_states.size()> by_health_{};
 };
 

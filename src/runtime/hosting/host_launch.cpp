@@ -144,6 +144,7 @@ FailureReason start_failure_reason(const Error& error) {
 }
 
 std::string_view program_hint(const Error& error) {
+  if (error.detail()["message"].is_string()) return {};  // it has sent `failed`, so it knows the protocol
   if (error.code() != Errc::timeout && error.code() != Errc::unavailable) return {};
   return "; for an ordinary program, replace `command` with `run` in a [program] table";
 }

@@ -2,6 +2,8 @@
 
 #include <filesystem>
 
+#include <fcntl.h>
+
 #include "archive/package.hpp"
 
 namespace p2p {
@@ -18,7 +20,8 @@ HostingResult<void> ProgramCopy::unpack(const AccountPackage& package) {
   std::error_code error;
   std::filesystem::create_directories(directory_, error);
   if (error) return failed_step("load", "the state directory cannot be written: " + error.message());
-  if (const auto unpacked = unpack_package(ArchiveFile(file->get()), directory_); !unpacked)
+  const ArchiveFile archive(UniqueFd(::fcntl(file->get(), F_DUPFD_CLOEXEC, 0)));
+  if (const auto unpacked = unpack_package(archive, directory_); !unpacked)
     return failed_step("load", unpacked.error().message());
   return {};
 }
