@@ -122,7 +122,8 @@ void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
     reader.refusal = missing ? missing->message : "";
     return reader.tried.clear();
   }
-  const std::string attempt = mark + std::to_string(slot.running->number());
+  // A program that has refused the value may have been started again, as a new generation.
+  const std::string attempt = mark + (running.process.program ? "" : std::to_string(slot.running->number()));
   if (std::exchange(reader.tried, attempt) == attempt) return;
   reader.refusal = "it has not taken the new value yet";
   node_.log.info("Vars", "{}: applying changed variables", slot.service);

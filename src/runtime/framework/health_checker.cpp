@@ -13,6 +13,7 @@ namespace {
 
 // Short, because calls avoid a new copy until it has passed.
 constexpr std::chrono::milliseconds first_check_delay{1}, new_copy_interval{1000};
+constexpr std::chrono::milliseconds slow_check_pause{250};
 constexpr std::chrono::minutes crash_is_recent{1};
 
 /// Null also when the service uses the name for a method that needs arguments or returns a stream.
@@ -197,7 +198,12 @@ void HealthChecker::finish(Copy& copy, const CheckResult& result) {
       copy.state.add(result, loop_.clock().wall()))
     report_change(copy);
   const bool is_unconfirmed = copy.state.health() == Health::unchecked && !result.reason.empty();
-  schedule(copy, is_unconfirmed ? std::min(copy.interval, new_copy_interval) : copy.interval);
+  std::chrono::milliseconds delay =
+      is_unconfirmed ? std::min(copy.interval, new_copy_interval) : copy.interval;
+  // Proxies send requests to a hanging program until its second check has timed out too.
+  if (slot_of(copy)->running->program() != nullptr && loop_.clock().now() - copy.started >= delay)
+    delay = std::min(delay, slow_check_pause);
+  schedule(copy, delay);
   for (Done& done : std::exchange(copy.waiting, {})) done(verdict_for_rollout(result));
 }
 

@@ -16,6 +16,13 @@ constexpr std::chrono::milliseconds long_drain_poll_interval{100};
 
 constexpr std::chrono::seconds thread_end_time{1};  // for a service's own threads
 
+// The runner enforces a program's timeouts itself, and gives the better reason.
+constexpr std::chrono::seconds runner_margin{10};
+
+FailureReason program_failure(const std::exception_ptr& thrown) {
+  return {"start", exception_text(thrown), {}, 0, 0, {}};
+}
+
 FailureReason initialize_failure(std::string message) {
   return {"initialize", std::move(message), {}, 0, 0, {}};
 }
@@ -47,6 +54,9 @@ LiveService::LiveService(ServiceDependencies& dependencies, std::unique_ptr<Serv
       settings_(std::move(settings)) {
   times_.start = settings_.start;
   times_.stop = settings_.stop;
+  if (program() == nullptr) return;
+  times_.start += runner_margin;
+  times_.stop += runner_margin;
 }
 
 LiveService::~LiveService() {
@@ -58,6 +68,7 @@ std::optional<FailureReason> LiveService::prepare() {
   object.service_name = name_;
   object.attach(&runtime_);
   object.config = settings_.config;
+  instance_->configure_program(settings_);
   declared_domain_ = object.info.domain;
   if (!settings_.domain.empty()) object.info.domain = settings_.domain;
   info_ = object.info;
@@ -118,9 +129,23 @@ void LiveService::initialize(std::function<void(std::optional<FailureReason>)> d
     if (!abort_reason_.empty())
       failure = initialize_failure(abort_reason_);
     else if (error)
-      failure = initialize_threw(error);
+      failure = program() != nullptr ? program_failure(error) : initialize_threw(error);
     executor_.post([this, failure = std::move(failure)]() mutable { finish_initialize(std::move(failure)); });
   });
+}
+
+void LiveService::precheck(std::uint16_t own_port, std::function<void(std::optional<FailureReason>)> done) {
+  runtime_.run("precheck", instance_->precheck(own_port), times_.start,
+               [done = std::move(done)](const std::exception_ptr& error) {
+                 done(error ? std::optional(program_failure(error)) : std::nullopt);
+               });
+}
+
+Job LiveService::unlist() {
+  linger_end_ = std::make_shared<Instant>(Instant::max());
+  return [end = linger_end_, &clock = executor_.clock(), linger = program()->linger] {
+    *end = clock.now() + linger;
+  };
 }
 
 void LiveService::cancel_initialize() {
@@ -182,6 +207,11 @@ bool LiveService::is_finishing_timers() const {
 
 /// Every call has a deadline, so the wait ends.
 void LiveService::wait_for_calls(Instant since) {
+  if (needs_cleanup_ && is_lingering()) {
+    executor_.post_at(executor_.clock().now() + long_drain_poll_interval,
+                      [this, since] { wait_for_calls(since); });
+    return;
+  }
   if (running_calls() == 0) return end_tasks();
   const Instant now = executor_.clock().now();
   const auto is_needed = [&](const GenerationPtr& each) {

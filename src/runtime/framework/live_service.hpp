@@ -60,6 +60,17 @@ class LiveService {
   [[nodiscard]] const ServiceInfo& info() const { return info_; }
   [[nodiscard]] const ServiceSettings& settings() const { return settings_; }
 
+  /// Null unless it is a program.
+  [[nodiscard]] const ProgramSettings* program() const {
+    return settings_.process.program ? &*settings_.process.program : nullptr;
+  }
+  /// The program gets no new requests. Run the result when proxies know that; `retire` waits for `linger` from then.
+  [[nodiscard]] Job unlist();
+  [[nodiscard]] bool is_unlisted() const noexcept { return linger_end_ != nullptr; }
+  [[nodiscard]] bool is_lingering() const { return is_unlisted() && executor_.clock().now() < *linger_end_; }
+  /// As in ServiceInstance.
+  void precheck(std::uint16_t own_port, std::function<void(std::optional<FailureReason>)> done);
+
   /// Calls that run now, and how many of them are streams of the home loop.
   [[nodiscard]] std::int64_t running_calls() const;
   [[nodiscard]] std::int64_t running_streams() const;
@@ -143,6 +154,7 @@ class LiveService {
   std::function<void(std::optional<FailureReason>)> on_initialized_;
   std::function<void(End)> on_retired_;
   Executor::TimerId limit_timer_ = 0;
+  std::shared_ptr<Instant> linger_end_;
   std::string abort_reason_;  // why initialize() was cancelled
   bool is_drain_limited_ = false;
   bool starting_ = false, needs_cleanup_ = true, keep_loaded_ = false, leaked_ = false;

@@ -9,6 +9,7 @@ struct ProgramListing {
   std::uint16_t port = 0;
   std::uint16_t relay = 0;  ///< 0: none
   bool is_http = false;     ///< its check is a path
+  bool survives_node = false;
   [[nodiscard]] bool operator==(const ProgramListing&) const = default;
 };
 

@@ -15,6 +15,7 @@
 #include <p2p/service.hpp>
 
 #include "framework/confinement.hpp"
+#include "framework/service_settings.hpp"
 
 namespace p2p {
 
@@ -38,7 +39,7 @@ inline constexpr std::string_view ignored_hand_over_text =
 
 /// The process of a service with `[program]`.
 struct ProgramProcess {
-  std::int64_t pid = 0;  ///< 0 until it is ready; set before initialize() only if it has survived the previous node
+  std::int64_t pid = 0;  ///< 0 until it is ready
   std::uint16_t port = 0;
   std::string host{};
 };
@@ -84,9 +85,10 @@ class ServiceInstance {
 
   // Only for programs.
   [[nodiscard]] virtual ProgramProcess program() const { return {}; }
-  /// Called before initialize(), with HOST and PORT.
-  virtual void set_address(const std::string& /*host*/, std::uint16_t /*port*/) {}
-  virtual void signal_program(int /*number*/) {}
+  virtual void configure_program(const ServiceSettings& /*settings*/) {}
+  /// Throws if it cannot start even after the running version has ended, which has `own_port`.
+  [[nodiscard]] virtual Task<> precheck(std::uint16_t /*own_port*/) { co_return; }
+  virtual void signal_endpoints_changed() {}
   /// Whether no other version may run while this one starts, whatever its port.
   [[nodiscard]] virtual bool starts_alone() const { return false; }
   /// If so, a stopping node calls `detach` instead of cleanup(), and `unload` then leaves the process running.

@@ -23,7 +23,8 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds compile_wait{10};  // calls to a service that is being compiled wait this long
-constexpr std::chrono::seconds held_call_wait{30};  // for a method that only the new version has
+constexpr std::chrono::seconds held_call_wait{30};        // for a method that only the new version has
+constexpr std::chrono::seconds longest_confirmation{30};  // of confirm_listings
 
 }  // namespace
 
@@ -119,7 +120,7 @@ void ServiceRegistry::report_step(const std::string& folder, const std::string& 
   Slot& at = slot(folder);
   at.step = step;
   if (std::exchange(at.lease, lease) != Slot::Lease::none || lease != Slot::Lease::none) at.reason.reset();
-  cancel_retry(at);  // this is the try
+  if (at.running != nullptr || !at.last_good) cancel_retry(at);  // this is the try
   if (!at.is_occupied() && at.activity != Activity::stopping) publish(at, ServiceStatus::starting);
 }
 
@@ -130,7 +131,10 @@ void ServiceRegistry::report_failure(const std::string& folder, FailureReason re
   at.lease = {};
   cancel_retry(at);
   if (!at.is_retry) at.has_given_up = false;
+  at.folder_differs = true;
+  const Origin of_candidate = std::exchange(at.origin, Origin::folder);
   reject(at, std::move(reason));
+  at.origin = of_candidate;
 }
 
 void ServiceRegistry::report_problem(const std::string& folder, std::string problem) {
@@ -188,7 +192,7 @@ bool ServiceRegistry::apply(const std::string& folder, ServiceSettings settings,
   Slot& at = *found->second;
   const bool runs =
       at.running != nullptr && at.candidate == nullptr && at.queued == nullptr && at.order == Order::run;
-  if (!runs || at.running->settings().role != settings.role ||
+  if (!runs || at.running->program() != nullptr || at.running->settings().role != settings.role ||
       at.running->settings().exclusive != settings.exclusive ||
       at.running->settings().process != settings.process)
     return false;
@@ -235,6 +239,11 @@ void ServiceRegistry::change_config(const std::string& folder, Value config,
   Slot& at = slot(folder);
   ServiceSettings settings = at.running->settings();
   settings.config = std::move(config);
+  if (at.running->program() != nullptr) {
+    if (at.activity != Activity::idle) return;  // the waiting version gets the values
+    at.on_refusal = std::move(on_refusal);
+    return renew(at, {at.running->instance().factory(), std::move(settings)}, Origin::renewal);
+  }
   at.applying.emplace();
   at.running->apply(std::move(settings), [this, folder, number = at.running->number(),
                                           on_refusal = std::move(on_refusal)](const auto& failure) {
@@ -272,6 +281,7 @@ void ServiceRegistry::disable(const std::string& folder, std::string why, Slot::
 /// Ends everything that runs for this folder, as `order` wants; `finish_stop` follows.
 void ServiceRegistry::stop_service(Slot& at) {
   at.applying.reset();
+  at.last_good = nullptr;
   cancel_retry(at);
   if (at.is_halting()) return;  // `on_halted` checks `order`
   if (at.candidate != nullptr) {
@@ -279,15 +289,21 @@ void ServiceRegistry::stop_service(Slot& at) {
     return start_queued_change(at);  // ends the candidate first, then comes back here
   }
   if (at.activity == Activity::stopping) return;
-  if (at.running == nullptr) return finish_stop(at);
+  if (at.running == nullptr && at.leaving == 0) return finish_stop(at);
   at.activity = Activity::stopping;
   publish(at, ServiceStatus::stopping);
   if (at.order == Order::remove)
     log_.info("Registry", "{}: its folder was removed, stopping the service", at.service);
-  retire(std::move(at.running), true, [this, folder = at.folder] {
-    const auto found = slots_.find(folder);
-    if (found == slots_.end()) return;
-    Slot& stopped = *found->second;
+  if (at.running == nullptr) return on_stopped(at.folder);
+  retire(std::move(at.running), true, [this, folder = at.folder] { on_stopped(folder); });
+}
+
+void ServiceRegistry::on_stopped(const std::string& folder) {
+  const auto found = slots_.find(folder);
+  if (found == slots_.end()) return;
+  Slot& stopped = *found->second;  // not erased while it is stopping
+  const auto have_all_ended = [&stopped] { return stopped.leaving == 0; };
+  wait_until(have_all_ended, [this, &stopped] {
     stopped.activity = Activity::idle;
     if (stopped.order != Order::run)
       finish_stop(stopped);
@@ -342,6 +358,8 @@ std::chrono::milliseconds ServiceRegistry::longest_stop_timeout() const {
   for (const LiveService* live : live_versions()) {
     const ServiceSettings& settings = live->settings();
     longest = std::max(longest, settings.stop);
+    if (const ProgramSettings* const program = live->program())
+      longest = std::max(longest, longest_confirmation + program->linger + settings.stop);
     if (settings.stop > times_.stop) raised += settings.stop;
   }
   return std::max(longest, raised);
@@ -383,9 +401,14 @@ void ServiceRegistry::stop_next() {
   if (next.empty()) next = running;  // a reload has created a dependency cycle
   for (const std::string& service : next) {
     Slot* at = slot_of(service);
-    if (at == nullptr || at->running == nullptr) continue;
+    if (at == nullptr || at->running == nullptr || is_relay_in_use(at->running.get())) continue;
     publish(*at, ServiceStatus::stopping);
-    retire(std::move(at->running), true, {});
+    const bool stays = at->running->instance().outlives_node();
+    if (stays) {
+      at->detached = at->listing();
+      at->running->instance().detach();
+    }
+    retire(std::move(at->running), !stays, {});
   }
 }
 

@@ -107,6 +107,8 @@ class ServiceRegistry {
   }
 
   // Programs (service_registry_programs.cpp).
+  /// Whether any version of a program has yet to end.
+  [[nodiscard]] bool has_programs() const;
   /// By service. A program that outlives the node stays listed while the node stops. Changes call `any_changed`.
   [[nodiscard]] std::map<std::string, ProgramListing> listings() const;
   /// Runs `done` once proxies know the current `listings`, or after a time limit. Unset: there are none to wait for.
@@ -160,6 +162,7 @@ class ServiceRegistry {
   using Slot = ServiceSlot;
   using Activity = Slot::Activity;
   using Order = Slot::Order;
+  using Origin = ServiceOffer::Origin;
 
   Slot& slot(const std::string& folder);
   [[nodiscard]] Slot* slot_of(std::string_view service) const;
@@ -195,7 +198,7 @@ class ServiceRegistry {
   [[nodiscard]] std::string final_failure_text(const Slot& slot) const;
   void update_slow_retry(Slot& slot);
   [[nodiscard]] std::vector<LiveService*> live_versions() const;
-  void try_again(Slot& slot, std::chrono::seconds pause);
+  void try_again(Slot& slot, std::chrono::milliseconds pause);
   void on_process_exit(const std::string& folder, std::uint64_t number, std::string why);
   void retire(std::unique_ptr<LiveService> live, bool cleanup, Job then);
   void start_queued_change(Slot& slot);
@@ -212,6 +215,18 @@ class ServiceRegistry {
   void apply_next(Slot& slot, const Slot::SettingsChange& ended);
   void publish(Slot& slot, ServiceStatus status);
   void stop_next();
+  void on_stopped(const std::string& folder);
+  void unlist(LiveService& live);
+  [[nodiscard]] bool keeps_program(Slot& at, const ServiceOffer& offer);
+  void start_program(Slot& at);
+  void on_prechecked(Slot& at, std::optional<FailureReason> failure);
+  void retire_program(Slot& at, std::unique_ptr<LiveService> before);
+  void renew(Slot& at, const Slot::Version& version, Origin origin);
+  void remember_program(Slot& at);
+  [[nodiscard]] std::optional<std::chrono::milliseconds> quick_restart(const Slot& at) const;
+  [[nodiscard]] bool is_relay_in_use(const LiveService* live) const;
+  void hold_program(const std::string& folder);
+  void wait_until(std::function<bool()> condition, Job then);
   void erase(Slot& slot);
   [[nodiscard]] std::vector<std::string> missing_dependencies(const Slot& slot) const;
   [[nodiscard]] Dependencies declared_dependencies() const;
@@ -226,8 +241,8 @@ class ServiceRegistry {
   std::map<std::string, std::unique_ptr<Slot>, std::less<>> slots_;
   std::vector<std::unique_ptr<LiveService>> retiring_, leaked_services_;
   std::vector<std::string> folder_problems_;
-  std::set<std::string> interchangeable_, always_retried_;  // folders
-  bool are_all_retried_ = false;
+  std::set<std::string> interchangeable_, always_retried_, held_programs_;  // folders
+  bool are_all_retried_ = false, are_programs_held_ = false;
   Compiling compiling_;
   std::uint64_t next_number_ = 1;
   std::size_t leaked_ = 0;

@@ -102,6 +102,7 @@ void ServiceRegistry::end_before_serving(Slot& at, std::unique_ptr<LiveService> 
     at.is_paused = false;
     at.held_generation.reset();
     publish(at, ServiceStatus::running);
+    if (before != nullptr && before->program() != nullptr) return retire_program(at, std::move(before));
     if (before != nullptr) retire(std::move(before), true, {});
     return;
   }

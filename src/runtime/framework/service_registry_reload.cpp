@@ -25,6 +25,11 @@ bool is_exclusive_version(const std::unique_ptr<LiveService>& live) {
   return live && live->settings().exclusive;
 }
 
+/// A program's last lines follow the cause, and a remark must not look like one of them.
+std::string with_remark(const ServiceSlot& slot, std::string text, std::string_view remark) {
+  return text.insert(slot.is_program ? std::min(text.find('\n'), text.size()) : text.size(), remark);
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- the candidate
@@ -34,6 +39,10 @@ void ServiceRegistry::offer(const std::string& folder, std::unique_ptr<ServiceIn
   if (stopping_) {
     instance->unload();
     return;
+  }
+  if (are_programs_held_ && settings.process.program) {
+    instance->unload();
+    return hold_program(folder);
   }
   Slot& at = slot(folder);
   at.order = Order::run;
@@ -59,6 +68,8 @@ std::unique_ptr<LiveService> ServiceRegistry::make_live(ServiceOffer offer) {
 void ServiceRegistry::make_candidate(Slot& at, ServiceOffer offer) {
   const std::string name = offer.instance->name();
   const bool builtin = offer.instance->isolation() == "builtin";
+  at.origin = offer.origin;
+  at.is_program = offer.settings.process.program.has_value();
   std::string problem;
   if (!is_service_name(name))
     problem = "'" + name + "' is not a valid service name: it must match [a-z][a-z0-9_-]{0,63}";
@@ -84,8 +95,10 @@ void ServiceRegistry::make_candidate(Slot& at, ServiceOffer offer) {
   at.start_timeout = offer.settings.start;
   if (auto missing = add_vars ? add_vars(at.folder, name, offer.settings) : std::nullopt) {
     offer.instance->unload();
+    if (offer.origin == Origin::folder) at.folder_differs = true;
     return reject(at, *std::move(missing));
   }
+  if (keeps_program(at, offer)) return;
   at.candidate = make_live(std::move(offer));
   if (auto failure = at.candidate->prepare()) {
     retire(std::move(at.candidate), false, {});
@@ -137,8 +150,10 @@ void ServiceRegistry::try_start(Slot& at) {
         [this, folder = at.folder, number = at.candidate->number()] { end_short_wait(folder, number); });
     return;
   }
-  if (at.running != nullptr && (at.candidate->settings().reload == ReloadMode::stop_first ||
-                                is_exclusive_version(at.running) || is_exclusive_version(at.candidate)))
+  if (at.is_program) return start_program(at);
+  if (at.running != nullptr &&
+      (at.candidate->settings().reload == ReloadMode::stop_first || at.running->program() != nullptr ||
+       is_exclusive_version(at.running) || is_exclusive_version(at.candidate)))
     return halt_running(at, Activity::halting);
   if (at.running != nullptr && at.candidate->settings().reload != ReloadMode::overlap)
     return pause_running(at);
@@ -197,17 +212,22 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
   if (!failure && !cancelled) {
     switch_to_candidate(at, rolled_back);
   } else {
-    if (failure && at.running != nullptr &&
+    if (failure && at.running != nullptr && !at.is_program &&
         failure->message.find("ddress already in use") != std::string::npos)
       failure->message +=
           "; if the running version holds the port, set `reload = \"stop-first\"` in service.toml";
-    retire(std::move(at.candidate), !failure, {});
+    if (failure || at.candidate->program() == nullptr)
+      retire(std::move(at.candidate), !failure, {});
+    else
+      retire_program(at, std::move(at.candidate));
     resume_calls(at);
     if (!cancelled && at.halted != nullptr && at.halted->instance().has_loaded_code())
       return roll_back(at, *std::move(failure));
     if (at.halted != nullptr) retire(std::move(at.halted), false, {});
     const bool unwanted =
         at.order != Order::run && !stopping_;  // its start was cancelled: that is no failure
+    if (failure && at.last_good && !at.running && !rolled_back && at.origin == Origin::folder)
+      at.update_reason = failure;  // the retry starts the previous version
     if (failure && !unwanted) schedule_restart(at, *std::move(failure));
   }
   start_queued_change(at);
@@ -231,7 +251,11 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   const bool is_reload = before != nullptr || at.halted != nullptr;
   at.reason.reset();
   at.has_given_up = false;
-  if (!rolled_back) at.update_reason.reset();
+  if (at.origin == Origin::renewal) cancel_retry(at);
+  if (!rolled_back && at.origin != Origin::renewal) at.update_reason.reset();
+  if (!rolled_back && at.origin == Origin::folder) at.folder_differs = false;
+  at.on_refusal = nullptr;
+  remember_program(at);
   if (!rolled_back) at.transient_failures = 0;
   at.pending = false;
   at.applying.reset();
@@ -246,9 +270,13 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   const auto& methods = at.running->generation()->methods();
   const auto open =
       std::count_if(methods.begin(), methods.end(), [](const MethodEntry* m) { return m->is_public; });
-  log_.info("Registry", "{}: {} {}, {} public{}{}", at.service, methods.size(),
-            methods.size() == 1 ? "method" : "methods", open, is_reload ? ", reloaded" : "",
-            at.folder == at.service ? std::string() : ", from the folder " + at.folder);
+  if (const ProgramProcess process = at.running->instance().program(); process.pid != 0)
+    log_.info("Registry", "{}: running as pid {}{}", at.service, process.pid,
+              process.port == 0 ? "" : fmt::format(" on port {}", process.port));
+  else
+    log_.info("Registry", "{}: {} {}, {} public{}{}", at.service, methods.size(),
+              methods.size() == 1 ? "method" : "methods", open, is_reload ? ", reloaded" : "",
+              at.folder == at.service ? std::string() : ", from the folder " + at.folder);
   for (const MethodEntry* method : methods) log_.debug("Registry", "registered {}", method->path);
   if (at.running->instance().hands_over_at_stop() && at.running->settings().reload != ReloadMode::stop_first)
     log_.warn("Service." + at.service, "{}", ignored_hand_over_text);
@@ -298,6 +326,7 @@ std::optional<FailureReason> ServiceRegistry::restore_state(Slot& at, LiveServic
 void ServiceRegistry::retire(std::unique_ptr<LiveService> live, bool cleanup, Job then) {
   LiveService* leaving = live.get();
   retiring_.push_back(std::move(live));
+  if (cleanup) unlist(*leaving);
   leaving->retire(
       cleanup, [this, leaving, after = std::make_shared<Job>(std::move(then))](LiveService::End end) {
         if (end != LiveService::End::unloaded) ++leaked_;
@@ -338,6 +367,10 @@ bool ServiceRegistry::restart(const std::string& folder) {
   Slot& at = *found->second;
   if (at.running == nullptr || !at.is_idle()) return false;
   ++at.restarts;
+  if (at.running->program() != nullptr) {
+    renew(at, {at.running->instance().factory(), at.running->settings()}, Origin::restart);
+    return true;
+  }
   // A script runs from its folder, whose files may have changed: the running version ends only when they work.
   if (at.running->instance().has_loaded_code())
     halt_running(at, Activity::restarting);
@@ -354,8 +387,9 @@ void ServiceRegistry::halt_running(Slot& at, Activity why) {
   at.held_generation = at.running->generation();
   at.halted = std::move(at.running);
   publish(at, ServiceStatus::starting);
-  log_.info("Registry", "{}: stopping the running version first; new calls wait until the service runs again",
-            at.service);
+  log_.info("Registry", "{}: stopping the running version first{}", at.service,
+            at.is_program ? "" : "; new calls wait until the service runs again");
+  unlist(*at.halted);
   at.halted->halt([this, &at](LiveService::End end) {
     executor_.post([this, &at, end] { on_halted(at, end); });  // a slot that is halting is not erased
   });
@@ -363,7 +397,8 @@ void ServiceRegistry::halt_running(Slot& at, Activity why) {
 
 void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
   const bool is_restart = std::exchange(at.activity, Activity::idle) == Activity::restarting;
-  if (is_exclusive_version(at.halted) || is_exclusive_version(at.candidate))
+  if (at.halted->program() != nullptr || is_exclusive_version(at.halted) ||
+      is_exclusive_version(at.candidate))
     at.halted->instance().kill_process();
   if (end != LiveService::End::halted) {  // it may still run: it stays mapped and has no state to hand over
     ++leaked_;
@@ -431,6 +466,11 @@ void ServiceRegistry::restart_halted(Slot& at, Activity how) {
 
 void ServiceRegistry::reject(Slot& at, FailureReason reason) {
   const bool rests = at.running == nullptr && at.halted != nullptr;
+  if (at.origin == Origin::renewal && at.on_refusal && (at.running != nullptr || rests)) {
+    at.step.clear();
+    notify_changed(at);
+    return std::exchange(at.on_refusal, {})(reason);
+  }
   // Not while the previous version is started again: each try would stop it.
   const bool passes = !rests && names_transient_error(reason.message);
   if (passes) reason.message += "; retrying until the error clears";
@@ -443,10 +483,11 @@ void ServiceRegistry::reject(Slot& at, FailureReason reason) {
   const std::optional<FailureReason>& last = at.running != nullptr ? at.update_reason : at.reason;
   if ((!passes && !is_retried_slowly) || !last ||
       last->message != reason.message) {  // else it has been reported already
-    log_.error("Hosting", "{}: {}{}", at.service, reason.text(),
-               at.running != nullptr ? "; the new version was rejected, and the old version keeps running"
-               : at.activity == Activity::rolling_back ? "; restarting the previous version"
-                                                       : "");
+    const std::string_view outcome =
+        at.running != nullptr ? "; the new version was rejected, and the old version keeps running"
+        : at.activity == Activity::rolling_back ? "; restarting the previous version"
+                                                : "";
+    log_.error("Hosting", "{}: {}", at.service, with_remark(at, reason.text(), outcome));
     if (hooks_.loaded) hooks_.loaded(at.service, {}, false);
   }
   at.transient_failures = passes ? at.transient_failures + 1 : 0;
@@ -459,6 +500,9 @@ void ServiceRegistry::reject(Slot& at, FailureReason reason) {
     return;
   }
   at.step.clear();
+  if (at.last_good && at.origin == Origin::folder) at.update_reason = reason;
+  if (at.last_good && at.retry == 0)
+    try_again(at, at.origin == Origin::folder ? restart_pauses.first : slow_retry_pause);
   at.reason = std::move(reason);
   if (at.candidate == nullptr) publish(at, passes ? ServiceStatus::error : ServiceStatus::failed);
 }
@@ -470,9 +514,15 @@ void ServiceRegistry::on_process_exit(const std::string& folder, std::uint64_t n
   Slot& at = *found->second;
   if (at.running == nullptr || at.running->number() != number) return;
   at.applying.reset();
+  const bool is_program = at.running->program() != nullptr;
   retire(std::move(at.running), false, {});
-  FailureReason reason{"run", "its process " + why, {}, 0, 0, {}};
-  if (at.is_idle()) return schedule_restart(at, std::move(reason));
+  FailureReason reason{"run", is_program ? why : "its process " + why, {}, 0, 0, {}};
+  if (at.activity == Activity::idle && at.queued == nullptr) {
+    at.origin = Origin::renewal;
+    at.is_program = is_program;
+    return schedule_restart(at, std::move(reason));
+  }
+  if (is_program) notify_changed(at);
   log_.error("Hosting", "{}: {}; another version is being started", at.service, reason.text());
   at.reason = std::move(reason);
   publish(at, ServiceStatus::starting);
@@ -487,12 +537,15 @@ void ServiceRegistry::schedule_restart(Slot& at, FailureReason reason) {
   const auto window = at.restart_policy.window + at.restart_policy.max_failures * at.start_timeout;
   std::erase_if(at.failures, [&](Instant when) { return now - when > window; });
   at.failures.push_back(now);
-  if ((at.has_given_up || at.failures.size() >= most_failures) && !names_transient_error(reason.message)) {
+  const auto quick = reason.step == "run" && most_failures > 1 ? quick_restart(at) : std::nullopt;
+  if (!quick && (at.has_given_up || at.failures.size() >= most_failures) &&
+      !names_transient_error(reason.message)) {
     at.has_given_up = true;
     return reject(at, std::move(reason));
   }
-  const auto pause = restart_pauses.pause(at.failures.size() - 1);
-  log_.error("Hosting", "{}: {}; retrying in {} s", at.service, reason.text(), pause.count());
+  const auto pause = quick.value_or(restart_pauses.pause(at.failures.size() - 1));
+  log_.error("Hosting", "{}: {}", at.service,
+             with_remark(at, reason.text(), fmt::format("; retrying in {:g} s", seconds(pause))));
   at.reason = std::move(reason);
   try_again(at, pause);
   publish(at, ServiceStatus::error);
@@ -513,12 +566,12 @@ void ServiceRegistry::set_all_retried(bool is_so) {
 }
 
 bool ServiceRegistry::is_always_retried(const Slot& at) const {
-  return are_all_retried_ || always_retried_.contains(at.folder);
+  return are_all_retried_ || at.is_program || always_retried_.contains(at.folder);
 }
 
 std::string ServiceRegistry::final_failure_text(const Slot& at) const {
   if (is_always_retried(at))
-    return fmt::format("{}; retrying every {} s", at.final_failure, slow_retry_pause.count());
+    return with_remark(at, at.final_failure, fmt::format("; retrying every {} s", slow_retry_pause.count()));
   if (at.failures.empty()) return at.final_failure;
   return fmt::format(
       "{}; gave up after {} attempts: fix the service, then reload it; the node's setting "
@@ -539,16 +592,21 @@ void ServiceRegistry::update_slow_retry(Slot& at) {
 }
 
 /// Has the folder loaded again after `pause`, unless something else happens to it before.
-void ServiceRegistry::try_again(Slot& at, std::chrono::seconds pause) {
+void ServiceRegistry::try_again(Slot& at, std::chrono::milliseconds pause) {
   cancel_retry(at);
   at.retry_at = executor_.clock().wall() + pause;
   if (stopping_) return;
   at.retry = executor_.post_at(executor_.clock().now() + pause, [this, folder = at.folder] {
     const auto found = slots_.find(folder);
     if (found == slots_.end()) return;
-    found->second->retry = 0;
-    found->second->is_retry = true;
-    if (found->second->running == nullptr) ++found->second->restarts;
+    Slot& due = *found->second;
+    due.retry = 0;
+    if (due.running == nullptr) ++due.restarts;
+    if (due.running == nullptr && due.last_good) {
+      if (due.activity == Activity::idle) renew(due, *due.last_good, Origin::renewal);
+      return;
+    }
+    due.is_retry = true;
     if (hooks_.reload_folder && !stopping_) hooks_.reload_folder(folder);
   });
 }

@@ -35,6 +35,12 @@ namespace p2p {
 struct ServiceOffer {
   std::unique_ptr<ServiceInstance> instance;
   ServiceSettings settings;
+  enum class Origin {
+    folder,
+    restart,  ///< of a program, by the operator
+    renewal  ///< of a program, after a crash or for changed variables; what is reported about the folder stays
+  };
+  Origin origin = Origin::folder;
 };
 
 struct ServiceSlot {
@@ -109,6 +115,20 @@ struct ServiceSlot {
   /// services that it waited for when it failed because of a dependency cycle
   std::vector<std::string> dependency_cycle;
 
+  // For programs.
+  struct Version {
+    ServiceInstance::Factory make;
+    ServiceSettings settings;
+  };
+  std::unique_ptr<Version> last_good;  ///< ran last; it is started again after a failure
+  Instant running_since{};
+  ServiceOffer::Origin origin = ServiceOffer::Origin::folder;  ///< of the last candidate
+  bool is_program = false;                                     ///< the last candidate
+  bool folder_differs = false;                                 ///< from the running version
+  std::function<void(const FailureReason&)> on_refusal;  ///< of the changed variables that the candidate has
+  std::size_t leaving = 0;                               ///< replaced versions that linger or are stopping
+  std::optional<ProgramListing> detached;                ///< it keeps running, while the node stops
+
   /// Whether some version of the service exists, running or not.
   [[nodiscard]] bool is_occupied() const noexcept {
     return running != nullptr || candidate != nullptr || halted != nullptr;
@@ -117,7 +137,7 @@ struct ServiceSlot {
   [[nodiscard]] bool is_called_by_folder() const noexcept;
   /// Whether nothing is in progress, so that the reported state is final until something happens.
   [[nodiscard]] bool is_idle() const noexcept {
-    return activity == Activity::idle && queued == nullptr && !applying;
+    return activity == Activity::idle && queued == nullptr && !applying && leaving == 0;
   }
   /// Whether the previous version is being stopped to make room for another one.
   [[nodiscard]] bool is_halting() const noexcept {

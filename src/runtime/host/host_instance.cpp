@@ -32,27 +32,59 @@ std::shared_ptr<void> HostInstance::start(Parts parts, Launcher orders, std::str
                          at = starting.get()](Result<DeclaredService> declared) mutable {
     Started callback = std::move(at->started);
     if (!declared) return callback(fail(std::move(declared.error())));
-    callback(std::unique_ptr<HostInstance>(new HostInstance(parts, std::move(orders), std::move(hash),
-                                                            std::move(at->host), *std::move(declared))));
+    const std::string& language = at->host->language();
+    std::unique_ptr<HostInstance> instance(new HostInstance(parts, std::move(orders), std::move(hash),
+                                                            language.substr(0, language.find(' ')),
+                                                            *std::move(declared)));
+    instance->use_host(std::move(at->host));
+    callback(std::move(instance));
   });
   return starting;
 }
 
-HostInstance::HostInstance(Parts parts, Launcher orders, std::string hash, std::unique_ptr<ServiceHost> host,
+HostInstance::HostInstance(Parts parts, Launcher orders, std::string hash, std::string language,
                            DeclaredService declared)
     : parts_(parts),
       launcher_(std::move(orders)),
       hash_(std::move(hash)),
-      language_(host->language().substr(0, host->language().find(' '))),
-      declared_(std::move(declared)),
-      host_(std::move(host)),
-      object_(std::make_unique<HostedService>(declared_, *host_)) {}
+      language_(std::move(language)),
+      declared_(std::move(declared)) {}
+
+void HostInstance::use_host(std::unique_ptr<ServiceHost> host) {
+  object_.reset();
+  host_ = std::move(host);
+  if (!host_->launch().program) {
+    object_ = std::make_unique<HostedService>(declared_, *host_);
+    return;
+  }
+  auto program = std::make_unique<ProgramService>(declared_, *host_);
+  program_ = program.get();
+  object_ = std::move(program);
+}
+
+void HostInstance::configure_program(const ServiceSettings& settings) {
+  if (program_ != nullptr) program_->configure(settings, hash_);
+}
+
+void HostInstance::on_unexpected_exit(ExitHandler broken) {
+  host_->on_unexpected_exit([this, broken = std::move(broken)](std::string why) mutable {
+    if (program_ != nullptr) program_->release_port();
+    broken(std::move(why));
+  });
+}
+
+ServiceInstance::Factory HostInstance::factory() const {
+  if (program_ == nullptr || !has_loaded_code()) return {};
+  return [parts = parts_, launcher = launcher_, hash = hash_, language = language_, declared = declared_] {
+    std::unique_ptr<ServiceInstance> instance(new HostInstance(parts, launcher, hash, language, declared));
+    (void)instance->recreate();
+    return instance;
+  };
+}
 
 /// Starts a new process at once; initialize() of the new object waits for its `hello`.
 ServiceInstance::Recreated HostInstance::recreate() {
-  object_.reset();
-  host_ = std::make_unique<ServiceHost>(parts_.loop, parts_.log, parts_.home, launcher_());
-  object_ = std::make_unique<HostedService>(declared_, *host_);
+  use_host(std::make_unique<ServiceHost>(parts_.loop, parts_.log, parts_.home, launcher_()));
   host_->start([this](const Result<DeclaredService>& declared) {
     if (declared && !same_methods(*declared, declared_))
       host_->kill(
@@ -64,6 +96,7 @@ ServiceInstance::Recreated HostInstance::recreate() {
 }
 
 CodeLeft HostInstance::unload() {
+  program_ = nullptr;
   object_.reset();
   host_.reset();
   return {};

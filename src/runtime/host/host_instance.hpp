@@ -12,6 +12,7 @@
 
 #include "framework/service_instance.hpp"
 #include "host/hosted_service.hpp"
+#include "host/program_service.hpp"
 #include "host/service_host.hpp"
 
 namespace p2p {
@@ -42,21 +43,32 @@ class HostInstance final : public ServiceInstance {
   [[nodiscard]] Confinement confinement() const override {
     return host_ ? host_->confinement() : Confinement();
   }
-  void on_unexpected_exit(ExitHandler broken) override { host_->on_unexpected_exit(std::move(broken)); }
+  void on_unexpected_exit(ExitHandler broken) override;
   void set_stop_timeout(std::chrono::milliseconds timeout) override { object_->stop_timeout = timeout; }
   void kill_process() override { host_->kill("did not stop in time"); }
   void hold_timers(bool held) override { host_->hold_timers(held); }
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }
   [[nodiscard]] bool hands_over_at_stop() const override { return declared_.hand_over; }
   [[nodiscard]] bool has_loaded_code() const override {
-    return language_ == "cpp" || !confinement().account.empty();
+    return language_ == "cpp" || program_ != nullptr || !confinement().account.empty();
   }  // its process has its own copy of the library, or of all files
   [[nodiscard]] Recreated recreate() override;
   CodeLeft unload() override;
 
+  [[nodiscard]] ProgramProcess program() const override {
+    return program_ ? program_->process() : ProgramProcess();
+  }
+  void configure_program(const ServiceSettings& settings) override;
+  [[nodiscard]] Task<> precheck(std::uint16_t own_port) override { return program_->precheck(own_port); }
+  void signal_endpoints_changed() override { host_->notify("endpoints_changed"); }
+  /// Its data may be copied to its new account.
+  [[nodiscard]] bool starts_alone() const override { return object_->around_initialize != nullptr; }
+  [[nodiscard]] Factory factory() const override;
+
  private:
-  HostInstance(Parts parts, Launcher orders, std::string hash, std::unique_ptr<ServiceHost> host,
+  HostInstance(Parts parts, Launcher orders, std::string hash, std::string language,
                DeclaredService declared);
+  void use_host(std::unique_ptr<ServiceHost> host);
 
   Parts parts_;
   Launcher launcher_;
@@ -64,6 +76,7 @@ class HostInstance final : public ServiceInstance {
   DeclaredService declared_;
   std::unique_ptr<ServiceHost> host_;
   std::unique_ptr<HostedService> object_;
+  ProgramService* program_ = nullptr;  // `object_`, if it is one
 };
 
 }  // namespace p2p

@@ -84,19 +84,23 @@ Task<> HostedService::initialize() {
   return around_initialize ? around_initialize(runtime(), initialize_process()) : initialize_process();
 }
 
-Task<> HostedService::initialize_process() {
+Task<> HostedService::initialize_process() { (void)co_await greet(Value::object()); }
+
+Task<Value> HostedService::greet(Value more) {
   host_.attach(runtime());
   HostCall call(host_, runtime(), co_await this_call());
-  call.respond_to_hello(Value{{"protocol", 1},
-                              {"node", node_id()},
-                              {"node_version", node_version()},
-                              {"generation", generation()},
-                              {"data_dir", data_dir()},
-                              {"config", config},
-                              {"log_level", runtime().log_enabled(LogSeverity::debug) ? "debug" : "info"},
-                              {"state", std::move(state_)}});
+  Value response{{"protocol", 1},
+                 {"node", node_id()},
+                 {"node_version", node_version()},
+                 {"generation", generation()},
+                 {"data_dir", data_dir()},
+                 {"config", config},
+                 {"log_level", runtime().log_enabled(LogSeverity::debug) ? "debug" : "info"},
+                 {"state", std::move(state_)}};
+  for (auto& [name, value] : more.make_object()) response.set(name, std::move(value));
+  call.respond_to_hello(std::move(response));
   while (!call.is_done()) co_await call.next_event();
-  (void)call.take_result();
+  co_return call.take_result();
 }
 
 Task<> HostedService::cleanup() {

@@ -17,7 +17,7 @@ namespace p2p {
 
 class ServiceHost;
 
-class HostedService final : public BaseService {
+class HostedService : public BaseService {
  public:
   HostedService(const DeclaredService& declared, ServiceHost& host);
 
@@ -35,12 +35,17 @@ class HostedService final : public BaseService {
   /// Optional work before and after the start; it must await the task that it is given.
   std::function<Task<>(detail::Runtime&, Task<>)> around_initialize;
 
+ protected:
+  [[nodiscard]] virtual Task<> initialize_process();
+  /// Responds to `hello`, with the members of `more` too. Returns the parameters of `ready`.
+  [[nodiscard]] Task<Value> greet(Value more);
+  [[nodiscard]] Task<Value> request(const char* method, Value params);
+  [[nodiscard]] ServiceHost& host() const noexcept { return host_; }
+
  private:
-  [[nodiscard]] Task<> initialize_process();
   static detail::Frame start_call(BaseService& service, const MethodInfo& method, Value& arguments);
   [[nodiscard]] Task<Value> call(const MethodInfo* method, Value arguments);
   [[nodiscard]] Stream<Value> items(const MethodInfo* method, Value arguments);
-  [[nodiscard]] Task<Value> request(const char* method, Value params);
 
   ServiceHost& host_;
   Value state_;

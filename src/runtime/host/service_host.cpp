@@ -21,6 +21,7 @@
 
 #include "base/known_secrets.hpp"
 #include "base/secret.hpp"
+#include "host/program_order.hpp"
 #include "host/unit_cgroup.hpp"
 #include "model/may_have_run.hpp"
 
@@ -112,6 +113,11 @@ Confinement ServiceHost::confinement() const {
   return {.why_shared = launch_.why_shared, .limits = limits_without_unit(launch_.limits)};
 }
 
+std::optional<std::string> ServiceHost::own_data_dir() const {
+  if (process_ == nullptr || process_->unit() == nullptr) return std::nullopt;
+  return process_->unit()->folders().data;
+}
+
 void ServiceHost::fail_start(Error why) {
   if (!declared_) return;
   on_response(start_call_id, fail(why));  // for a call that waits for the start
@@ -189,8 +195,7 @@ std::int64_t ServiceHost::respond_to_hello(HostCall& call, Value response) {
   }
   calls_.emplace(start_call_id, &call);
   for (const auto& [name, value] : launch_.node.as_object()) response.set(name, value);
-  if (process_ != nullptr && process_->unit() != nullptr)
-    response.set("data_dir", process_->unit()->folders().data);
+  if (const auto own = own_data_dir()) response.set("data_dir", *own);
   if (hello_id_)
     send_hello_response(std::move(response));
   else
@@ -240,6 +245,11 @@ Result<std::int64_t> ServiceHost::send_request(HostCall& call, std::string_view 
   if (id && is_check) check_id_ = *id;
   if (id) calls_.emplace(*id, &call);
   return id;
+}
+
+void ServiceHost::notify(std::string_view method) {
+  if (hello_response_sent_ && !has_ended() && !connection_closed_)
+    channel_->send_notification(method, Value::object());
 }
 
 void ServiceHost::hold_timers(bool held) {
@@ -369,7 +379,8 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
   if (method == "log") return write_log(params);
   if (method == "metric") return update_metrics(params);
   if (method == "invalidate") return invalidate(params);
-  if (method == "ready") return hello_response_sent_ ? on_response(start_call_id, Value()) : void();
+  if (method == "ready") return hello_response_sent_ ? on_response(start_call_id, std::move(params)) : void();
+  if (method == "failed" && launch_.program) return on_program_failed(params);
   if (method == "failed") {
     const Value &message = params["message"], &file = params["file"];
     if (file.is_string()) params.set("file", launch_.folder + '/' + file.as_string());
@@ -397,6 +408,12 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
       nested->second->grant(
           static_cast<std::size_t>(std::clamp<std::int64_t>(items.as_int(), 0, NestedCall::max_credit)));
   }
+}
+
+void ServiceHost::on_program_failed(const Value& params) {
+  program_failure_ = program_failure_text(params);
+  fail_start({Errc::unavailable, program_failure_});
+  on_response(start_call_id, fail(Errc::unavailable, program_failure_));
 }
 
 /// Logs the traceback line by line, because the log escapes line ends.
@@ -571,7 +588,9 @@ void ServiceHost::finish(std::string why) {
 void ServiceHost::call_exit_handler() {
   if (stopping_ || !exit_handler_) return;
   loop_.post([this, alive = alive_] {
-    if (*alive && exit_handler_) std::exchange(exit_handler_, {})(end_reason_ + last_line_);
+    if (!*alive || !exit_handler_) return;
+    const std::string why = (launch_.program ? "it " : "") + end_reason_ + last_line_;
+    std::exchange(exit_handler_, {})(program_failure_.empty() ? why : program_failure_);
   });
 }
 

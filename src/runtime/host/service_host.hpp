@@ -34,6 +34,8 @@
 
 namespace p2p {
 
+class ProgramPorts;
+
 /// The folder of each unit that is being stopped.
 using StoppingUnits = std::multiset<std::string>;
 
@@ -48,6 +50,8 @@ struct HostLaunch {
   std::optional<Role> role_cap{};  ///< of an isolated service (call_cap.hpp)
   CallAudit* audit = nullptr;      ///< for the calls that the cap refuses
   LeftoverProcesses* leftovers = nullptr;
+  ProgramPorts* ports = nullptr;
+  std::uint16_t adopted_port = 0;  ///< of a program that has survived the previous node
   std::string manual_file;  ///< if set, the user starts the process by hand with the variables in this file
   ProcessSettings::Limits limits;
   std::chrono::milliseconds start_timeout{30'000};  ///< time limit for `hello`
@@ -92,6 +96,11 @@ class ServiceHost final : private HostListener {
   [[nodiscard]] const std::string& language() const noexcept { return language_; }
   [[nodiscard]] std::size_t memory_bytes() const { return process_ ? process_->memory_bytes() : 0; }
   [[nodiscard]] Confinement confinement() const;
+  [[nodiscard]] const HostLaunch& launch() const noexcept { return launch_; }
+  /// None under the node's account.
+  [[nodiscard]] std::optional<std::string> own_data_dir() const;
+  /// Does nothing before the response to `hello`, or after the end.
+  void notify(std::string_view method);
 
   // Called by HostCall.
   [[nodiscard]] std::int64_t respond_to_hello(HostCall& call, Value response);
@@ -130,6 +139,7 @@ class ServiceHost final : private HostListener {
   void fail_calls(const std::string& why);
   void send_hello_response(Value greeting);
   void call_exit_handler();
+  void on_program_failed(const Value& params);
   void tick();
   [[nodiscard]] std::string name() const { return "Service." + service_; }
 
@@ -161,10 +171,11 @@ class ServiceHost final : private HostListener {
   bool stopping_ = false;
   bool connection_closed_ = false;  // the connection is closed
   bool hello_response_sent_ = false;
-  std::string exit_reason_;  // the process has exited, the connection is still open
-  std::string end_reason_;   // why it has ended; empty while it runs
-  std::string last_line_;    // its running methods and last output; only for the log, because callers may not
-                             // be allowed to see it
+  std::string program_failure_;  // as its runner has reported it
+  std::string exit_reason_;      // the process has exited, the connection is still open
+  std::string end_reason_;       // why it has ended; empty while it runs
+  std::string last_line_;  // its running methods and last output; only for the log, because callers may not
+                           // be allowed to see it
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

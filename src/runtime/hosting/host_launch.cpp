@@ -84,6 +84,7 @@ HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& 
   std::error_code error;
   launch.folder = folder;
   launch.leftovers = paths.leftovers;
+  launch.ports = paths.ports.get();
   launch.stopping_units = paths.stopping_units;
   // Without links: after one on the way was switched to a new release, the old process goes on importing the
   // modules of its own one.

@@ -27,6 +27,7 @@ struct HostPaths {
   Random* random = nullptr;
   CallAudit* audit = nullptr;
   LeftoverProcesses* leftovers = nullptr;
+  std::shared_ptr<ProgramPorts> ports{};
   std::shared_ptr<StoppingUnits> stopping_units = std::make_shared<StoppingUnits>();
   Value node = Value::object();  ///< role and port of the node, for its services
 

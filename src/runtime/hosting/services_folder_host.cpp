@@ -201,7 +201,8 @@ void ServicesFolder::enter_account(const std::string& name, ExaminationResult& r
   if (record.exists()) return;
   const FirstStart start{loop_, log_, settings_.accounts, name};
   // The old version must not write during or after the copy.
-  if (has_data(record.old_data()) || result.settings.reload == ReloadMode::overlap)
+  if (!result.settings.process.program &&  // see HostInstance::starts_alone
+      (has_data(record.old_data()) || result.settings.reload == ReloadMode::overlap))
     result.settings.reload = ReloadMode::stop_first;
   instance.object().around_initialize = std::bind_front(&start_first_time, start);
 }

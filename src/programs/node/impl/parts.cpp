@@ -6,6 +6,7 @@
 #include "access/network_mode.hpp"
 #include "base/units.hpp"
 #include "framework/event_handlers.hpp"
+#include "net/local_address.hpp"
 #include "net/systemd.hpp"
 #include "node/quiet_point.hpp"
 #include "node/version.hpp"
@@ -104,6 +105,21 @@ void P2PAdminSystem::Parts::on_redis_invalidation(const Value& message) {
       (void)invalidate_results(runner->snapshot(), &*results, *invalidation);
 }
 
+std::shared_ptr<ProgramPorts> P2PAdminSystem::Parts::make_program_ports() {
+  const std::string file = node_folder(listen.port) + "/ports";
+  ProgramPorts::Hooks hooks;
+  hooks.host = [this] {  // behind NAT, nothing can listen on the advertised address
+    return (is_local_address(cluster->advertised()) ? cluster->advertised() : listen).address_text();
+  };
+  hooks.save = [this, file](const std::string& text) {
+    if (const auto saved = state->write(file, text); !saved)
+      log.warn("Hosting", "{}; programs may get other ports when the node restarts", saved.error().message());
+  };
+  const Result<Secret> saved = state->read(file);
+  return std::make_shared<ProgramPorts>(clock, saved ? std::string(saved->reveal()) : "", random.next(),
+                                        std::move(hooks));
+}
+
 void P2PAdminSystem::Parts::make_services(const Config& config) {
   dependencies.emplace(ServiceDependencies{*runner, *bridge, log, cells, std::string(product_version),
                                            [this](const std::string& service) -> Result<std::string> {
@@ -155,6 +171,7 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   settings.accounts = {config.require_account, config.allow_shared_account, listen.port, config.sdk_python,
                        (state->path() / node_folder(listen.port)).string()};
   settings.hosts.random = &random;
+  settings.hosts.ports = make_program_ports();
   settings.hosts.audit = &*audit;
   settings.hosts.leftovers =
       &leftovers.emplace(loop, log, (state->path() / node_folder(listen.port)).string(), random.next());

@@ -175,6 +175,7 @@ struct P2PAdminSystem::Parts {
   void make_call_path();
   void make_cache(const Config& config, const ClusterKeys& keys);
   void on_redis_invalidation(const Value& message);
+  [[nodiscard]] std::shared_ptr<ProgramPorts> make_program_ports();
   void make_services(const Config& config);
   void offer_builtin();
   void make_health_checker();
@@ -222,6 +223,7 @@ struct P2PAdminSystem::Parts {
   void drain(bool drained);
   void refuse_calls(bool refuse);
   void give_up_joining();
+  void stop_serving();
   void stop_services();
   void allow_time_for_cleanup();
   void finish_features(std::size_t next);

@@ -17,6 +17,11 @@ constexpr std::chrono::seconds table_fetch_time{2};
 void P2PAdminSystem::Parts::stop() {
   if (std::exchange(stopping, true)) return;
   watchdog->begin_stopping();
+  if (services->has_programs()) allow_time_for_cleanup();
+  services->unlist_programs([this] { stop_serving(); });
+}
+
+void P2PAdminSystem::Parts::stop_serving() {
   node->set_stopping();
   health->stop();
   cluster->set_draining(true);

@@ -1,0 +1,53 @@
+#include "host/program_service.hpp"
+
+#include <utility>
+
+#include "base/digest.hpp"
+#include "base/json.hpp"
+#include "host/service_host.hpp"
+
+namespace p2p {
+
+void ProgramService::configure(const ServiceSettings& settings, const std::string& content) {
+  order_ = {.settings = settings.process.program.value_or(ProgramSettings()),
+            .host = host().launch().ports->host(),
+            .start_timeout = settings.start,
+            .stop_timeout = settings.stop,
+            .check_timeout = settings.health.timeout};
+  order_.port = order_.settings.fixed_port;
+  for (const auto& [name, value] : settings.config.as_object())
+    order_.variables[name] = value.is_string() ? value.as_string() : json::dump(value);
+  // It is stored, so it is too short to confirm a guess of a secret.
+  constexpr std::size_t digits = 4;
+  version_ = hex(as_text(sha256(content + settings.hash))) +
+             hex(as_text(sha256(json::dump(settings.config)))).substr(0, digits);
+}
+
+Task<> ProgramService::precheck(std::uint16_t own_port) {
+  ProgramOrder order = order_;
+  if (order.port == own_port) order.port = 0;
+  Value params{{"data_dir", host().own_data_dir().value_or(data_dir())},
+               {"program", to_value(std::as_const(order))}};
+  (void)co_await request("precheck", std::move(params));
+}
+
+void ProgramService::choose_port() {
+  const HostLaunch& launch = host().launch();
+  Result<ProgramPorts::Claim> port = launch.adopted_port != 0 ? launch.ports->keep(launch.adopted_port)
+                                                              : launch.ports->take(launch.folder, version_);
+  if (!port) throw Error(port.error());
+  port_ = *std::move(port);
+  order_.port = *port_;
+}
+
+Task<> ProgramService::initialize_process() {
+  const HostLaunch& launch = host().launch();
+  constexpr Duration pause{10'000'000};
+  while (launch.stopping_units->contains(launch.folder)) co_await sleep(pause);  // they may hold its port
+  if (order_.settings.auto_port) choose_port();
+  const Value ready = co_await greet(Value{{"program", to_value(std::as_const(order_))}});
+  if (ready["pid"].kind() == Value::Kind::integer) pid_ = ready["pid"].as_int();
+  if (port_) launch.ports->note_serving(launch.folder, version_, *port_);
+}
+
+}  // namespace p2p
