@@ -42,6 +42,8 @@ class HostProcess {
   [[nodiscard]] std::size_t memory_bytes() const noexcept {
     return unit_ ? unit_->memory_bytes() : memory_used_;
   }
+  /// Whether the node or a limit has ended it.
+  [[nodiscard]] bool knows_reason() const noexcept { return !why_.empty(); }
   /// Checks the limits; call it once per second.
   void check_limits();
   /// Ends the process. kill(): at once. terminate_gracefully(): SIGUSR1, so that it can log what it is doing;

@@ -555,6 +555,7 @@ void ServiceHost::on_closed(const std::string& why, bool by_us) {
 
 void ServiceHost::on_exit(std::string why, const std::string& last_line) {
   mark_.reset();
+  was_ended_by_node_ = process_->knows_reason();
   if (!last_line.empty()) last_line_ = "; its last output: " + last_line;
   loop_.post([process = std::shared_ptr<HostProcess>(std::move(process_))] {
   });  // keep it alive: this is its callback
@@ -590,7 +591,7 @@ void ServiceHost::call_exit_handler() {
   loop_.post([this, alive = alive_] {
     if (!*alive || !exit_handler_) return;
     const std::string why = (launch_.program ? "it " : "") + end_reason_ + last_line_;
-    std::exchange(exit_handler_, {})(program_failure_.empty() ? why : program_failure_);
+    std::exchange(exit_handler_, {})(program_failure_.empty() || was_ended_by_node_ ? why : program_failure_);
   });
 }
 

@@ -167,6 +167,7 @@ class ServiceHost final : private HostListener {
   std::optional<std::int64_t> check_id_;  // of the last health check
   std::int64_t hold_id_ = 0;              // of the request `hold_timers`, until its response
   bool has_timers_ = false;
+  bool was_ended_by_node_ = false;  // or by a limit
   Executor::TimerId timer_ = 0;
   bool stopping_ = false;
   bool connection_closed_ = false;  // the connection is closed
