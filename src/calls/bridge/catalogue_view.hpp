@@ -55,6 +55,7 @@ struct OfferedService {
   std::string name, version;
   std::vector<OfferedMethod> methods{};  ///< by name
   bool has_page = false;                 ///< for browsers, at /ui/services/NAME/
+  bool is_program = false;               ///< its service.toml has [program]
 };
 
 /// What a node offers: its services, or one document for each of them, which it shares with all nodes that have the

@@ -239,6 +239,7 @@ Result<OfferedService> read_service(const Value& value) {
   OfferedService service{.name = value["name"].as_string(), .version = {}};
   if (value["version"].is_string())
     service.version = without_control_characters(value["version"].as_string(), max_version_length);
+  service.is_program = value["kind"] == Value("program");
   service.has_page = value["ui"] == Value(true);
   if (!value["methods"].is_array()) return invalid_catalogue(service.name + " has no list of methods");
   for (const Value& method_value : value["methods"].as_array()) {
@@ -303,6 +304,7 @@ std::string write_catalogue(const std::vector<OfferedService>& services, const V
     Value all = Value::array();
     for (const OfferedMethod* method : methods) all.push_back(method_value(*method));
     Value row{{"name", service->name}, {"version", service->version}, {"methods", std::move(all)}};
+    if (service->is_program) row.set("kind", "program");
     if (service->has_page) row.set("ui", true);
     list.push_back(std::move(row));
   }

@@ -207,6 +207,8 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
   OfferedService offer{.name = called, .version = service.settings};
   offer.has_page = details_.has_page && details_.has_page(name);
   service.settings += offer.has_page ? "\npage" : "\n";
+  offer.is_program = details_.is_program && details_.is_program(name);
+  if (offer.is_program) service.settings += " program";
   if (generation->is_interchangeable()) service.settings += " interchangeable";
   // Not under the name of its folder too, or the service would get each event twice.
   const Value events = details_.events && called == name ? details_.events(name) : Value();

@@ -49,6 +49,7 @@ class OwnCatalogue {
     std::function<std::string(std::string_view service)> version;
     std::function<std::int64_t(const MethodEntry&)> timeout_ms;
     std::function<bool(std::string_view service)> has_page = {};
+    std::function<bool(std::string_view service)> is_program = {};
     /// Why calls should avoid it; empty: they need not. The text must not change while that lasts.
     std::function<std::string(std::string_view service)> unhealthy_reason = {};
     std::function<Value(std::string_view service)> events = {};  ///< {event: method}

@@ -157,6 +157,7 @@ void add_remote_services(Rows& rows, const CatalogueView& view, const CatalogueQ
                     {"calls", 0},
                     {"nodes", Value::array()}};
       add_nodes(row, nodes);
+      if (offer.definition->is_program) row.set("kind", "program");
       if (offer.definition->has_page) row.set("ui", true);
       Value events = offered_events(offer);
       if (row["events"].is_object())

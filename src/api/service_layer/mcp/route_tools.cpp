@@ -26,6 +26,14 @@ Verdict judge_facts(const Value& page) {
   return verdict;
 }
 
+Verdict judge_copies(const Value& page) {
+  Verdict verdict;
+  report_machines(verdict, "No data", machines_where(page["nodes"], [](const Value& row) {
+                    return row["outcome"] != Value("ok");
+                  }));
+  return verdict;
+}
+
 std::vector<RouteTool> make_route_tools() {
   std::vector<RouteTool> tools{
       {.name = "list_facts",
@@ -39,6 +47,18 @@ std::vector<RouteTool> make_route_tools() {
        .operation = "listFactKeys",
        .description = "Lists the keys of the facts that machines have, for list_facts and for `where`",
        .only_reads = true},
+      {.name = "list_services",
+       .operation = "listServiceTotals",
+       .description = "Lists the services with their health. Those of the kind `program` are ordinary "
+                      "programs, which have addresses instead of methods.",
+       .only_reads = true,
+       .judge = &judge_copies},
+      {.name = "list_service_copies",
+       .operation = "listServiceCopies",
+       .description = "Lists the copies of a service with their health, errors, addresses and recent log "
+                      "lines. Example: {\"name\": \"shop\"}",
+       .only_reads = true,
+       .judge = &judge_copies},
       {.name = "list_endpoints",
        .operation = "listEndpoints",
        .description = "Lists the address and port of each copy of the services that are ordinary programs, "

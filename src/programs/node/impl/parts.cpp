@@ -224,6 +224,11 @@ void P2PAdminSystem::Parts::make_catalogue() {
     const ServiceSlot* slot = services->find(service);
     return slot == nullptr || slot->running == nullptr ? std::string() : slot->running->info().version;
   };
+  details.is_program = [this](std::string_view service) {
+    const ServiceSlot* slot = services->find(service);
+    return slot != nullptr && slot->running != nullptr &&
+           slot->running->settings().process.program.has_value();
+  };
   details.has_page = [this](std::string_view service) {
     const ServiceSlot* slot = services->find(service);
     return slot != nullptr && slot->has_page;
