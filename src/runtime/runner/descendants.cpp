@@ -1,7 +1,7 @@
 #include "runner/descendants.hpp"
 
+#include <algorithm>
 #include <csignal>
-#include <thread>
 
 #include <sys/wait.h>
 
@@ -20,12 +20,16 @@ std::vector<pid_t> descendants() {
 
 void kill_descendants() {
   constexpr int rounds = 5000;
+  constexpr timespec pause{0, 2'000'000};
+  sigset_t child_ended;
+  ::sigemptyset(&child_ended);
+  ::sigaddset(&child_ended, SIGCHLD);
   for (int round = 0; round < rounds; ++round) {
     for (const pid_t pid : descendants()) ::kill(pid, SIGKILL);
     pid_t reaped = 1;
     while (reaped > 0) reaped = ::waitpid(-1, nullptr, WNOHANG);
     if (reaped < 0) return;
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    ::sigtimedwait(&child_ended, nullptr, &pause);
   }
 }
 

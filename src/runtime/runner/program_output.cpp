@@ -1,8 +1,7 @@
 #include "runner/program_output.hpp"
 
-#include <thread>
-
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 
 #include "base/file_io.hpp"
@@ -111,7 +110,8 @@ void ProgramOutput::finish() {
   }
   flush();
   for (int i = 0; i < most_steps && retry_ != 0; ++i) {
-    std::this_thread::sleep_for(output_pause);
+    pollfd room{streams_[streams_[0].buffer.empty() ? 1 : 0].node.get(), POLLOUT, 0};
+    ::poll(&room, 1, static_cast<int>(output_pause.count()));
     flush();
   }
   for (Stream& stream : streams_) dropped_ += std::exchange(stream.buffer, {}).size();
