@@ -9,6 +9,7 @@
 #   share/                   man pages and completions, made from the program's own texts
 #   share/ansible/collections/  the Ansible collection p2p_admin.cluster
 #   share/p2p_admin/monitoring/  a dashboard for Grafana, alerts for Prometheus
+#   share/p2p_admin/services/  the service `relay`, ready to deploy
 #
 # src/programs/cli/settings/environment.cpp finds these places from the program's own.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
@@ -62,6 +63,7 @@ install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_
   PATTERN __pycache__ EXCLUDE PATTERN tests EXCLUDE)
 install(DIRECTORY ${texts}/share DESTINATION .)
 install(DIRECTORY ${packaging}/monitoring DESTINATION share/p2p_admin)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/relay DESTINATION share/p2p_admin/services)
 
 install(DIRECTORY ${sdk}/cpp/include/ DESTINATION include/p2p_admin COMPONENT p2p-admin-dev)
 include(CMakePackageConfigHelpers)

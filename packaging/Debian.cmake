@@ -6,6 +6,7 @@ install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket
   ${packaging}/p2p-admin-disks.socket ${packaging}/p2p-admin-disks@.service ${packaging}/p2p-admin-user@.service
   ${packaging}/p2p-admin-launch.socket ${packaging}/p2p-admin-launch@.service
   ${packaging}/p2p-admin-prometheus.service ${packaging}/p2p-admin-prometheus.timer
+  ${packaging}/p2p-admin-nginx.path ${packaging}/p2p-admin-nginx.service
   DESTINATION lib/systemd/system ${system})
 install(PROGRAMS ${packaging}/reload ${packaging}/activate DESTINATION ${private} ${system})
 install(DIRECTORY ${packaging}/upgrade ${packaging}/patch ${packaging}/prometheus DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE

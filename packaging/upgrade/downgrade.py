@@ -14,7 +14,8 @@ from toml_keys import keys_in
 
 # With the release that has added each. Earlier ones refuse a file that has the key.
 NODE_SETTINGS = {"services.health_interval": (1, 3), "services.retry_failed": (1, 4), "audit.service_calls": (1, 4),
-                 "ui.url": (1, 4), "services.require_account": (1, 4), "services.allow_shared_account": (1, 4)}
+                 "ui.url": (1, 4), "services.require_account": (1, 4), "services.allow_shared_account": (1, 4),
+                 "endpoints.write": (1, 4), "endpoints.dir": (1, 4), "endpoints.expect": (1, 4)}
 SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 3), "events": (1, 3), "health": (1, 3),
                     "health.warm_up": (1, 4), "limits.tasks": (1, 4), 'isolation = "account"': (1, 4),
                     'isolation = "auto"': (1, 4)}

@@ -71,6 +71,8 @@ ROUTES = [
     ("POST", "/peer/facts/refresh", "node"),
     ("GET", "/cluster/nodes/{self}/history", "viewer"),
     ("POST", "/peer/history", "node"),
+    ("GET", "/endpoints", "viewer"),
+    ("POST", "/peer/endpoints", "node"),
     ("GET", "/cluster/journal?unit=nothing", "admin"),
     ("POST", "/admin/labels", "admin"),
     ("POST", "/peer/labels", "node"),

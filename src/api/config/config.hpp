@@ -103,9 +103,14 @@ struct Config {
   std::string tls_cert, tls_key;  ///< PEM files with a certificate for browsers; both or neither
 
   HttpLimits http;
-  std::size_t rate_per_user = 1'000;               ///< requests a second from other machines; 0: no limit
-  std::vector<std::string> allowed_origins;        ///< of web pages that may call this node from a browser
-  std::string ui_url;                              ///< for links in notifications; empty: this node
+  std::size_t rate_per_user = 1'000;         ///< requests a second from other machines; 0: no limit
+  std::vector<std::string> allowed_origins;  ///< of web pages that may call this node from a browser
+  std::string ui_url;                        ///< for links in notifications; empty: this node
+  struct Endpoints {
+    bool write = false;
+    std::string dir;  ///< empty: beside the state directory
+    std::vector<std::string> expect;
+  } endpoints;
   std::string ui_dir;                              ///< with the files of the page; empty: the program's own
   std::chrono::milliseconds call_timeout{30'000};  ///< for methods without a timeout of their own
   std::size_t max_in_flight = 1024;

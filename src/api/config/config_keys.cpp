@@ -8,6 +8,7 @@
 #include "config/config_rows.hpp"
 #include "config/config_values.hpp"
 #include "config/dial_out.hpp"
+#include "model/method_path.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
@@ -306,6 +307,16 @@ constexpr std::array keys = std::to_array<ConfigKey>({
         text<AT(ui_url)>("ui.url", &is_dashboard_url, "an address such as https://admin.example"),
         "where people open the dashboard, for the links in notifications; set it behind a reverse proxy",
         "the sending coordinator, under a name from its tls.cert if it has one")),
+
+    reloadable(
+        with_effect(boolean<AT(endpoints.write)>("endpoints.write"),
+                    "keep files with the addresses of programs for nginx, Traefik, HAProxy and Prometheus")),
+    with_effect(text<AT(endpoints.dir)>("endpoints.dir", &is_optional_path, "a path"),
+                "the folder of the files with the addresses of programs, which all users can read",
+                "the state directory's path with -endpoints appended"),
+    reloadable(
+        with_effect(list<AT(endpoints.expect)>("endpoints.expect", &is_service_name, "names of services"),
+                    "programs that get an empty upstream before they are deployed, so that nginx can start")),
 
     reloadable(with_effect(duration<AT(call_timeout)>("call.timeout", 1ms, 10min),
                            "time limit for calls of methods that do not declare a timeout of their own")),

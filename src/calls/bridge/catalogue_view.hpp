@@ -73,6 +73,7 @@ struct CatalogueDocument {
   bool is_complete = true;                                        ///< false: parts were not received yet
   std::size_t weight = 0;                                         ///< approximate memory, in bytes
   std::shared_ptr<const std::string> text{};                      ///< as nodes exchange it; may be null
+  std::string programs{};  ///< JSON that the feature `endpoints` reads and validates; empty: none
 
   /// Those of its parts too.
   [[nodiscard]] std::vector<const OfferedService*> all_services() const;

@@ -336,16 +336,18 @@ Result<CatalogueDocumentPtr> read_catalogue(std::string_view text) {
   if (auto once = sort_by_name(document->services); !once) return fail(std::move(once.error()));
   document->failed_services = read_failed_services((*root)["failed"]);
   document->unhealthy_services = read_failed_services((*root)["unhealthy"], max_services);
+  if ((*root)["programs"].is_object()) document->programs = json::dump((*root)["programs"]);
   document->text = std::make_shared<const std::string>(text);
   document->weight = weight_of(*document, text.size());
   return document;
 }
 
 std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, const Value& failed_services,
-                            const Value& unhealthy_services) {
+                            const Value& unhealthy_services, const Value& programs) {
   constexpr std::string_view begin = R"({"services":[)", end = R"(],"v":1})";
   std::string text = "{";
   if (failed_services.size() > 0) text += "\"failed\":" + canonical_json(failed_services) + ',';
+  if (programs.is_object()) text += "\"programs\":" + canonical_json(programs) + ',';
   text += begin.substr(1);
   std::string tail(end);
   if (unhealthy_services.size() > 0) tail.insert(1, ",\"unhealthy\":" + canonical_json(unhealthy_services));
@@ -366,13 +368,14 @@ std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, cons
 
 std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts,
                                   const Value& failed_services, std::vector<std::string> starting_services,
-                                  const Value& unhealthy_services) {
+                                  const Value& unhealthy_services, const Value& programs) {
   Value documents = Value::object();
   for (const CatalogueDocumentPtr& part : parts)
     documents.make_object().emplace_back(part->services.at(0).name, part->hash);
   Value index{{"documents", std::move(documents)}, {"v", 2}};
   if (failed_services.size() > 0) index.set("failed", failed_services);
   if (unhealthy_services.size() > 0) index.set("unhealthy", unhealthy_services);
+  if (programs.is_object()) index.set("programs", programs);
   starting_services.resize(std::min(starting_services.size(), CatalogueIndex::max_services - parts.size()));
   if (!starting_services.empty()) index.set("starting", string_array(starting_services));
   return canonical_json(std::move(index));
@@ -403,6 +406,7 @@ Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
   index.failed_services = read_failed_services((*root)["failed"]);
   index.unhealthy_services = read_failed_services((*root)["unhealthy"], max_services);
   index.starting_services = read_starting_services((*root)["starting"]);
+  if ((*root)["programs"].is_object()) index.programs = json::dump((*root)["programs"]);
   return index;
 }
 

@@ -1,7 +1,7 @@
 // Catalogue documents: the public methods of services as JSON in a canonical form, named by its hash. Each service has
 // a document of its own, and an index of their hashes says which ones a node offers:
 //   {"documents":{"prices":"9f2c41d07be3a816","system":"6d899e83cd4c4ac4"},"failed":{NAME:REASON},
-//    "starting":[NAME],"unhealthy":{NAME:REASON},"v":2}
+//    "programs":{...},"starting":[NAME],"unhealthy":{NAME:REASON},"v":2}
 // Gossip carries the hash of the index; nodes fetch index and documents over HTTP. Nodes of earlier versions announce
 // one document with all services, and fetch such ones; it has a limit for all services together.
 //
@@ -40,7 +40,8 @@ inline constexpr std::size_t max_catalogue_size = 1024 * 1024;  ///< bytes of a 
 /// One document with the services of all of these, as write_catalogue makes it, for nodes of earlier versions. What
 /// exceeds their limits is left out.
 [[nodiscard]] std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts,
-                                          const Value& failed_services, const Value& unhealthy_services = {});
+                                          const Value& failed_services, const Value& unhealthy_services = {},
+                                          const Value& programs = {});
 
 /// What a node offers: {service: hash of its document}, and the services that do not run there.
 struct CatalogueIndex {
@@ -48,13 +49,15 @@ struct CatalogueIndex {
   std::vector<std::pair<std::string, std::string>> documents{};  ///< by name
   std::vector<std::pair<std::string, std::string>> failed_services{}, unhealthy_services{};
   std::vector<std::string> starting_services{};
+  std::string programs{};
 };
 /// `parts`: documents of one service each, at most `max_services`. Of `starting_services` as many are named as bring the
 /// number up to that.
 [[nodiscard]] std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts,
                                                 const Value& failed_services,
                                                 std::vector<std::string> starting_services = {},
-                                                const Value& unhealthy_services = {});
+                                                const Value& unhealthy_services = {},
+                                                const Value& programs = {});
 [[nodiscard]] bool is_catalogue_index(std::string_view text) noexcept;
 /// Errors as those of read_catalogue.
 [[nodiscard]] Result<CatalogueIndex> read_catalogue_index(std::string_view text);

@@ -42,7 +42,8 @@ Result<void> apply_common_options(const Invocation& args, CliContext& cli) {
   cli.terminal.set_colour(colour_mode(args, cli.environment));
   if (args.command == nullptr || (args.command->option_sets & output_options) == 0) return {};
   if (has_option(args, "output")) {
-    cli.output = *parse_output_format(args.text("output"));
+    // A command may have further formats of its own.
+    cli.output = parse_output_format(args.text("output")).value_or(OutputFormat::table);
   } else if (!cli.environment.output.empty()) {
     const auto output = parse_output_format(cli.environment.output);
     if (!output)

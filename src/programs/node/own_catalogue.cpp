@@ -86,11 +86,11 @@ void OwnCatalogue::update() {
   // That a service begins to start is not worth an announcement: it would delay the one that says that it runs.
   std::vector<std::string> starting = starting_services(), still_starting;
   std::ranges::set_intersection(starting_, starting, std::back_inserter(still_starting));
-  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy())) ==
-      index_hash_)
+  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy(),
+                                           programs_)) == index_hash_)
     return;
   starting_ = std::move(starting);
-  const std::string text = write_catalogue_index(parts, failed_, starting_, unhealthy());
+  const std::string text = write_catalogue_index(parts, failed_, starting_, unhealthy(), programs_);
   auto index = std::make_shared<CatalogueDocument>();
   index->hash = catalogue_hash(text);
   if (Result<CatalogueIndex> read = read_catalogue_index(text); read) {  // as other nodes see it
@@ -123,7 +123,7 @@ void OwnCatalogue::report_problems(std::map<std::string, std::string> problems) 
 }
 
 void OwnCatalogue::keep_whole(const std::vector<CatalogueDocumentPtr>& parts, Instant now) {
-  auto text = std::make_shared<const std::string>(join_catalogues(parts, failed_, unhealthy()));
+  auto text = std::make_shared<const std::string>(join_catalogues(parts, failed_, unhealthy(), programs_));
   std::string hash = catalogue_hash(*text);
   if (hash == hash_) return;
   if (const auto before = kept_.find(hash_); before != kept_.end()) before->second.until = now + keep_old_for;

@@ -71,6 +71,11 @@ class OwnCatalogue {
 
   /// Schedules an update, because something that the document depends on may have changed.
   void schedule_update();
+  /// Sets the member `programs`.
+  void set_programs(Value programs) {
+    programs_ = std::move(programs);
+    schedule_update();
+  }
   /// The document for nodes of earlier versions with this hash; null when it never existed or is too old.
   [[nodiscard]] Text find(std::string_view hash) const;
   /// The current hash of that document; empty before the first one.
@@ -116,6 +121,7 @@ class OwnCatalogue {
   std::map<std::string, std::string> problems_;          // by service
   std::map<std::string, Kept, std::less<>> kept_;        // documents for earlier versions, by hash
   std::string hash_, index_hash_;
+  Value programs_;
   Value failed_ = Value::object();     // as announced: {service: reason}
   std::vector<std::string> starting_;  // as announced, sorted
   Executor::TimerId timer_ = 0;

@@ -141,6 +141,8 @@ constexpr RoleRow role_table[] = {
     {"GET", "/cluster/journal", "----y-", "logs"},
     {"GET", "/cluster/nodes/{id}/history", "--yyyy"},
     {"POST", "/peer/history", "-----y"},
+    {"GET", "/endpoints", "--yyyy"},
+    {"POST", "/peer/endpoints", "-----y"},
     {"GET", "/cluster/services", "--yyyy"},
     {"GET", "/cluster/services/{name}", "--yyyy"},
     {"GET", "/cluster/activity", "--yyyy"},

@@ -34,6 +34,7 @@ enum class ProblemCode : std::uint8_t {
   audit_grows_fast,
   facts_not_saved,
   history_not_saved,
+  endpoints_not_saved,
   inventory_not_saved,
   // Services
   service_not_running,

@@ -5,6 +5,7 @@
 #include "access/access_context.hpp"
 #include "control/control_context.hpp"
 #include "deploy/deploy_context.hpp"
+#include "endpoints/endpoints_context.hpp"
 #include "hubs/hubs_context.hpp"
 #include "jobs/jobs_context.hpp"
 #include "leases/leases_context.hpp"
@@ -29,6 +30,7 @@ struct FeatureWiring {
   AccessContext for_access{node, vars, placements, jobs};
   ControlContext for_control{node, inventory, placements};
   DeployContext for_deploy{node, vars, notifications};
+  EndpointsContext for_endpoints{node, placements};
   HubsContext for_hubs{node, vars, placements};
   JobsContext for_jobs{node, inventory, vars, fact_source, placements, notifications};
   LeasesContext for_leases{node, placements};

@@ -5,6 +5,7 @@
 
 #include "access/network_mode.hpp"
 #include "base/units.hpp"
+#include "endpoints/endpoints_feature.hpp"
 #include "framework/event_handlers.hpp"
 #include "net/local_address.hpp"
 #include "net/systemd.hpp"
@@ -148,6 +149,7 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
     if (health) health->update();
     if (node_events) node_events->services_changed(*services, node->self());
     if (own_catalogue) own_catalogue->schedule_update();  // a page was added
+    if (update_endpoints) update_endpoints();
   };
   services.emplace(
       methods, *dependencies, ServiceTimeouts{},
@@ -166,6 +168,7 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   settings.sdk_library = config.sdk_library;
   settings.hosts.python_sdk = config.sdk_python;
   settings.hosts.program = config.host_program;
+  settings.hosts.endpoints_dir = endpoints_folder(config, *state);
   settings.hosts.variables = config.variables;
   settings.hosts.environments = (state->path() / "venv").string();
   settings.accounts = {config.require_account, config.allow_shared_account, listen.port, config.sdk_python,
@@ -194,6 +197,7 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
 void P2PAdminSystem::Parts::make_health_checker() {
   HealthChecker::Hooks hooks;
   hooks.changed = [this] {
+    if (update_endpoints) update_endpoints();
     if (own_catalogue) own_catalogue->schedule_update();
   };
   hooks.announce = [this](const std::string& service, const std::string& reason) {

@@ -137,7 +137,8 @@ struct P2PAdminSystem::Parts {
   ApiSettings api;
   std::optional<NodeContext> context;
   std::optional<FeatureWiring> wiring;
-  FeatureList features;             // used by the service `system`, so they outlive the services
+  FeatureList features;  // used by the service `system`, so they outlive the services
+  std::function<void()> update_endpoints;
   AccessFeature* access = nullptr;  // the first of them
   TlsServerPtr tls_server;          // null in local mode
   AccessTablePtr applied_table;     // null until the first one is applied

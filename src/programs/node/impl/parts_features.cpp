@@ -2,6 +2,7 @@
 
 #include "control/control.hpp"
 #include "deploy/deploy.hpp"
+#include "endpoints/endpoints_feature.hpp"
 #include "events/events_feature.hpp"
 #include "exec/exec_feature.hpp"
 #include "facts/facts_feature.hpp"
@@ -59,6 +60,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
   };
   const auto retired = [this] { return access->retired_machines(); };
   const auto refuse = [this](bool is_drained) { drain(is_drained); };
+  const auto announce = [this](Value programs) { own_catalogue->set_programs(std::move(programs)); };
   NodeMethods& node_methods = router->node_methods();
   std::vector<Job> connections;
   const auto provide = [&]<class T>(Provided<T>& interface,
@@ -78,6 +80,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return install_control(wiring->for_control); },
       [&] { return provide(wiring->placements, install_deploy(wiring->for_deploy, refuse)); },
       [&] { return install_leases(wiring->for_leases); },
+      [&] { return install_endpoints(wiring->for_endpoints, announce, update_endpoints); },
       [&] { return install_service_store(wiring->for_service_store, node_methods); },
       [&] { return provide(wiring->fact_source, install_facts(*context)); },
       [&] { return install_history(*context); },

@@ -1,0 +1,2 @@
+p2p_folder(endpoints)
+target_link_libraries(p2p_endpoints PRIVATE fmt::fmt)

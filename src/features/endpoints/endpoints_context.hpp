@@ -1,0 +1,15 @@
+// What the feature `endpoints` needs from the node and from other features.
+#pragma once
+
+#include "feature/feature.hpp"
+#include "feature/provided.hpp"
+
+namespace p2p {
+
+class Placements;
+
+struct EndpointsContext : NodeContext {
+  const Provided<Placements>& placements;
+};
+
+}  // namespace p2p

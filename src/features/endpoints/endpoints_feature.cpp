@@ -1,0 +1,132 @@
+#include "endpoints/endpoints_feature.hpp"
+
+#include "endpoints/endpoint_files.hpp"
+#include "endpoints/endpoint_routes.hpp"
+#include "endpoints/report_exchange.hpp"
+#include "framework/health_checker.hpp"
+#include "framework/service_registry.hpp"
+#include "hosting/services_folder.hpp"
+
+namespace p2p {
+namespace {
+
+class EndpointsFeature final : public Feature {
+ public:
+  EndpointsFeature(EndpointsContext& node, std::function<void(Value)> announce)
+      : node_(node),
+        announce_(std::move(announce)),
+        files_(node.loop, endpoints_folder(node.config, node.state),
+               [&node] { node.services.signal_endpoints_changed(); }),
+        exchange_(node, std::bind_front(&EndpointsFeature::apply, this)) {
+    if (Result<EndpointList> saved = files_.saved())
+      list_ = *std::move(saved);
+    else
+      node.log.warn("Endpoints", "the saved list of endpoints is ignored: {}", saved.error().message());
+    add_endpoint_routes(node, [this] { return next_list(true); });
+    node.services.confirm_listings = [this](Job done) {
+      report();
+      exchange_.confirm(std::move(done));
+    };
+    node.services.prepare_endpoints = [this] { files_.create_missing(next_list(false)); };
+  }
+
+  void tick() override {
+    if (!std::exchange(has_ticked_, true)) node_.placements->on_change([this] { schedule_update(); });
+    update();
+  }
+  void cluster_changed(const ClusterViewPtr&, std::span<const std::string_view>) override {
+    if (writes()) schedule_update();
+  }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    if (files_.problem().empty() || !writes()) return {};
+    return {make_problem(ProblemCode::endpoints_not_saved, {files_.problem()})};
+  }
+
+  void schedule_update() {
+    if (!has_ticked_ || std::exchange(is_scheduled_, true)) return;
+    node_.loop.post([this] {
+      is_scheduled_ = false;
+      update();
+    });
+  }
+
+ private:
+  [[nodiscard]] bool writes() const {
+    return node_.config.endpoints.write || node_.services.needs_endpoints();
+  }
+
+  void update() {
+    report();
+    list_ = next_list(false);
+    if (writes()) files_.write(list_);
+    exchange_.deliver();
+  }
+
+  void apply(NodeDone done) {
+    list_ = next_list(false);
+    if (!writes()) return done(Value::object());
+    files_.write(list_, [done = std::move(done)](const Result<void>& written) mutable {
+      done(written ? Result<Value>(Value::object()) : fail(written.error()));
+    });
+  }
+
+  void report() {
+    has_settled_ = has_settled_ || (node_.services_folder.first_scan_done() && node_.services.is_settled());
+    ProgramReport own{.is_starting = !has_settled_, .writes_files = writes()};
+    for (const auto& [name, listing] : node_.services.listings()) {
+      const ServiceSlot& slot = *node_.services.find(name);
+      own.copies.push_back(
+          {.folder = slot.folder,
+           .port = listing.port,
+           .is_healthy = node_.health.health_of(name) != Health::unhealthy,
+           .outlives_node = slot.running == nullptr || slot.running->instance().outlives_node(),
+           .relay = listing.relay,
+           .is_http = listing.is_http});
+    }
+    // Nodes without a report share their catalogue's index.
+    const auto is_here = [this](const Placements::Program& program) {
+      return node_.placements->selects(program.folder, node_.peers.self());
+    };
+    const bool takes_part = exchange_.own().sequence > 0 || own.writes_files || !own.copies.empty() ||
+                            std::ranges::any_of(node_.placements->programs(), is_here);
+    if (takes_part && exchange_.set_own(std::move(own))) announce_(to_response(exchange_.own()));
+  }
+
+  [[nodiscard]] EndpointList next_list(bool adds_unreported) {
+    const ClusterViewPtr members = node_.peers.members();
+    return list_endpoints(list_,
+                          {.members = *members,
+                           .reports = exchange_.reports(),
+                           .deployed = node_.placements->programs(),
+                           .selects = std::bind_front(&Placements::selects, &*node_.placements),
+                           .expected = node_.config.endpoints.expect,
+                           .is_local_mode = !node_.leadership.is_networked(),
+                           .adds_unreported = adds_unreported},
+                          node_.clock.now());
+  }
+
+  EndpointsContext& node_;
+  const std::function<void(Value)> announce_;
+  EndpointFiles files_;
+  ReportExchange exchange_;
+  EndpointList list_;
+  bool has_ticked_ = false, has_settled_ = false, is_scheduled_ = false;
+};
+
+}  // namespace
+
+std::filesystem::path endpoints_folder(const Config& config, const StateDir& state) {
+  std::error_code ignored;
+  if (!config.endpoints.dir.empty()) return std::filesystem::absolute(config.endpoints.dir, ignored);
+  const std::filesystem::path own = std::filesystem::absolute(state.path() / "", ignored).lexically_normal();
+  return own.parent_path().string() + "-endpoints";
+}
+
+Installed install_endpoints(EndpointsContext& node, std::function<void(Value)> announce,
+                            std::function<void()>& services_changed) {
+  auto feature = std::make_unique<EndpointsFeature>(node, std::move(announce));
+  services_changed = std::bind_front(&EndpointsFeature::schedule_update, feature.get());
+  return feature;
+}
+
+}  // namespace p2p

@@ -1,0 +1,62 @@
+// ReportExchange: holds the latest ProgramReport of each node, and brings this node's to those that write files.
+//
+// Catalogues reach every node, but are announced with pauses. So a node also sends each change directly to those writers,
+// which respond once their files have it. That response is the confirmation after which an old version lingers.
+//
+// Threads: the main loop.
+#pragma once
+
+#include "endpoints/program_report.hpp"
+#include "feature/feature.hpp"
+
+namespace p2p {
+
+inline constexpr PeerRoute program_report_route{.verb = "POST", .pattern = "/peer/endpoints"};
+
+class ReportExchange {
+ public:
+  static constexpr std::chrono::seconds longest_confirmation{30};
+  /// Runs `done` when this node's files, if it writes any, follow `reports`.
+  using Apply = std::function<void(NodeDone done)>;
+
+  ReportExchange(NodeContext& node, Apply apply);
+
+  /// Numbers it. Returns whether it differs from the previous one.
+  bool set_own(ProgramReport report);
+  [[nodiscard]] const ProgramReport& own() const { return own_; }
+  [[nodiscard]] const ProgramReports& reports();
+  /// Sends what is unconfirmed. Call it after `set_own`, and once a second.
+  void deliver();
+  /// `done` runs later: when the live writers have confirmed `own`, or after `longest_confirmation`.
+  void confirm(Job done);
+
+ private:
+  struct Delivery {
+    std::uint64_t confirmed = 0;
+    Instant next{};
+    bool is_running = false;
+    std::string error{};
+  };
+  struct Waiter {
+    std::uint64_t sequence;
+    Instant deadline;
+    Job done;
+  };
+
+  Result<void> accept(const std::string& id, const Value& document);
+  [[nodiscard]] std::vector<std::string> writers();
+  void send(const std::string& id);
+  [[nodiscard]] bool is_over(const Waiter& waiter, const std::vector<std::string>& ids);
+
+  NodeContext& node_;
+  const Apply apply_;
+  ProgramReport own_;
+  ProgramReports reports_;
+  CatalogueViewPtr catalogue_;     // the last one that was read
+  std::uint64_t last_change_ = 0;  // the sequence at which the own copies last changed
+  std::map<std::string, Delivery> deliveries_;
+  std::vector<Waiter> waiters_;
+  std::size_t running_ = 0;
+};
+
+}  // namespace p2p
