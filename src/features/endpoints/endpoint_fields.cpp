@@ -18,7 +18,8 @@ struct MemberCodec<Endpoint> {
 constexpr std::array reported_copy_fields{
     field<&ReportedCopy::folder>("folder"),      field<&ReportedCopy::port>("port"),
     field<&ReportedCopy::is_healthy>("healthy"), field<&ReportedCopy::outlives_node>("outlives_node"),
-    field<&ReportedCopy::relay>("relay"),        field<&ReportedCopy::is_http>("http")};
+    field<&ReportedCopy::is_drained>("drained"), field<&ReportedCopy::relay>("relay"),
+    field<&ReportedCopy::is_http>("http")};
 constinit const DocumentType ReportedCopy::document = document_type<ReportedCopy>(reported_copy_fields);
 
 constexpr std::array program_report_fields{
@@ -30,7 +31,7 @@ constinit const DocumentType ProgramReport::document = document_type<ProgramRepo
 constexpr std::array copy_endpoint_fields{
     field<&CopyEndpoint::at>("at"),
     field<&CopyEndpoint::state>("state").one_of(
-        "healthy|restarting|remembered|last_resort|unhealthy|unreachable|"
+        "healthy|restarting|remembered|last_resort|drained|unhealthy|unreachable|"
         "node_down|not_ready|not_selected|dials_out|bad_address"),
     field<&CopyEndpoint::instance>("instance"), field<&CopyEndpoint::outlives_node>("outlives_node")};
 constinit const DocumentType CopyEndpoint::document = document_type<CopyEndpoint>(copy_endpoint_fields);

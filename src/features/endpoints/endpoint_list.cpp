@@ -54,13 +54,19 @@ class EndpointJudge {
       if (member->dials_out()) copy.state = dials_out;
       if (!is_selected(id)) copy.state = not_selected;
     }
-    if (std::ranges::any_of(service.copies, [](const auto& each) { return each.second.is_listed(); })) return;
-    for (auto& [id, copy] : service.copies)
-      if (copy.state == unhealthy || copy.state == unreachable) copy.state = last_resort;
+    fall_back(service, drained, drained);
+    fall_back(service, unhealthy, unreachable);
   }
 
  private:
   using enum EndpointState;
+
+  /// If no copy is listed, lists those in this range of states.
+  static void fall_back(ServiceEndpoints& service, EndpointState first, EndpointState last) {
+    if (std::ranges::any_of(service.copies, [](const auto& each) { return each.second.is_listed(); })) return;
+    for (auto& [id, copy] : service.copies)
+      if (copy.state >= first && copy.state <= last) copy.state = last_resort;
+  }
 
   EndpointState follow(CopyEndpoint& copy, const ClusterMember& member,
                        const Placements::Program& program) const {
@@ -78,7 +84,8 @@ class EndpointJudge {
               .instance = report.instance,
               .outlives_node = reported->outlives_node};
       copy.at.port = reported->port;
-      return reported->is_healthy ? healthy : unhealthy;
+      if (!reported->is_healthy) return unhealthy;
+      return reported->is_drained ? drained : healthy;
     }
     const bool may_adopt = report.is_starting && copy.instance != report.instance;
     return may_adopt && awaits_restart(copy, program) ? restarting : not_ready;

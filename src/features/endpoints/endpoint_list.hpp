@@ -15,8 +15,9 @@ enum class EndpointState {
   healthy,
   restarting,   ///< its node restarts, and the program keeps running
   remembered,   ///< its node has not reported since this one started
-  last_resort,  ///< unhealthy or unreachable, but no copy is better
+  last_resort,  ///< drained, unhealthy or unreachable, but no copy is better
   // The others are not listed.
+  drained,
   unhealthy,
   unreachable,  ///< its node seems dead, but this one may be cut off
   node_down,

@@ -68,6 +68,13 @@ TEST_F(ListedEndpoints, an_unhealthy_copy_is_listed_only_if_all_are) {
   EXPECT_EQ(listed(), "ab");
 }
 
+TEST_F(ListedEndpoints, a_drained_copy_is_listed_only_if_no_other_is_healthy) {
+  reports["a"].copies[0].is_drained = true;
+  EXPECT_EQ(listed(), "b");
+  reports["b"].copies[0].is_healthy = false;
+  EXPECT_EQ(listed(), "a");
+}
+
 TEST_F(ListedEndpoints, a_copy_that_outlives_its_node_stays_through_each_step_of_a_restart) {
   reports["b"].copies[0].outlives_node = false;
   listed();

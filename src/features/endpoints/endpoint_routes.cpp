@@ -42,7 +42,8 @@ std::optional<std::string> endpoint_note(EndpointState state) {
     case healthy: break;
     case restarting: return "its node is restarting";
     case remembered: return "from the last list; its node has not reported yet";
-    case last_resort: return "kept because no copy is healthy and reachable";
+    case last_resort: return "drained, unhealthy or unreachable, but no copy is better";
+    case drained: return "its node is drained";
     case unhealthy: return "it fails its check";
     case unreachable: return "its node is unreachable";
     case node_down: return "its node is down";

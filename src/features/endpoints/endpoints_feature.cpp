@@ -75,11 +75,14 @@ class EndpointsFeature final : public Feature {
     ProgramReport own{.is_starting = !has_settled_, .writes_files = writes()};
     for (const auto& [name, listing] : node_.services.listings()) {
       const ServiceSlot& slot = *node_.services.find(name);
+      if (!node_.is_stopping)
+        is_drained_ = node_.view.self().state == "draining";  // a stopping node says so too
       own.copies.push_back(
           {.folder = slot.folder,
            .port = listing.port,
            .is_healthy = node_.health.health_of(name) != Health::unhealthy,
            .outlives_node = slot.running == nullptr || slot.running->instance().outlives_node(),
+           .is_drained = is_drained_,
            .relay = listing.relay,
            .is_http = listing.is_http});
     }
@@ -110,7 +113,7 @@ class EndpointsFeature final : public Feature {
   EndpointFiles files_;
   ReportExchange exchange_;
   EndpointList list_;
-  bool has_ticked_ = false, has_settled_ = false, is_scheduled_ = false;
+  bool has_ticked_ = false, has_settled_ = false, is_scheduled_ = false, is_drained_ = false;
 };
 
 }  // namespace

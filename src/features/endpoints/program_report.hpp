@@ -9,7 +9,7 @@ namespace p2p {
 struct ReportedCopy {
   std::string folder{};
   std::uint16_t port = 0;
-  bool is_healthy = true, outlives_node = false;
+  bool is_healthy = true, outlives_node = false, is_drained = false;
   /// Both count only in local mode, for a program that is not deployed.
   std::uint16_t relay = 0;
   bool is_http = false;

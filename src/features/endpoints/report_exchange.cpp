@@ -6,6 +6,7 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t max_reported_copies = 10'000;  // as many services as a catalogue has
+constexpr std::size_t max_running_reports = 16;      // each needs a connection
 constexpr std::chrono::milliseconds report_retry_pause{500};
 
 }  // namespace
@@ -95,7 +96,7 @@ void ReportExchange::deliver() {
 void ReportExchange::send(const std::string& id) {
   Delivery& delivery = deliveries_[id];
   if (delivery.is_running || delivery.confirmed >= last_change_ || node_.clock.now() < delivery.next) return;
-  if (running_ == PeerHttpClient::max_per_purpose) return;
+  if (running_ == max_running_reports) return;
   delivery.is_running = true;
   ++running_;
   NodeDone done = [this, &delivery, sequence = own_.sequence](const Result<Value>& response) {
