@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/json.hpp"
-#include "cluster/catalogue_document.hpp"
 
 namespace p2p {
 namespace {
@@ -42,7 +41,7 @@ std::string traefik_text(const EndpointList& list) {
   return text;
 }
 
-/// The variable tells services/relay/check.py which file HAProxy has loaded.
+/// services/relay/relay.py parses this.
 std::string haproxy_text(const EndpointList& list) {
   std::string listeners;
   for (const auto& [name, service] : list.services)
@@ -50,8 +49,7 @@ std::string haproxy_text(const EndpointList& list) {
       listeners +=
           fmt::format("listen p2p-{}\n  bind 127.0.0.1:{}\n  mode {}\n{}", name, service.relay,
                       service.is_http ? "http" : "tcp", server_lines(service, "  server {1} {0}\n", ""));
-  return fmt::format("{}global\n  setenv P2P_ENDPOINTS {}\n{}", generated_notice, catalogue_hash(listeners),
-                     listeners);
+  return generated_notice + listeners;
 }
 
 std::string prometheus_text(const EndpointList& list) {

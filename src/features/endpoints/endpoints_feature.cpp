@@ -77,14 +77,13 @@ class EndpointsFeature final : public Feature {
       const ServiceSlot& slot = *node_.services.find(name);
       if (!node_.is_stopping)
         is_drained_ = node_.view.self().state == "draining";  // a stopping node says so too
-      own.copies.push_back(
-          {.folder = slot.folder,
-           .port = listing.port,
-           .is_healthy = node_.health.health_of(name) != Health::unhealthy,
-           .outlives_node = slot.running == nullptr || slot.running->instance().outlives_node(),
-           .is_drained = is_drained_,
-           .relay = listing.relay,
-           .is_http = listing.is_http});
+      own.copies.push_back({.folder = slot.folder,
+                            .port = listing.port,
+                            .is_healthy = node_.health.health_of(name) != Health::unhealthy,
+                            .outlives_node = listing.survives_node,
+                            .is_drained = is_drained_,
+                            .relay = listing.relay,
+                            .is_http = listing.is_http});
     }
     // Nodes without a report share their catalogue's index.
     const auto is_here = [this](const Placements::Program& program) {

@@ -1,0 +1,85 @@
+"""Runs HAProxy with the node's listeners, and replaces it when they change. The old process finishes its connections.
+
+HAProxy's own reload is not enough: if one port is taken, it closes all ports for two seconds and keeps the old list.
+What is wrong goes to $DATA_DIR/problems, which the service's check reads.
+"""
+
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+RETRY_SECONDS = 2
+QUIET_SECONDS = 3  # the first check must pass, or one taken port would keep all others closed
+SIGNALS = {signal.SIGUSR2, signal.SIGTERM}
+
+
+def usable_listeners(text: str, problems: list[str]) -> str:
+    usable = ""
+    for section, name, port in re.findall(r"(?m)^(listen p2p-(\S+)\n  bind 127.0.0.1:(\d+)\n(?:  .*\n)*)", text):
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)  # our own HAProxy is no obstacle
+            try:
+                probe.bind(("127.0.0.1", int(port)))
+                usable += section
+            except OSError as error:
+                problems.append(f"{name}: cannot listen on port {port}: {error.strerror}; free it, or change program.relay")
+    return usable
+
+
+class HAProxy:
+    def __init__(self) -> None:
+        self.program = shutil.which("haproxy", path=os.environ.get("PATH", os.defpath) + ":/usr/sbin") or sys.exit(
+            "haproxy is not installed; install the package haproxy on this machine")
+        self.pid, self.loaded = 0, ""
+
+    def load(self, config: str, problems: list[str]) -> None:
+        if self.pid and not Path(f"/proc/{self.pid}").exists():
+            sys.exit("haproxy has exited")
+        if config == self.loaded:
+            return
+        Path("haproxy.cfg").write_text(config)
+        take_over = ["-x", "haproxy.sock", "-sf", str(self.pid)] if self.pid else []
+        started = subprocess.run([self.program, "-D", "-p", "haproxy.pid", "-f", "haproxy.cfg", *take_over],
+                                 capture_output=True, text=True)
+        if started.returncode == 0:
+            self.pid, self.loaded = int(Path("haproxy.pid").read_text()), config
+        elif self.pid:
+            problems.append("haproxy keeps its previous list: " + " ".join(re.findall(r"ALERT.*? : (.*)", started.stderr)))
+        else:
+            sys.exit(started.stderr)
+
+
+def main() -> None:
+    signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
+    defaults, listeners = Path("relay.cfg").read_text(), Path(os.environ["ENDPOINTS_DIR"], "haproxy.cfg")
+    os.chdir(os.environ["DATA_DIR"])
+    haproxy, report, quiet_until = HAProxy(), Path("problems"), 0.0
+    report.unlink(missing_ok=True)
+    while True:
+        problems: list[str] = []
+        try:
+            haproxy.load(defaults + usable_listeners(listeners.read_text(), problems), problems)
+        except OSError as error:
+            if not haproxy.pid:
+                raise
+            problems.append(f"haproxy keeps its previous list: {error}")
+        if not report.exists():
+            report.touch()
+            quiet_until = time.monotonic() + QUIET_SECONDS
+        elif time.monotonic() > quiet_until and report.read_text() != "\n".join(problems):
+            print("\n".join(problems) or "all ports are relayed", flush=True)
+            report.write_text("\n".join(problems))
+        received = signal.sigtimedwait(SIGNALS, RETRY_SECONDS)
+        if received and received.si_signo == signal.SIGTERM:
+            report.unlink()
+            return  # the runner ends HAProxy
+
+
+main()
