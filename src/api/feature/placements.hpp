@@ -69,7 +69,8 @@ class Placements {
     std::vector<std::string> nodes;  ///< that hold the service now
     std::string obstacle{};          ///< why it cannot move
     bool is_moving = false;
-    bool is_needed = false;  ///< its replacement is not ready yet
+    bool is_needed = false;    ///< its replacement is not ready yet
+    bool is_stopping = false;  ///< a program, which has a time limit of its own for that
   };
   struct DrainOptions {
     OutagePolicy policy = OutagePolicy::avoid;
@@ -81,6 +82,7 @@ class Placements {
     std::string waits_for{};
     std::string refusal{};  ///< why the drain was given up; the node accepts calls
     std::vector<std::string> warnings{};
+    bool is_lingering = false;  ///< the node is drained, and its programs finish their requests
   };
   /// Refuses or accepts calls at once.
   virtual void set_drained(bool /*is_drained*/) {}
@@ -89,7 +91,8 @@ class Placements {
   [[nodiscard]] virtual std::vector<Move> moves() const { return {}; }
   [[nodiscard]] virtual DrainStatus drain_status() const { return {}; }
   [[nodiscard]] bool is_moving() const {
-    return drain_status().is_asking || std::ranges::any_of(moves(), &Move::is_moving);
+    const DrainStatus status = drain_status();
+    return status.is_asking || status.is_lingering || std::ranges::any_of(moves(), &Move::is_moving);
   }
 
  protected:

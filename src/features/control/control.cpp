@@ -18,7 +18,7 @@ NodeDetail row_with_moves(const ControlContext& node) {
                              .nodes = {move.nodes.begin(), move.nodes.end()},
                              .reason = move.obstacle});
   const Placements::DrainStatus status = node.placements->drain_status();
-  if (status.is_asking) detail.waits_for = status.waits_for;
+  if (status.is_asking || status.is_lingering) detail.waits_for = status.waits_for;
   detail.warnings = status.warnings;
   return detail;
 }

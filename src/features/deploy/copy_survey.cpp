@@ -1,6 +1,7 @@
 #include "deploy/copy_survey.hpp"
 
 #include "deploy/placement.hpp"
+#include "deploy/program_plan.hpp"
 
 namespace p2p {
 namespace {
@@ -27,6 +28,15 @@ KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instan
             is_drained};
   if (!is_drained && node.row.state == "draining") return {node.id, unheard, "its node is being resumed"};
   return {node.id, ready, {}, is_drained, !report->stated_readiness};
+}
+
+/// A rollout may be replacing a service of another kind, and a version that is still starting ends with its node.
+bool outlives_nodes(const Deployment& deployment, const FleetNodes& fleet) {
+  return deployment.programs.contains(deployment.package) && !deployment.is_exclusive() &&
+         !deployment.is_rolling() && std::ranges::none_of(fleet, [&](const FleetNode& node) {
+           const ServiceReport* const report = node.report(deployment.service);
+           return report != nullptr && report->ends_with_node;
+         });
 }
 
 }  // namespace
@@ -56,9 +66,13 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
     for (const auto& [id, move] : deployment.moves)
       if (move == CopyMove::moving || (move == CopyMove::stopping && service.is_exclusive))
         service.moving_from.push_back(id);
+    const bool must_be_direct = needs_direct_nodes(deployment, fleet);
+    service.outlives_nodes = outlives_nodes(deployment, fleet);
     for (const FleetNode& node : fleet) {
+      const bool is_unlisted = must_be_direct && node.row.dials_out;
       if (holds_copy(deployment, node)) {
         service.copies.push_back(known_copy(deployment, node, fresh_from));
+        service.copies.back().is_unlisted = is_unlisted;
         service.copies.back().is_deselected =
             service.among && node.neighbours.empty() && !service.among->matches(node.row);
         if (const ServiceReport* const own = node.report(deployment.service);
@@ -67,8 +81,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
         if (const ServiceReport* const report = node.report(deployment.service);
             report != nullptr && !report->name.empty())
           service.names.insert(report->name);
-      } else if (service.can_move && deployment.candidates().matches(node.row) &&
-                 may_place(deployment, node.id)) {
+      } else if (service.can_move && !is_unlisted && can_run(node, deployment) &&
+                 deployment.candidates().matches(node.row) && may_place(deployment, node.id)) {
         if (can_take_copy(node))
           service.spares.push_back(node.id);
         else if (knows_copies(node) &&

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "deploy/program_plan.hpp"
 #include "deploy/rollout.hpp"
 #include "model/value_text.hpp"
 
@@ -134,7 +135,8 @@ CopySite::State CopyWatch::judge_start(const Deployment& deployment, const Fleet
       (held.failed_at &&
        (held.is_untried && !lacks_lease ? now : late) - *held.failed_at >= longest_failure) ||
       (lacks_lease && late - held.since >= longest_failure && serves_others(fleet, node)) ||
-      late - since >= (is_blocked ? longest_dependency_wait : RolloutWatch::longest_start);
+      late - since >=
+          (is_blocked ? longest_dependency_wait : RolloutWatch::longest_start) + deployment.extra_time();
   return cannot_start ? State::failed : State::starting;
 }
 
@@ -147,7 +149,7 @@ void CopyWatch::wait_for_stop(const Deployment& deployment, const FleetNode& nod
       !node.responds())
     return since.reset();
   if (!since) since = now;
-  if (now - *since >= longest_stop) return;
+  if (now - *since >= longest_stop + deployment.extra_time()) return;
   if (deployment.is_exclusive()) {
     placed.holders.clear();
     for (auto& [id, move] : placed.moves) move = CopyMove::moving;  // it has not returned to any of them yet
@@ -225,8 +227,10 @@ void CopyWatch::add_vacant_sites(const Deployment& deployment, const FleetNodes&
       sites, [](const CopySite& site) { return site.state == State::lost && site.is_claimed; });
   Instant avoided_from = now - (is_parked ? short_avoidance : long_avoidance);
   if (move_) avoided_from = std::max(avoided_from, move_->since);
+  const bool must_be_direct = deployment.has_number() && needs_direct_nodes(deployment, fleet);
   for (const FleetNode& node : fleet) {
-    const bool is_able = copies.count == 0 ? knows_copies(node) && !node.is_off : can_take_copy(node);
+    if (!can_run(node, deployment) || (must_be_direct && node.row.dials_out)) continue;
+    const bool is_able = copies.count == 0 ? !node.is_off : can_take_copy(node);
     if (!is_able || held_.contains(node.id) || !copies.among.matches(node.row) || !is_allowed(node.id))
       continue;
     const auto failure = failures_.find(node.id);

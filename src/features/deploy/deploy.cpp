@@ -6,6 +6,7 @@
 
 #include "deploy/package_versions.hpp"
 #include "framework/health_checker.hpp"
+#include "framework/program_times.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
 #include "hosting/services_folder.hpp"
@@ -45,6 +46,28 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
   return {.state = State::busy};
 }
 
+void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
+  loaded.is_stopping =
+      slot.leaving > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
+  if (const auto& reason = slot.running != nullptr ? slot.update_reason : slot.reason)
+    loaded.output = lines_after_cause(reason->message);
+  // Unlike a disabled copy, it has to be replaced if its machine does not return.
+  if (node.services.is_stopped_for_reboot(slot.folder)) {
+    loaded.state = ServiceKeeper::Loaded::State::busy;
+    loaded.facts = {};
+  }
+  if (slot.running == nullptr) return;
+  loaded.ends_with_node = !slot.running->instance().outlives_node();
+  if (slot.running->is_unlisted()) loaded.facts.runs = false;
+  if (const ServiceSlot::Crash* const crash = slot.crash_of_running_version()) {
+    loaded.crashed_at = crash->at;
+    loaded.crash = crash->message;
+  }
+  if (node.health.health_of(slot.service) == Health::healthy &&
+      node.health.last_failure(slot.service).empty())
+    loaded.healthy_since = slot.running_since;
+}
+
 ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   const ServiceSlot* const slot = node.services.find_folder(name);
@@ -69,6 +92,7 @@ ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
     loaded.detail = slot->disabled_reason;
   else
     loaded.detail = slot->reason ? line_of(*slot->reason, name) : slot->step;
+  if (slot->is_program) add_program_state(node, *slot, loaded);
   return loaded;
 }
 
@@ -78,7 +102,9 @@ void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::
     (void)node.services_folder.reload(name);  // a new one is found by itself too
     return done({});
   }
-  node.actions.run(ServiceAction::reload, slot->service, longest_reload,
+  std::chrono::milliseconds limit = longest_reload;
+  if (slot->running != nullptr) limit += longest_program_change(slot->running->settings());
+  node.actions.run(ServiceAction::reload, slot->service, limit,
                    [&node, name, done = std::move(done)](const Result<Value>& reloaded) mutable {
                      const ServiceSlot* const now = node.services.find_folder(name);
                      const bool lacks_lease = now != nullptr && now->lease != ServiceSlot::Lease::none;

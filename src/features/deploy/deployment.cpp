@@ -51,6 +51,36 @@ bool Deployment::is_placed_on(const NodeRow& node) const {
   return is_in(*this) || (before && !is_exclusive() && is_in(*before));
 }
 
+std::vector<std::string> Deployment::live_packages() const {
+  std::vector<std::string> packages;
+  const auto add = [&](const auto& placement) {
+    packages.push_back(placement.package);
+    for (const auto& [node, canary] : placement.canaries) packages.push_back(canary);
+  };
+  if (before) add(*before);
+  add(*this);
+  if (is_rolling()) packages.push_back(rollout.package);
+  return packages;
+}
+
+std::vector<const ProgramFacts*> Deployment::live_programs() const {
+  std::vector<const ProgramFacts*> live;
+  if (programs.empty()) return live;
+  for (const std::string& each : live_packages())
+    if (const auto found = programs.find(each); found != programs.end()) live.push_back(&found->second);
+  return live;
+}
+
+bool Deployment::has_program_that_stops_first() const {
+  return std::ranges::any_of(live_programs(), &ProgramFacts::stops_first);
+}
+
+std::chrono::milliseconds Deployment::extra_time() const {
+  std::chrono::milliseconds longest{};
+  for (const ProgramFacts* program : live_programs()) longest = std::max(longest, program->longest_change);
+  return longest;
+}
+
 void DeploymentTable::assign_epochs(std::uint64_t highest, WallTime now) {
   const auto time = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
   const std::uint64_t next = std::max({last_epoch + 1, highest + 1, static_cast<std::uint64_t>(time)});
@@ -155,6 +185,9 @@ Wanted wanted_on(const Deployment& deployment, const NodeRow& node, const NodeRo
         !deployment.canaries.contains(node.id))
       return {Wanted::Kind::package, deployment.before ? deployment.before->package : deployment.package};
   }
+  if (const RolloutNode* const part = rollout.kept_steps > 0 ? rollout.find(node.id) : nullptr;
+      part != nullptr && part->step <= rollout.kept_steps && rollout.is_rolling_back)
+    return {};
   if (is_partial)
     return rollout.has_reached(node.id) ? Wanted{Wanted::Kind::package, rollout.package} : Wanted{};
   if (const auto canary = deployment.canaries.find(node.id); canary != deployment.canaries.end())

@@ -17,6 +17,7 @@
 
 #include "base/result.hpp"
 #include "bridge/node_selector.hpp"
+#include "deploy/program_facts.hpp"
 #include "fleet/table_document.hpp"
 #include "model/token_origin.hpp"
 
@@ -39,6 +40,7 @@ struct RolloutNode {
   std::string before{};  ///< the package that it had; empty: none
   Outcome outcome = Outcome::open;
   std::string error{};
+  std::string output{};  ///< the last lines of a program; only of the first node that has failed
   UnknownMembers unknown{};
   static const DocumentType document;
 };
@@ -55,6 +57,7 @@ struct Rollout {
   std::vector<RolloutNode> nodes{};
   bool is_canary = false;              ///< it changes its own nodes and no others
   std::vector<std::string> removes{};  ///< the nodes that lose the service when it is done
+  std::size_t kept_steps = 0;          ///< while rolling back: the nodes of so many steps do not return yet
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -130,7 +133,8 @@ struct Deployment {
   std::optional<Copies> copies{};
   std::map<std::string, std::uint64_t, std::less<>> epochs{};  ///< by node id; only with a number of copies
   Moves moves{};
-  std::vector<std::string> stored_previous{};  ///< only until `validate`
+  std::map<std::string, ProgramFacts, std::less<>> programs{};  ///< by package
+  std::vector<std::string> stored_previous{};                   ///< only until `validate`
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -152,6 +156,12 @@ struct Deployment {
   [[nodiscard]] bool may_replace(std::string_view node) const;
   /// The other packages of `history`, the last one first.
   [[nodiscard]] std::vector<std::string> previous() const;
+  /// The versions that may be running, beginning with the one that has completed its rollout.
+  [[nodiscard]] std::vector<std::string> live_packages() const;
+  [[nodiscard]] std::vector<const ProgramFacts*> live_programs() const;
+  [[nodiscard]] bool has_program_that_stops_first() const;
+  /// By which the time limits of rollouts and moves are longer; zero unless it is a program.
+  [[nodiscard]] std::chrono::milliseconds extra_time() const;
 };
 
 struct DeploymentTable {

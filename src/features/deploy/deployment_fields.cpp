@@ -82,9 +82,12 @@ constinit const DocumentType DeployedSelector::document =
     document_type<DeployedSelector>(deployed_selector_fields);
 
 constexpr std::array rollout_node_fields{
-    field<&RolloutNode::id>("id").required(), field<&RolloutNode::step>("step"),
+    field<&RolloutNode::id>("id").required(),
+    field<&RolloutNode::step>("step"),
     field<&RolloutNode::outcome>("outcome").required().one_of("open|good|failed|skipped"),
-    field<&RolloutNode::before>("before").omit_empty(), field<&RolloutNode::error>("error").omit_empty()};
+    field<&RolloutNode::before>("before").omit_empty(),
+    field<&RolloutNode::error>("error").omit_empty(),
+    field<&RolloutNode::output>("output").omit_empty()};
 constinit const DocumentType RolloutNode::document = document_type<RolloutNode>(rollout_node_fields);
 
 constexpr std::array rollout_fields{field<&Rollout::status>("status").required().one_of(rollout_statuses),
@@ -98,7 +101,8 @@ constexpr std::array rollout_fields{field<&Rollout::status>("status").required()
                                     field<&Rollout::error>("error"),
                                     field<&Rollout::nodes>("nodes").required(),
                                     field<&Rollout::is_canary>("canary"),
-                                    field<&Rollout::removes>("removes")};
+                                    field<&Rollout::removes>("removes"),
+                                    field<&Rollout::kept_steps>("kept_steps").omit_empty()};
 constinit const DocumentType Rollout::document = document_type<Rollout>(rollout_fields);
 
 constexpr std::array copies_fields{field<&Copies::count>("count"),
@@ -123,8 +127,8 @@ constinit const DocumentType Deployment::Before::document = document_type<Before
 constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::epochs>("epochs").when<&Deployment::copies>(),
     field<&Deployment::moves>("moves").one_of("moving|replaced|stuck|stopping").when<&Deployment::copies>(),
-    field<&Deployment::service>("service").required(), field<&Deployment::replace_on>("replace_on"),
-    field<&Deployment::by>("by"), field<&Deployment::at>("at"),
+    field<&Deployment::programs>("programs").omit_empty(), field<&Deployment::service>("service").required(),
+    field<&Deployment::replace_on>("replace_on"), field<&Deployment::by>("by"), field<&Deployment::at>("at"),
     field<&Deployment::rollout>("rollout").required(),
     field<&Deployment::credential>("credential")
         .omit_empty()

@@ -40,8 +40,9 @@ class DeploymentStream final : public FollowedStream {
       if (text != last_) waiting_ = last_ = std::move(text);
     }
     is_over_ = !read || read->rollout.rollout.status != RolloutStatus::running;
-    if (!is_over_)
-      timer_ = api_.runner.executor().post_at(api_.clock.now() + deployment_interval, [this] { look(); });
+    const std::chrono::milliseconds interval =
+        deployments_.is_followed_closely(service_) ? Deployments::close_interval : deployment_interval;
+    if (!is_over_) timer_ = api_.runner.executor().post_at(api_.clock.now() + interval, [this] { look(); });
     send_pending();  // may destroy this object
   }
 

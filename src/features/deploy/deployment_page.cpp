@@ -111,6 +111,7 @@ DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
   row.step = planned->step;
   row.before = text_or_null(planned->before);
   if (planned->outcome == RolloutNode::Outcome::failed) row.rollout_error = planned->error;
+  row.output = text_or_null(planned->output);
   return row;
 }
 
@@ -154,9 +155,9 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
   std::size_t able = 0;
   for (const FleetNode& node : fleet) {
     if (node.is_off || !copies.among.matches(node.row)) continue;
-    if (!knows_copies(node)) older.push_back(node.id);
+    if (!can_run(node, deployment)) older.push_back(node.id);
     if (node.is_silent) silent.push_back(node.id);
-    if (can_take_copy(node)) ++able;
+    if (can_take_copy(node) && can_run(node, deployment)) ++able;
     if (const ServiceReport* const report = node.report(deployment.service);
         report != nullptr && report->readiness() == Readiness::disabled)
       disabled.push_back(node.id);

@@ -10,6 +10,7 @@
 
 #include "deploy/new_settings.hpp"
 #include "deploy/placement.hpp"
+#include "deploy/program_plan.hpp"
 #include "deploy/rollout.hpp"
 #include "fleet/broadcast.hpp"
 #include "model/protocol_level.hpp"
@@ -148,7 +149,12 @@ Deployment::Canaries present_canaries(const Deployment& current) {
   return canaries;
 }
 
-std::vector<RolloutNode> steps_for(const Chosen& chosen, const std::string& service, const Batch& batch) {
+std::vector<RolloutNode> steps_for(Chosen chosen, const Deployment& next, const Batch& batch) {
+  const std::string& service = next.service;
+  // The copies that serve go last, so that others can take over from them.
+  if (next.has_program_that_stops_first())
+    std::ranges::sort(chosen, {},
+                      [&](const FleetNode* node) { return std::pair(node->has_ready(service), node->id); });
   std::vector<NodeToPlan> nodes;
   for (const FleetNode* node : chosen) {
     const ServiceReport* const report = node->report(service);
@@ -247,8 +253,10 @@ Result<Chosen> choose_holders(const Deployment* current, Deployment& next, const
   using State = CopySite::State;
   std::vector<CopySite> sites;
   std::vector<std::string> ids;
+  const bool must_be_direct = next.has_number() && needs_direct_nodes(next, fleet);
   for (const FleetNode& node : fleet) {
-    if (!node.is_expected() || !knows_copies(node) || !next.copies->among.matches(node.row)) continue;
+    if (!node.is_expected() || !can_run(node, next) || !next.copies->among.matches(node.row)) continue;
+    if (must_be_direct && node.row.dials_out) continue;
     ids.push_back(node.id);
     const bool holds = current != nullptr && current->is_placed_on(node.row);
     if (holds || can_take_copy(node))
@@ -305,6 +313,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .package = request.package,
                   .replace = request.replace,
                   .copies = *std::move(copies)};
+  if (request.program) next.programs[request.package] = *request.program;
   if (next.copies && !is_canary) chosen = choose_holders(current, next, fleet);
   if (!chosen) return fail(chosen.error());
   if (auto checked = check_settings(request, *chosen, fleet); !checked) return fail(checked.error());
@@ -337,12 +346,14 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .max_failures = request.max_failures.limit(live),
                   .healthy_for = request.healthy_for,
                   .may_roll_back = request.may_roll_back,
-                  .nodes = steps_for(*chosen, request.service, request.batch),
+                  .nodes = steps_for(*chosen, next, request.batch),
                   .is_canary = is_canary};
   if (current != nullptr && !is_canary) next.rollout.removes = losing(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
-  return begin_rollout(current, std::move(next));
+  next = begin_rollout(current, std::move(next));
+  forget_unused_programs(next);
+  return next;
 }
 
 std::optional<std::vector<std::string>> widening(const Deployment* current, const DeploymentRequest& request,
@@ -389,10 +400,12 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
     if (node.is_expected() && next.select.matches(node.row) &&
         (!has_canaries || current.canaries.contains(node.id)))
       chosen.push_back(&node);
+  const Batch batch =
+      next.has_program_that_stops_first() ? DeploymentRequest().batch : Batch{.number = 100, .percent = true};
   next.rollout = {.max_failures = chosen.size(),
                   .healthy_for = std::chrono::milliseconds(0),
                   .may_roll_back = false,
-                  .nodes = steps_for(chosen, current.service, {.number = 100, .percent = true}),
+                  .nodes = steps_for(chosen, next, batch),
                   .removes = losing(current, next, fleet)};
   // Undoing canaries leaves the deployment's own nodes as they are.
   if (auto checked = has_canaries ? Result<void>() : check_can_be_tried(next, false, chosen, fleet); !checked)

@@ -37,6 +37,10 @@ constexpr std::array deployment_request_fields{
     field<&DeploymentRequest::settings>("settings",
                                         "Top-level keys of the package's `service.toml`, so that a dry run "
                                         "before the upload can name nodes that are too old for them"),
+    field<&DeploymentRequest::program>("program",
+                                       "A summary of `[program]`, for a dry run before the upload. Otherwise "
+                                       "the node reads it from the package")
+        .omit_empty(),
     field<&DeploymentRequest::copies>("copies",
                                       "Keep this many copies (1 to 1000) on the selected nodes, or "
                                       "`\"all\"`. Default: as in the current deployment")

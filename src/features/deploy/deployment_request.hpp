@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "bridge/node_selector.hpp"
+#include "deploy/program_facts.hpp"
 #include "model/batch.hpp"
 
 namespace p2p {
@@ -33,6 +34,7 @@ struct DeploymentRequest {
   std::vector<std::string> settings{};
   std::optional<WantedCopies> copies{};
   std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{};
+  std::optional<ProgramFacts> program{};
 
   [[nodiscard]] Result<void> validate() const;
   [[nodiscard]] std::string audit_object() const { return service + '@' + package; }

@@ -40,6 +40,9 @@ constexpr std::array deployed_node_fields{
     field<&DeployedNode::before>("before").when<&DeployedNode::step>(),
     field<&DeployedNode::rollout_error>(
         "rollout_error", "Why the last rollout failed on this node, even if the node has recovered since")
+        .omit_empty(),
+    field<&DeployedNode::output>("output",
+                                 "The last lines of a program, on the first node on which it failed")
         .omit_empty()};
 constinit const DocumentType DeployedNode::document = document_type<DeployedNode>(deployed_node_fields);
 

@@ -25,7 +25,7 @@ struct DeployedNode {
   std::optional<std::string> edits{}, unready_reason{}, why_shared{};
   std::optional<std::uint64_t> epoch{};
   std::optional<std::size_t> step{};  ///< none: it has no part in the rollout
-  std::optional<std::string> before{}, rollout_error{};
+  std::optional<std::string> before{}, rollout_error{}, output{};
   static const DocumentType document;
 };
 

@@ -16,6 +16,7 @@
 #include "deploy/deployment_rights.hpp"
 #include "deploy/kept_options.hpp"
 #include "deploy/new_settings.hpp"
+#include "deploy/program_plan.hpp"
 #include "framework/service_registry.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
@@ -25,7 +26,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::milliseconds fresh{700};  // a report that is not older is not asked for again
+constexpr std::chrono::milliseconds rollout_report_age{700};
 constexpr TableSpec deployments_spec{
     .format = {.name = "deployments", .prefix = "deployments\n", .max_bytes = DeploymentTable::max_bytes},
     .path = report_route.pattern,
@@ -106,7 +107,7 @@ void Deployments::tick() {
   continue_drain();
   if (has_changed) return;
   keep_services();
-  run_rollouts();
+  run_rollouts(rollout_report_age);
 }
 
 void Deployments::cluster_changed(const ClusterViewPtr& view) {
@@ -181,7 +182,8 @@ void Deployments::keep_services() {
                       .attempt = deployment.at,
                       .epoch = !deployment.is_exclusive() && deployment.epochs.contains(self->id)
                                    ? deployment.epochs.at(self->id)
-                                   : 0});
+                                   : 0,
+                      .is_program = !deployment.live_programs().empty()});
   // These stay as they are, but the keeper has to know them for its reports.
   for (const SkippedEntry& skipped : skipped_entries(table_.snapshot())) {
     std::erase_if(orders, [&](const ServiceKeeper::Order& order) { return order.service == skipped.name; });
@@ -244,6 +246,8 @@ void Deployments::table_changed() {
   }
   keep_services();
   continue_drain();
+  follow_closely();
+  changed_();
 }
 
 std::string Deployments::unstored_problem() const {
@@ -290,7 +294,7 @@ void Deployments::report(const std::string& from, std::uint64_t version, const s
 
 // ---------------------------------------------------------------- rollouts
 
-void Deployments::run_rollouts() {
+void Deployments::run_rollouts(std::chrono::milliseconds fresh) {
   if (is_asking_ || !std::ranges::any_of(table_.snapshot().deployments, &Deployment::is_rolling)) return;
   if (!node_.leadership.is_leader()) {
     watches_.clear();  // should this node lead again, it watches the nodes' health anew
@@ -424,7 +428,8 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
   if (auto checked = planned->copies ? check_copies_survive(*planned->copies, nodes) : Result<void>();
       !checked)
     return fail(checked.error());
-  std::vector<std::string> warnings;
+  if (auto checked = check_program(*planned, nodes); !checked) return fail(checked.error());
+  std::vector<std::string> warnings = program_warnings(table_.snapshot().find(service), *planned, nodes);
   if (planned->copies && table_.snapshot().last_epoch == 0)
     warnings.emplace_back(
         "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "
@@ -451,6 +456,7 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
     Deployment* const current = table.find(service);
     Result<Deployment> next = plan(current);  // another node of this machine may have changed the table
     if (!next) return fail(next.error());
+    if (auto checked = check_relay_is_free(*next, table); !checked) return checked;
     next->credential = (*admitted)->credential;
     if (next->copies && !next->rollout.is_canary && !next->rollout.is_rolling_back)
       next->copies->credential =
@@ -489,12 +495,16 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
     if (!secured) return done(fail(secured.error()));
     copies_.read_settings(
         request.package, !request.is_dry_run,
-        [this, request, by, respond = std::move(done)](const Result<std::vector<std::string>>& keys) mutable {
+        [this, request, by, respond = std::move(done)](const Result<PackageCopies::Settings>& found) mutable {
           // Copies depend on whether the service is exclusive. Without them, the package may still arrive later.
           const Deployment* const current = table_.snapshot().find(request.service);
-          if (!keys && !request.is_dry_run && (request.copies || (current != nullptr && current->copies)))
-            return respond(fail(keys.error()));
-          if (keys) request.settings.insert(request.settings.end(), keys->begin(), keys->end());
+          if (!found && !request.is_dry_run &&
+              (request.program || request.copies || (current != nullptr && current->copies)))
+            return respond(fail(found.error()));
+          if (found) {
+            request.settings.insert(request.settings.end(), found->keys.begin(), found->keys.end());
+            request.program = found->program;
+          }
           plan_and_start(request, by, std::move(respond));
         });
   };

@@ -41,6 +41,8 @@ class Deployments final : public Placements {
   Deployments(DeployContext& node, ServiceKeeper& keeper, PackageCopies& copies,
               std::function<void(bool)> refuse_calls);
 
+  static constexpr std::chrono::milliseconds close_interval{100};
+
   /// Once a second.
   void tick();
   void cluster_changed(const ClusterViewPtr& view);
@@ -48,6 +50,9 @@ class Deployments final : public Placements {
   [[nodiscard]] std::vector<std::string> packages() const;
   /// Whether that member of the cluster may download the package.
   [[nodiscard]] bool is_deployed(std::string_view node, std::string_view package) const;
+
+  /// Whether its rollouts are looked at every `close_interval`, as those of programs are in a small cluster.
+  [[nodiscard]] bool is_followed_closely(std::string_view service) const;
 
   /// These two ask the nodes for their state, unless they have just reported it.
   void list(std::move_only_function<void(DeploymentList)> done);
@@ -68,6 +73,8 @@ class Deployments final : public Placements {
                                                    std::string_view node) const override;
   [[nodiscard]] bool has_number(std::string_view folder) const override;
   [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
+  [[nodiscard]] std::vector<Program> programs() const override;
+  void on_change(const std::function<void()>& changed) override { changed_ = changed; }
   void set_store_problem(const std::string& folder, const std::string& why) override {
     keeper_.set_store_problem(folder, why);
   }
@@ -79,9 +86,7 @@ class Deployments final : public Placements {
   }
   void set_drained(bool is_drained) override;
   void drain_after_moves(const DrainOptions& options) override;
-  [[nodiscard]] DrainStatus drain_status() const override {
-    return drain_ ? drain_->status() : DrainStatus();
-  }
+  [[nodiscard]] DrainStatus drain_status() const override;
   [[nodiscard]] std::vector<Move> moves() const override;
   void compare_table(const PeerCall& call, NodeDone reply) { table_.on_notice(call, std::move(reply)); }
 
@@ -115,7 +120,10 @@ class Deployments final : public Placements {
   void share_table();
   void table_changed();
   void keep_services();
-  void run_rollouts();
+  /// A report that is younger than `fresh` is not asked for again.
+  void run_rollouts(std::chrono::milliseconds fresh);
+  void follow_closely();
+  [[nodiscard]] Result<void> check_program(const Deployment& next, const FleetNodes& nodes) const;
   void advance_rollouts();
   [[nodiscard]] NodeProgress progress_of(const std::string& node, const std::string& service) const;
   [[nodiscard]] NodeProgress reported_progress(const std::string& node, const std::string& service) const;
@@ -142,6 +150,7 @@ class Deployments final : public Placements {
   [[nodiscard]] Availability reported_copies(Instant fresh_from) const;
   Drain& begin_drain(const DrainOptions& options);
   void continue_drain();
+  void refuse_calls_after_drain();
   [[nodiscard]] DrainStage drain_stage() const;
 
   /// All machines with their last reports. `own` takes the place of this node's report about that service.
@@ -165,9 +174,11 @@ class Deployments final : public Placements {
   std::uint64_t highest_epoch_ = 0;    // of all tables since the start
   std::list<OpenClaims> open_claims_;  // a round is under way unless it is empty
   std::shared_ptr<Drain> drain_;
-  std::weak_ptr<Drain> asking_drain_;  // while its request is in flight
+  std::weak_ptr<Drain> asking_drain_;     // while its request is in flight
+  std::weak_ptr<Drain> unlisting_drain_;  // for which the proxies were asked
   std::function<void(bool)> refuse_calls_;
-  bool is_asking_ = false, has_raised_format_ = false, was_shared_ = false;
+  std::function<void()> changed_ = [] {};
+  bool is_asking_ = false, is_following_ = false, has_raised_format_ = false, was_shared_ = false;
   std::string problem_;  // of the table's file, already logged
   std::string stalled_;  // why the last `save` failed
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

@@ -174,9 +174,11 @@ void Deployments::stop_if_replaced(const Deployment& deployment, const Wanted& w
   const ServiceSlot* const slot = node_.services.find_folder(name);
   if (slot == nullptr) stopped_.erase(name);
   if (slot == nullptr || keeper_.report(name).package.empty()) return;
+  const bool is_program = slot->running != nullptr && slot->running->settings().process.program &&
+                          !slot->running->settings().exclusive;
   const bool is_replaced = deployment.move_of(node_.facts.node_id) == CopyMove::stopping ||
                            (wanted.kind == Wanted::Kind::nothing && !deployment.is_exclusive() &&
-                            (deployment.copies || stopped_.contains(name)));
+                            (deployment.copies || is_program || stopped_.contains(name)));
   if (!is_replaced && stopped_.erase(name) > 0) node_.services_folder.force_load(name);
   if (!is_replaced || slot->status != ServiceStatus::running || !slot->is_idle() ||
       node_.services_folder.is_busy(name))

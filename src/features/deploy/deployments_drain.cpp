@@ -137,15 +137,26 @@ void Deployments::drain_after_moves(const DrainOptions& options) {
 void Deployments::continue_drain() {
   if (!drain_ || node_.is_stopping) return;
   const std::optional<ReservationRequest> request = drain_->advance(table_.snapshot(), node_.clock.now());
-  if (drain_->phase() == Drain::Phase::drained) return refuse_calls_(true);
+  if (drain_->phase() == Drain::Phase::drained) return refuse_calls_after_drain();
   if (!request || asking_drain_.lock() == drain_) return;
   asking_drain_ = drain_;
   link_.send(*request, [this, asked = asking_drain_](const Clearances& clearances) {
     if (asked.expired() || node_.is_stopping) return;
     asking_drain_.reset();
     drain_->take(clearances.at(node_.facts.node_id), node_.clock.now());
-    if (drain_->phase() == Drain::Phase::drained) refuse_calls_(true);
+    if (drain_->phase() == Drain::Phase::drained) refuse_calls_after_drain();
   });
+}
+
+Placements::DrainStatus Deployments::drain_status() const {
+  if (!drain_) return {};
+  DrainStatus status = drain_->status();
+  if (const std::string name = drain_->lingering_program(table_.snapshot(), node_.clock.now());
+      !name.empty()) {
+    status.is_lingering = true;
+    status.waits_for = name + " may still be finishing requests";
+  }
+  return status;
 }
 
 DrainStage Deployments::drain_stage() const {

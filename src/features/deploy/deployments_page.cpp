@@ -23,13 +23,14 @@ void find_neighbours(FleetNodes& fleet) {
       if (at->second != &node.row) node.neighbours.push_back(*at->second);
 }
 
-/// A removed service stays in the list while a node fails to remove it.
+/// A removed service stays in the list while a node fails to remove it, or its program is stopping.
 bool is_listed(const Deployment& deployment, const FleetNodes& fleet) {
   return !deployment.package.empty() || deployment.is_rolling() ||
          deployment.rollout.status == RolloutStatus::rolled_back ||
          std::ranges::any_of(fleet, [&](const FleetNode& node) {
-           return !node.is_off && !node.installed(deployment.service).empty() &&
-                  !(node.problem.empty() && node.report(deployment.service)->error.empty());
+           if (node.is_off || node.installed(deployment.service).empty()) return false;
+           const ServiceReport& report = *node.report(deployment.service);
+           return !node.problem.empty() || !report.error.empty() || report.is_stopping;
          });
 }
 
@@ -131,7 +132,8 @@ void Deployments::read_known(const std::string& service, Done done) {
     done(deployment_page(*deployment, fleet(), stalled_));
   };
   if (table_.snapshot().find(service) == nullptr) return respond();
-  reports_.refresh(nodes_to_ask(), page_age, table_.snapshot().version, {}, std::move(respond));
+  const auto max_age = is_followed_closely(service) ? std::chrono::milliseconds() : page_age;
+  reports_.refresh(nodes_to_ask(), max_age, table_.snapshot().version, {}, std::move(respond));
 }
 
 void Deployments::list(std::move_only_function<void(DeploymentList)> done) {

@@ -84,6 +84,16 @@ DrainStage Drain::stage(bool runs_calls, Instant now) const {
   return is_idle ? DrainStage::idle : DrainStage::leaving;
 }
 
+std::string Drain::lingering_program(const DeploymentTable& table, Instant now) const {
+  if (phase_ != Phase::drained) return {};
+  for (const Deployment& deployment : table.deployments)
+    for (const ProgramFacts* program : deployment.live_programs())
+      if (program->has_port && (!unlisted_at_ || now < *unlisted_at_ + program->linger) &&
+          node_.report(deployment.service).is_up)
+        return deployment.service;
+  return {};
+}
+
 Placements::Move Drain::move_of(const Deployment& deployment, const Leaving& leaving, Instant now) const {
   const std::optional<CopyMove> noted = deployment.move_of(node_.id);
   const bool is_held = deployment.epochs.contains(node_.id);
@@ -93,11 +103,12 @@ Placements::Move Drain::move_of(const Deployment& deployment, const Leaving& lea
     move.obstacle = "no other matching machine can run it";
   else if (is_held && !noted && age > longest_unnoticed && std::ranges::count(move.nodes, node_.id) > 0)
     move.obstacle = "the coordinator has not placed a replacement";
-  else if ((is_held || noted) && age > RolloutWatch::longest_start)
+  else if ((is_held || noted) && age > RolloutWatch::longest_start + deployment.extra_time())
     move.obstacle = "its replacement has not started";
   else if (is_held && phase_ == Phase::drained && noted == CopyMove::moving)
     move.obstacle = leaving.obstacle;
   move.is_moving = move.obstacle.empty() && (is_held || noted || node_.is_removing(deployment.service));
+  move.is_stopping = move.is_moving && node_.report(deployment.service).is_stopping;
   // An exclusive copy returns if its successor does not work.
   move.is_needed =
       move.is_moving && (noted ? noted == CopyMove::moving || deployment.is_exclusive() : is_held);

@@ -36,12 +36,16 @@ class Drain {
   void take(const Clearance& clearance, Instant now);
   /// Drains the node without waiting for anything.
   void finish(Instant now);
+  /// The proxies have learnt that the node is drained.
+  void note_unlisted(Instant now) { unlisted_at_ = now; }
   /// A second request may make the drain more careful, but not less.
   void keep_available();
 
   [[nodiscard]] Phase phase() const noexcept { return phase_; }
   [[nodiscard]] DrainStage stage(bool runs_calls, Instant now) const;
   [[nodiscard]] const Placements::DrainStatus& status() const noexcept { return status_; }
+  /// A program that stays on the node, and may still be finishing requests; empty if there is none.
+  [[nodiscard]] std::string lingering_program(const DeploymentTable& table, Instant now) const;
   [[nodiscard]] std::vector<Placements::Move> moves(const DeploymentTable& table, Instant now) const;
 
  private:
@@ -63,6 +67,7 @@ class Drain {
   std::map<std::string, Leaving> services_;  // whose copies have to leave
   std::optional<ClearanceWait> wait_;
   Instant drained_at_{};
+  std::optional<Instant> unlisted_at_;
 };
 
 }  // namespace p2p

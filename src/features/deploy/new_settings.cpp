@@ -15,9 +15,11 @@ namespace {
 
 /// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key.
 constexpr std::pair<std::string_view, int> new_setting_keys[] = {
-    {"interchangeable", 9}, {"health", 9},          {"vars", 10},         {"events", 10},
-    {"exclusive", 10},      {"health.warm_up", 11}, {"limits.tasks", 12}, {"isolation=account", 12},
-    {"isolation=auto", 12}};
+    {"interchangeable", 9}, {"health", 9},
+    {"vars", 10},           {"events", 10},
+    {"exclusive", 10},      {"health.warm_up", 11},
+    {"limits.tasks", 12},   {"isolation=account", 12},
+    {"isolation=auto", 12}, {"program", programs_level}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
   if (const std::size_t equals = key.find('='); equals != std::string_view::npos) {
@@ -42,6 +44,11 @@ std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
       flag != nullptr && flag->value == Value(true))
     used.emplace_back(exclusive_setting);
   return used;
+}
+
+std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive) {
+  return ProgramFacts::of(
+      read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or(""));
 }
 
 std::vector<std::string> later_settings(const std::vector<std::string>& keys) {

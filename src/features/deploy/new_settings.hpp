@@ -10,6 +10,7 @@
 
 #include "archive/archive_file.hpp"
 #include "base/result.hpp"
+#include "deploy/program_facts.hpp"
 #include "model/node_row.hpp"
 
 namespace p2p {
@@ -21,6 +22,7 @@ inline constexpr std::string_view exclusive_setting = "exclusive=true";
 
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
 [[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
+[[nodiscard]] std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive);
 
 /// Those that came after `new_settings_level`. A coordinator that is too old for one ignores it, so the client checks them too.
 [[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);

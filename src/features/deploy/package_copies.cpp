@@ -90,15 +90,14 @@ void PackageCopies::copy(const std::shared_ptr<Securing>& securing, const std::s
   });
 }
 
-void PackageCopies::read_settings(
-    const std::string& hash, bool may_fetch,
-    std::move_only_function<void(const Result<std::vector<std::string>>&)> done) {
+void PackageCopies::read_settings(const std::string& hash, bool may_fetch,
+                                  std::move_only_function<void(const Result<Settings>&)> done) {
   auto read = [this, hash, done = std::move(done)](const Result<void>& fetched) mutable {
     if (!fetched) return done(fail(fetched.error()));
-    const auto work = [store = store_, hash]() -> Result<std::vector<std::string>> {
+    const auto work = [store = store_, hash]() -> Result<Settings> {
       const Result<ArchiveFile> archive = store.load(hash);
       if (!archive) return fail(archive.error());
-      return new_settings_in(*archive);
+      return Settings{new_settings_in(*archive), program_facts_in(*archive)};
     };
     run_on_pool(node_.loop, alive_, work, std::move(done));
   };

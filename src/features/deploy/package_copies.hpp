@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "deploy/package_fetches.hpp"
+#include "deploy/program_facts.hpp"
 #include "feature/feature.hpp"
 
 namespace p2p {
@@ -19,6 +20,10 @@ namespace p2p {
 class PackageCopies {
  public:
   using Done = PackageFetches::Done;
+  struct Settings {
+    std::vector<std::string> keys;  ///< see new_settings_in
+    std::optional<ProgramFacts> program;
+  };
 
   /// Registers its route.
   PackageCopies(NodeContext& node, PackageStore store, PackageFetches& fetches);
@@ -27,9 +32,9 @@ class PackageCopies {
   void secure(const std::string& hash, Done done);
   /// Fetches those of the packages that this node lacks. Call it once a second on a coordinator.
   void keep(const std::vector<std::string>& hashes);
-  /// `done` gets new_settings_in of the package. `may_fetch`: also from other nodes.
+  /// `may_fetch`: also from other nodes.
   void read_settings(const std::string& hash, bool may_fetch,
-                     std::move_only_function<void(const Result<std::vector<std::string>>&)> done);
+                     std::move_only_function<void(const Result<Settings>&)> done);
 
  private:
   struct Securing;

@@ -61,6 +61,10 @@ bool can_take_copy(const FleetNode& node) {
          knows_copies(node);
 }
 
+bool can_run(const FleetNode& node, const Deployment& deployment) {
+  return knows_copies(node) && (node.row.level() >= programs_level || deployment.live_programs().empty());
+}
+
 CopySite CopySite::of(const FleetNode& node, const std::string& service, State state) {
   const bool is_vacant = state == State::free || state == State::avoided;
   const ServiceReport* const report = node.report(service);

@@ -221,6 +221,7 @@ void Reservations::judge(const ReservationRequest& request, const MachineClaim& 
                          Clearance& clearance) const {
   const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
   for (ServiceCopies& service : copies.services) {
+    if (claim.kind == ClaimKind::restart && service.outlives_nodes) continue;
     // The node may not have received the table in which the move begins.
     if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)
       hold_back(clearance, service.is_warming_up ? Verdict::queued : Verdict::wait,

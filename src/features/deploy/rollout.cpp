@@ -70,8 +70,8 @@ std::vector<Deployment::Release> history_before(const Deployment& next, const De
 bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now) {
   Rollout& rollout = deployment.rollout;
   if (!deployment.is_rolling()) return false;
-  const std::string now_watched =
-      fmt::format("{} {} {} {}", rollout.package, deployment.at, rollout.step, rollout.is_rolling_back);
+  const std::string now_watched = fmt::format("{} {} {} {} {}", rollout.package, deployment.at, rollout.step,
+                                              rollout.is_rolling_back, rollout.kept_steps);
   if (std::exchange(watched_, now_watched) != now_watched) {
     since_ = now;
     reported_.clear();
@@ -145,10 +145,12 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
     return end_node(node, Outcome::failed,
                     fmt::format("the node has not accepted the deployment within {} s; see its log",
                                 longest_unaware.count()));
-  if (knows_it && report.state == ServiceState::failed)
+  if (knows_it && report.state == ServiceState::failed) {
+    if (rollout.count(Outcome::failed) == 0) node.output = report.output;
     return end_node(node, Outcome::failed,
                     report.error.empty() ? "the service is not running" : report.error);
-  if (knows_it && has_package && report.state == ServiceState::running &&
+  }
+  if (knows_it && has_package && report.state == ServiceState::running && !report.is_stopping &&
       report.healthy_for >= rollout.healthy_for)
     return end_node(node, Outcome::good);
   if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
@@ -157,7 +159,8 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
     warmed_at_[node.id] = now;
   const std::string& why = report.error.empty() ? report.readiness_detail : report.error;
   const auto warmed = warmed_at_.find(node.id);
-  if ((warmed == warmed_at_.end() ? age : now - warmed->second) > longest_start + rollout.healthy_for)
+  if ((warmed == warmed_at_.end() ? age : now - warmed->second) >
+      longest_start + rollout.healthy_for + deployment.extra_time())
     end_node(node, Outcome::failed,
              fmt::format("not ready after {} minutes: {}{}{}", longest_start.count(),
                          service_state_name(report.state), why.empty() ? "" : ", ", why));
@@ -166,19 +169,24 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
 /// It has ended when no node that can be reached has the version any more.
 bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Instant now) {
   const Rollout& rollout = deployment.rollout;
-  const bool is_late = now - since_ > longest_return || deployment.package == rollout.package;
+  const bool is_late =
+      now - since_ > longest_return + deployment.extra_time() || deployment.package == rollout.package;
   const bool is_waiting = std::ranges::any_of(rollout.nodes, [&](const RolloutNode& node) {
-    if (!rollout.has_reached(node.id) || node.outcome == Outcome::skipped) return false;
+    if (!rollout.has_reached(node.id) || node.step <= rollout.kept_steps || node.outcome == Outcome::skipped)
+      return false;
     const NodeProgress progress = look(node.id);
     const auto canary = deployment.canaries.find(node.id);
     const bool keeps_it = canary != deployment.canaries.end() && canary->second == rollout.package;
     if (progress.presence != Presence::alive || !progress.problem.empty() || keeps_it) return false;
     const ServiceState state = progress.report.state;
     return !progress.has_report || progress.report.package == rollout.package ||
-           state == ServiceState::fetching || state == ServiceState::starting;
+           state == ServiceState::fetching || state == ServiceState::starting || progress.report.is_stopping;
   });
   if (is_waiting && !is_late) return false;
-  end_rollout(deployment, RolloutStatus::rolled_back);
+  if (rollout.kept_steps > 0)
+    --deployment.rollout.kept_steps;
+  else
+    end_rollout(deployment, RolloutStatus::rolled_back);
   return true;
 }
 
@@ -226,6 +234,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr) {
     next.epochs = current->epochs;
     next.unknown = current->unknown;
+    next.programs.insert(current->programs.begin(), current->programs.end());
   }
   if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;
@@ -244,6 +253,9 @@ void stop_rollout(Deployment& deployment, std::string why) {
 }
 
 void roll_back(Deployment& deployment, std::string why) {
+  // Otherwise all copies that have the new version would stop together.
+  if (deployment.before && deployment.has_program_that_stops_first() && deployment.rollout.step > 0)
+    deployment.rollout.kept_steps = deployment.rollout.step - 1;
   const auto before = std::exchange(deployment.before, std::nullopt).value_or(Deployment::Before{});
   deployment.package = before.package;
   deployment.select = before.select;

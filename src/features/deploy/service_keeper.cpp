@@ -15,6 +15,8 @@ namespace {
 using Kind = Wanted::Kind;
 using LoadedState = ServiceKeeper::Loaded::State;
 
+constexpr std::chrono::milliseconds between_program_checks{900};  // their rollouts call `keep` more often
+
 std::string first_line(const std::string& text) {
   return text.substr(0, std::min(text.find('\n'), std::size_t{500}));
 }
@@ -44,6 +46,8 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
       service.error.clear();
     }
     service.attempt = order.attempt;
+    service.is_deploying = order.is_deploying;
+    service.is_program = order.is_program;
     // Another copy may have run between two placements, so the memory of this one is stale.
     if (order.epoch != 0 && service.epoch != 0 && order.epoch != service.epoch) service.loaded.clear();
     if (order.epoch != 0) service.epoch = order.epoch;
@@ -63,6 +67,7 @@ void ServiceKeeper::keep_one(const Order& order, Service& service) {
   if (wanted.kind == Kind::package && service.is_repeated) return restore(order.service, service);
   const bool is_removal = wanted.kind == Kind::nothing || wanted.kind == Kind::own_before;
   if (!is_removal || service.installed.empty() || now - service.wanted_since < before_removal) return;
+  if (hooks_.loaded(order.service).is_stopping) return;
   if (wanted.kind == Kind::nothing) return remove(order.service, service);
   if (service.installed != wanted.package) return;
   const auto before = std::ranges::find_if(
@@ -114,7 +119,7 @@ void ServiceKeeper::remove(const std::string& name, Service& service) {
 
 void ServiceKeeper::load(const std::string& name, Service& service) {
   service.work = Work::loading;
-  service.healthy_since = service.unhealthy_since = {};
+  service.healthy_since = service.unhealthy_since = service.next_check = {};
   service.complaint.clear();
   service.has_passed = false;
   hooks_.reload(name, [this, alive = alive_, name, package = service.installed](const Result<void>& done) {
@@ -153,6 +158,8 @@ void ServiceKeeper::end_work(const std::string& name, const std::string& what, c
 void ServiceKeeper::check_health(const std::string& name, Service& service) {
   if (service.is_checking || service.installed.empty() || hooks_.loaded(name).state != LoadedState::running)
     return;
+  if (service.is_program && loop_.clock().now() < service.next_check) return;
+  service.next_check = loop_.clock().now() + between_program_checks;
   service.is_checking = true;
   hooks_.check_health(name, [this, alive = alive_, name, package = service.loaded](const Result<void>& done) {
     if (!*alive) return;
@@ -163,6 +170,9 @@ void ServiceKeeper::check_health(const std::string& name, Service& service) {
     Instant& since = done ? checked.healthy_since : checked.unhealthy_since;
     // The grace period follows the warm-up, which a periodic check may end before this object sees a success.
     if (since == Instant{} || (!done && hooks_.loaded(name).facts.is_warming_up)) since = now;
+    // A program has been serving since before its previous version began to linger.
+    if (const Instant serving = hooks_.loaded(name).healthy_since; done && serving != Instant{})
+      since = std::max(serving, checked.wanted_since);
     (done ? checked.unhealthy_since : checked.healthy_since) = {};
     checked.has_passed = checked.has_passed || done;
     checked.complaint = done ? "" : "health_check: " + first_line(done.error().message());
@@ -190,7 +200,10 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.error = service.error;
   report.edits = service.edits;
   report.fetch_progress = static_cast<std::int64_t>(versions_.fetch_progress(report.wanted));
-  report.is_up = !service.installed.empty() && (loaded.state == LoadedState::running || loaded.is_leaving);
+  report.is_up = !service.installed.empty() &&
+                 (loaded.state == LoadedState::running || loaded.is_leaving || loaded.is_stopping);
+  report.is_stopping = loaded.is_stopping;
+  report.ends_with_node = loaded.ends_with_node;
   report.attempt = service.attempt;
   const auto state = [&] {
     if (service.work == Work::installing) return ServiceState::fetching;
@@ -204,6 +217,13 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
     if (service.is_repeated) return ServiceState::starting;
     if (!loaded.error.empty() && loaded.state != LoadedState::busy) {
       report.error = first_line(loaded.error);
+      report.output = loaded.output;
+      return ServiceState::failed;
+    }
+    // A program starts again so quickly that its checks may never notice.
+    if (service.is_deploying && loaded.crashed_at > service.wanted_since) {
+      report.error = first_line(loaded.crash);
+      report.output = lines_after_cause(loaded.crash);
       return ServiceState::failed;
     }
     if (loaded.state == LoadedState::absent && now - service.loaded_at > until_noticed) {

@@ -38,6 +38,7 @@ class ServiceKeeper {
     bool is_deploying = false;  ///< a rollout brings `wanted` to this node right now
     std::string attempt{};      ///< changes when the service is deployed again, even in the same version
     std::uint64_t epoch = 0;    ///< another one reloads the service; 0: none, or its lease has that effect
+    bool is_program = false;
   };
   /// How the loader of services sees a folder.
   struct Loaded {
@@ -50,6 +51,11 @@ class ServiceKeeper {
     std::string detail{};  ///< about what keeps it from being ready
     std::string name{};    ///< as in ServiceReport
     std::string why_shared{};
+    // Only of programs.
+    bool is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
+    std::string output{};                              ///< the last lines that belong to `error`
+    Instant crashed_at{}, healthy_since{};             ///< by its periodic checks
+    std::string crash{};                               ///< its cause, followed by the last lines
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {
@@ -82,6 +88,7 @@ class ServiceKeeper {
     std::string attempt;
     std::uint64_t epoch = 0;
     bool is_repeated = false;  // the installed version was deployed again, and has not been checked yet
+    bool is_deploying = false, is_program = false;
     Instant wanted_since{};
     Work work = Work::none;
     int tries = 0;          // that have failed, of the wanted package
@@ -90,6 +97,7 @@ class ServiceKeeper {
     std::string error;  // of the last one
     // its health_check
     bool is_checking = false, has_passed = false;
+    Instant next_check{};
     Instant healthy_since{}, unhealthy_since{};
     std::string complaint;
     std::string store_problem;

@@ -79,6 +79,9 @@ Value ServiceReport::to_value() const {
     value.set("readiness", readiness_words.at(static_cast<std::size_t>(*stated_readiness)).name);
   if (!name.empty()) value.set("name", name);
   if (!why_shared.empty()) value.set("why_shared", why_shared);
+  if (!output.empty()) value.set("output", output);
+  if (is_stopping) value.set("stopping", true);
+  if (ends_with_node) value.set("ends_with_node", true);
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
   if (fetch_progress > 0) value.set("fetch_progress", fetch_progress);
   return value;
@@ -103,7 +106,10 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .readiness_detail = value["readiness_detail"].get<std::string>().substr(0, 500),
         .name = value["name"].get<std::string>().substr(0, 128),
         .why_shared = value["why_shared"].get<std::string>().substr(0, 500),
-        .fetch_progress = value["fetch_progress"].get<std::int64_t>()};
+        .fetch_progress = value["fetch_progress"].get<std::int64_t>(),
+        .output = value["output"].get<std::string>().substr(0, 4096),
+        .is_stopping = value["stopping"].get<bool>(),
+        .ends_with_node = value["ends_with_node"].get<bool>()};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

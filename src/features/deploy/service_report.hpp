@@ -24,6 +24,12 @@ enum class ServiceState {
 /// A node that is `leaving` wants its copies moved. An `idle` one also refuses calls, and runs none.
 enum class DrainStage { none, leaving, idle };
 
+/// The message about a failed program has the cause in its first line, and then the program's last lines.
+[[nodiscard]] inline std::string lines_after_cause(const std::string& message) {
+  const std::size_t end = message.find('\n');
+  return end == std::string::npos ? std::string() : message.substr(end + 1);
+}
+
 struct ServiceReport {
   std::string service;
   std::string package{};  ///< that is installed; empty: none
@@ -43,6 +49,10 @@ struct ServiceReport {
   std::string name{};               ///< by which it is called, if that differs from `service`, its folder
   std::string why_shared{};         ///< as in Confinement
   std::int64_t fetch_progress = 0;  ///< as in ServiceVersions
+  // Only of programs.
+  std::string output{};         ///< the last lines of one that has failed
+  bool is_stopping = false;     ///< some version still lingers or stops
+  bool ends_with_node = false;  ///< it runs, and would not survive a restart of its node
 
   /// For an earlier release, as far as its other members tell.
   [[nodiscard]] Readiness readiness() const;

@@ -4,6 +4,7 @@
 
 #include "base/pool_job.hpp"
 #include "base/read_text.hpp"
+#include "framework/service_registry.hpp"
 #include "service_layer/node_view.hpp"
 
 namespace p2p {
@@ -81,7 +82,14 @@ Reboot::Machine NodeDetached::machine() {
           .kernel_warning = [this] { return node_.fact_source->kernel_warning(); },
           .drain_after_moves = [this](const auto& options) { node_.placements->drain_after_moves(options); },
           .moves = [this] { return node_.placements->moves(); },
-          .drain_status = [this] { return node_.placements->drain_status(); }};
+          .drain_status = [this] { return node_.placements->drain_status(); },
+          .stop_programs =
+              [this](const auto& done) {
+                node_.services.stop_programs([this, done] {
+                  if (!node_.is_stopping) done();
+                });
+              },
+          .resume_programs = [this] { node_.services.resume_programs(); }};
 }
 
 /// Whoever sees the end of the patch also sees the new facts.

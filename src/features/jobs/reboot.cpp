@@ -220,6 +220,7 @@ void Reboot::begin_drain() {
 
 /// An operator's drain that still waits for its copies must not be cut short.
 void Reboot::undo_drain() {
+  machine_.resume_programs();
   if (!record_.was_drained || !machine_.is_drained())
     machine_.set_drained(record_.was_drained || record_.holds_drain);
 }
@@ -253,6 +254,7 @@ void Reboot::drain() {
   std::string copies;
   for (const Placements::Move& move : machine_.moves()) {
     if (move.is_needed) waiting_since_ = clock_.now();
+    if (move.is_stopping) record_.limit_ms = elapsed_ms() + time_for_reboot_.count();
     if (move.is_moving) return;
     copies += move.obstacle.empty()
                   ? fmt::format("moved the copy of {}\n", move.service)
@@ -265,7 +267,20 @@ void Reboot::drain() {
           ? "rebooting"
           : fmt::format("rebooting without waiting any longer; method calls that are still running: {}",
                         calls);
-  check_restart([this, line = copies + last](const std::string& warning) {
+  stop_programs(copies + last);
+}
+
+/// Their own timeouts limit this step, so it does not count against the job's.
+void Reboot::stop_programs(const std::string& line) {
+  is_busy_ = true;
+  machine_.stop_programs([this, line, began = elapsed_ms()] {
+    record_.limit_ms += elapsed_ms() - began;
+    record_reboot(line);
+  });
+}
+
+void Reboot::record_reboot(const std::string& line) {
+  check_restart([this, line](const std::string& warning) {
     enter(Phase::rebooting, warning.empty() ? line : "warning: " + warning + '\n' + line,
           [this](const Result<void>& saved) {
             if (!saved) return give_up("the reboot cannot be recorded: " + saved.error().message());
@@ -347,6 +362,7 @@ void Reboot::enter(Phase phase, const std::string& line, std::function<void(cons
 }
 
 void Reboot::end(Value ended, const std::string& line) {
+  machine_.resume_programs();
   if (ended["status"] == Value("done")) {
     ended.set("return_code", 0).set("rebooted", machine_.boot_id != record_.boot_id);
     if (const std::string warning = machine_.kernel_warning(); !warning.empty())

@@ -57,6 +57,9 @@ class Reboot {
     std::function<void(const Placements::DrainOptions&)> drain_after_moves{};
     std::function<std::vector<Placements::Move>()> moves = [] { return std::vector<Placements::Move>(); };
     std::function<Placements::DrainStatus()> drain_status = [] { return Placements::DrainStatus(); };
+    /// As in ServiceRegistry. `done` may run inside the call.
+    std::function<void(const std::function<void()>& done)> stop_programs = [](const auto& done) { done(); };
+    std::function<void()> resume_programs = [] {};
   };
 
   /// `saved`: the last record that was saved, or null.
@@ -111,6 +114,8 @@ class Reboot {
   void undo_drain();
   [[nodiscard]] bool may_stop_services();
   void drain();
+  void stop_programs(const std::string& line);
+  void record_reboot(const std::string& line);
   void request_reboot();
   void await_boot();
   void check();

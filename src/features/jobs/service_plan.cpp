@@ -120,6 +120,8 @@ bool is_one_batch(const JobRecord& job) {
 std::vector<std::string> service_warnings(const JobRecord& job, const JobMachines& machines,
                                           Availability now) {
   const bool reboots = traits_of(job.spec).reboots;
+  if (!reboots)
+    std::erase_if(now.services, [](const ServiceCopies& service) { return service.outlives_nodes; });
   // Unless they are told not to, the machines of a batch wait for each other's last copies.
   const std::size_t at_once = is_one_batch(job) || job.spec.ignores_services ? job.batch_size() : 1;
   std::vector<Disruption> turns;

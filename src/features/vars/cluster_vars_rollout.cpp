@@ -56,7 +56,7 @@ VarProgress ClusterVars::progress_of(const VarReports& reports, const std::strin
   const VarTable& table = table_.snapshot();
   const Kind kind = report.has_failed ? Kind::failed : report.is_busy ? Kind::busy : Kind::fine;
   return {std::cmp_equal(report.table_version, table.version) ? kind : Kind::busy, report.note, instance,
-          report.may_read(table.changes.back().entries)};
+          report.may_read(table.changes.back().entries), report.extra_time};
 }
 
 void ClusterVars::advance(const VarReports& reports) {

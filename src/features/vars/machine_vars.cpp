@@ -161,7 +161,8 @@ Value MachineVars::report_with(VarProgress progress) const {
                    .has_failed = progress.kind == VarProgress::Kind::failed,
                    .note = std::move(progress.note),
                    .uses = services_.uses(),
-                   .newer = {newer_.begin(), newer_.end()}};
+                   .newer = {newer_.begin(), newer_.end()},
+                   .extra_time = progress.extra_time};
   for (const VarEntry& entry : settled_) report.newest_stamp = std::max(report.newest_stamp, entry.stamp);
   return to_response(report);
 }

@@ -6,6 +6,7 @@
 
 #include "base/known_secrets.hpp"
 #include "framework/health_checker.hpp"
+#include "framework/program_times.hpp"
 #include "hosting/services_folder.hpp"
 #include "model/value_text.hpp"
 
@@ -18,6 +19,7 @@ ServiceVars::ServiceVars(NodeContext& node) : node_(node) {
     Reader& reader = readers_.try_emplace(folder, Reader{.touched_by = change_}).first->second;
     reader.service = service;
     reader.vars = settings.vars;
+    reader.extra_time = longest_program_change(settings);
     reader.loaded_with = mark_of(folder);
     std::optional<FailureReason> missing = fill(folder, settings);
     hide_secrets(folder, settings);
@@ -78,6 +80,7 @@ void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
     const ServiceSlot* const slot = node_.services.find_folder(folder);
     if (slot == nullptr || marks[folder] == mark_of(folder)) continue;
     reader.touched_by = change;
+    reader.touched_at = node_.clock.now();
     reader.was_working = slot->running == nullptr
                              ? !slot->reason
                              : node_.health.health_of(slot->service) <= Health::healthy &&
@@ -177,6 +180,10 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   };
   if (slot.running == nullptr)
     return conclude(fail(Errc::unavailable, slot.reason ? slot.reason->message : "it is not running"));
+  // A program starts again so quickly that its checks may never notice.
+  if (const ServiceSlot::Crash* const crash = slot.crash_of_running_version();
+      crash != nullptr && is_trial_ && reader.is_on_trial && crash->at > reader.touched_at)
+    return conclude(fail(Errc::unavailable, crash->message));
   node_.health.check(slot.service, std::move(conclude));
 }
 
@@ -194,7 +201,10 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
   for (const VarEntry& entry : entries_)
     if (entry.version == change_) awaited.insert(awaited.end(), entry.services.begin(), entry.services.end());
   for (const std::string& folder : awaited)
-    if (is_busy(folder)) return done({Kind::busy, folder + " is loading or applying the value"});
+    if (is_busy(folder))
+      return done({.note = folder + " is loading or applying the value",
+                   .extra_time = readers_.contains(folder) ? readers_.at(folder).extra_time
+                                                           : std::chrono::milliseconds()});
   fan_out(
       node_.loop, std::move(touched), {.batch = {100, true}},
       [this](std::size_t, const std::string& folder, NodeDone reply) { judge_one(folder, std::move(reply)); },

@@ -34,6 +34,8 @@ class ServiceVars {
     std::string loaded_with{}, tried{};  // the `mark_of` its last load, and of its last config_changed()
     std::string refusal{};               // why it runs with other values than the current ones
     std::int64_t touched_by = 0;         // a change
+    Instant touched_at{};
+    std::chrono::milliseconds extra_time{};  // as in VarProgress
     bool was_working = true, lacks_value = false, is_on_trial = false;
   };
 

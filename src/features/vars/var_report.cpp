@@ -24,7 +24,8 @@ constexpr std::array var_report_fields{field<&VarReport::table_version>("version
                                        field<&VarReport::has_failed>("failed").required(),
                                        field<&VarReport::note>("note").required(),
                                        field<&VarReport::newer>("newer").required(),
-                                       field<&VarReport::uses>("uses").required()};
+                                       field<&VarReport::uses>("uses").required(),
+                                       field<&VarReport::extra_time>("extra_time_ms").omit_empty()};
 constinit const DocumentType VarReport::document = document_type<VarReport>(var_report_fields);
 
 Result<VarReport> VarReport::read(const Value& received) {
@@ -33,6 +34,7 @@ Result<VarReport> VarReport::read(const Value& received) {
   Result<VarReport> report = from_response<VarReport>(received);
   if (!report) return fail(Errc::parse_error, "its report on variables is malformed");
   report->newest_stamp = std::min(report->newest_stamp, max_stamp);
+  report->extra_time = std::clamp<std::chrono::milliseconds>(report->extra_time, {}, std::chrono::days(1));
   if (report->note.size() > max_note) report->note.replace(max_note, std::string::npos, "...");
   return report;
 }

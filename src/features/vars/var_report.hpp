@@ -23,7 +23,8 @@ struct VarReport {
   bool is_busy = true, has_failed = false;  ///< with the latest change
   std::string note{};
   std::vector<Use> uses{};
-  std::vector<std::string> newer{};  ///< the keys of its entries that the writer has lost
+  std::vector<std::string> newer{};        ///< the keys of its entries that the writer has lost
+  std::chrono::milliseconds extra_time{};  ///< as in VarProgress
 
   /// The variables of a service that is still loading are unknown.
   [[nodiscard]] bool may_read(const VarEntries& entries) const;

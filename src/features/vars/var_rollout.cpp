@@ -9,7 +9,7 @@ namespace {
 using VarState = VarChange::State;
 
 std::string late_var_note(const VarProgress& progress) {
-  return "not confirmed within " + rounded_text(VarRollout::time_to_apply) +
+  return "not confirmed within " + rounded_text(VarRollout::time_to_apply + progress.extra_time) +
          (progress.note.empty() ? "" : ": " + progress.note);
 }
 
@@ -34,11 +34,17 @@ std::vector<std::string> VarRollout::watched(const VarChange& change) {
 bool VarRollout::advance(VarTable& table, const Look& look, Instant now) {
   if (std::exchange(version_, table.version) != table.version) {
     began_ = now;
+    extra_time_ = {};
     fine_since_.clear();
     seeks_since_.reset();
   }
   VarChange& change = table.changes.back();
   return change.phase == VarChange::Phase::trying ? try_batch(table, look, now) : settle(change, look, now);
+}
+
+bool VarRollout::is_overdue(const VarProgress& progress, Instant::duration waited) {
+  extra_time_ = std::max(extra_time_, progress.extra_time);
+  return waited >= time_to_apply + extra_time_;
 }
 
 bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
@@ -49,7 +55,8 @@ bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
     if (machine.state != VarState::trying) continue;
     const std::string& id = machine.id;
     const VarProgress progress = var_trial_progress(machine, look(id));
-    const bool is_late = progress.kind == Kind::busy && now - began_ >= time_to_apply + change.healthy_for;
+    const bool is_late =
+        progress.kind == Kind::busy && is_overdue(progress, now - began_ - change.healthy_for);
     if (is_late || progress.kind == Kind::failed) {
       table.decide(id + ": " + (is_late ? late_var_note(progress) : progress.note));
       return true;
@@ -93,13 +100,13 @@ bool VarRollout::start_batch(VarTable& table, const Look& look, Instant now) {
   return true;
 }
 
-bool VarRollout::settle(VarChange& change, const Look& look, Instant now) const {
+bool VarRollout::settle(VarChange& change, const Look& look, Instant now) {
   using Kind = VarProgress::Kind;
   bool has_changed = false;
   for (VarChange::Machine& machine : change.machines) {
     if (machine.state != VarState::settling) continue;
     const VarProgress progress = look(machine.id);
-    if (progress.kind == Kind::busy && now - began_ < time_to_apply) continue;
+    if (progress.kind == Kind::busy && !is_overdue(progress, now - began_)) continue;
     const VarState success = change.error.empty() ? VarState::applied : VarState::restored;
     machine.state = progress.kind == Kind::fine  ? success
                     : progress.kind == Kind::off ? VarState::offline

@@ -17,8 +17,9 @@ struct VarProgress {
   enum class Kind { off, busy, fine, failed };
   Kind kind = Kind::busy;
   std::string note{};
-  std::string instance{};          ///< of its node, if known
-  std::optional<bool> may_read{};  ///< a changed variable; unknown without a report
+  std::string instance{};                  ///< of its node, if known
+  std::optional<bool> may_read{};          ///< a changed variable; unknown without a report
+  std::chrono::milliseconds extra_time{};  ///< that its programs may need beyond `time_to_apply`
 };
 
 class VarRollout {
@@ -36,10 +37,13 @@ class VarRollout {
  private:
   [[nodiscard]] bool try_batch(VarTable& table, const Look& look, Instant now);
   [[nodiscard]] bool start_batch(VarTable& table, const Look& look, Instant now);
-  [[nodiscard]] bool settle(VarChange& change, const Look& look, Instant now) const;
+  [[nodiscard]] bool settle(VarChange& change, const Look& look, Instant now);
+
+  [[nodiscard]] bool is_overdue(const VarProgress& progress, Instant::duration waited);
 
   std::uint64_t version_ = 0;  // of the table whose step is being watched
   Instant began_{};
+  std::chrono::milliseconds extra_time_{};  // the longest so far, since a report may be missed
   std::optional<Instant> seeks_since_;
   std::map<std::string, Instant> fine_since_;
 };

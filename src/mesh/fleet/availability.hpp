@@ -37,9 +37,10 @@ struct KnownCopy {
   bool is_drained = false;
   bool is_unchecked = false;   ///< its node's release does not report its health
   bool is_deselected = false;  ///< its node no longer matches, so it is about to be removed
+  bool is_unlisted = false;    ///< a program that proxies cannot reach, because its node dials out
 
   [[nodiscard]] bool serves() const noexcept {
-    return state == State::ready && !is_drained && !is_deselected;
+    return state == State::ready && !is_drained && !is_deselected && !is_unlisted;
   }
   [[nodiscard]] bool may_serve() const noexcept { return state < State::unready && !is_drained; }
 };
@@ -55,6 +56,7 @@ struct ServiceCopies {
   std::optional<NodeSelector> among{};      ///< if the writer places the copies
   std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where they go
   std::set<std::string> names{};            ///< by which its copies are called, if not by that of the folder
+  bool outlives_nodes = false;              ///< a program that keeps serving while its nodes restart
 };
 
 /// The deployed services at one moment.

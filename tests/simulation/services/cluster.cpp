@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "deploy/deployment_plan.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p::sim {
 namespace {
@@ -14,7 +15,11 @@ bool may_place_anywhere(const Deployment& /*deployment*/, const std::string& /*n
 }  // namespace
 
 /// Most clusters are small, because faults and planned work meet more often there.
-Cluster::Cluster(unsigned seed, bool is_verbose) : random_(seed), is_verbose_(is_verbose) {
+Cluster::Cluster(unsigned seed, bool is_verbose)
+    : has_programs(seed % 4 == 0),
+      stop_time(seed % 8 == 0 ? 95s : 6s),
+      random_(seed),
+      is_verbose_(is_verbose) {
   const std::size_t workers = 2 + draw(draw(5) == 0 ? 19 : 4);
   for (std::size_t i = 0; i < coordinator_count + workers; ++i) {
     const bool coordinates = i < coordinator_count;
@@ -27,7 +32,7 @@ Cluster::Cluster(unsigned seed, bool is_verbose) : random_(seed), is_verbose_(is
                              .role = coordinates ? "coordinator" : "worker",
                              .status = "alive",
                              .state = "ready",
-                             .metadata = {.protocol_level = readiness_level}}});
+                             .metadata = {.protocol_level = programs_level}}});
   }
   contacts_.resize(machines.size());
 }
@@ -137,6 +142,10 @@ bool Cluster::deploy(std::size_t service, char version, Value body) {
   const std::string& name = service_names.at(service);
   body.set("service", name).set("package", std::string(64, version)).set("healthy_for_ms", 0);
   if (service == exclusive_service) body.set("settings", Array{Value("exclusive=true")});
+  if (has_programs)
+    body.set("program", Value{{"has_port", true},
+                              {"stops_first", service == fixed_port_service || service == exclusive_service},
+                              {"longest_change_ms", (2 * stop_time + 90s) / 1ms}});
   const Result<Deployment> next =
       plan_deployment(table->find(name), from_request<DeploymentRequest>(body).value(), fleet,
                       {"ann", rfc3339(clock.wall())});
@@ -208,6 +217,11 @@ bool Cluster::is_last_copy(const Machine& machine, std::size_t service) const {
 
 void Cluster::check_removals(const Deployment& before) {
   const auto service = static_cast<std::size_t>(table->find(before.service) - table->deployments.data());
+  for (const Machine& each : machines)
+    if (is_calm() && each.responds() && each.copies.at(service).stops_until &&
+        before.move_of(each.id) == CopyMove::stopping && before.at == table->deployments[service].at &&
+        !table->deployments[service].epochs.contains(each.id))
+      violate(5, "the writer has not waited for " + before.service + " to stop on " + each.id);
   for (std::size_t i = 0; i < machines.size() && service != exclusive_service; ++i)
     if (machines[i].serves(service) && holds_copy(before, fleet[i]) &&
         !holds_copy(table->deployments[service], fleet[i]) && is_last_copy(machines[i], service))

@@ -61,6 +61,8 @@ class Cluster {
   }
   void violate(int rule, const std::string& text);
 
+  const bool has_programs;  ///< instead of other services
+  const Seconds stop_time;  ///< of a program
   ManualClock clock;
   const Instant began = now();
   TablePtr table = std::make_shared<DeploymentTable>();

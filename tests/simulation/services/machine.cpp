@@ -30,6 +30,7 @@ void Machine::tick() {
     update_report(service);
   }
   continue_drain();
+  if (programs_stopped_ && !has_processes()) std::exchange(programs_stopped_, {})();
   if (!saved_reboot.is_null()) reboot->step();
   while (!posted_.empty())
     for (const auto& job : std::exchange(posted_, {})) job();
@@ -66,7 +67,14 @@ Reboot::Machine Machine::reboot_hooks() {
                 continue_drain();
               },
           .moves = [this] { return moves(); },
-          .drain_status = [this] { return drain_status(); }};
+          .drain_status = [this] { return drain_status(); },
+          .stop_programs =
+              [this](const auto& done) {
+                if (!cluster_.has_programs) return done();
+                holds_programs_ = true;
+                programs_stopped_ = done;
+              },
+          .resume_programs = [this] { holds_programs_ = false; }};
 }
 
 void Machine::start_node() {
@@ -80,14 +88,21 @@ void Machine::start_node() {
 
 void Machine::stop(Seconds length, bool is_reboot, bool is_planned) {
   cluster_.log("{} {} for {} s", id, is_planned ? "restarts" : "crashes", length.count());
-  if (is_planned && !is_drained()) note_last_copies();
-  is_on = is_frozen = is_going_down_ = false;
+  const bool keeps_programs = cluster_.has_programs && !is_reboot;
+  if (is_planned && !is_drained()) note_last_copies(keeps_programs);
+  if (is_planned && is_reboot && cluster_.has_programs && has_processes())
+    cluster_.violate(5, "the reboot of " + id + " has killed a program");
+  is_on = is_frozen = is_going_down_ = holds_programs_ = false;
+  programs_stopped_ = {};
   back_at = cluster_.now() + length;
   if (is_reboot) ++boots_;
   drain_.reset();
   posted_.clear();
   for (Copy& copy : copies) {
-    copy.runs = copy.has_failed = false;
+    copy.runs = copy.runs && keeps_programs && &copy != &copies.at(exclusive_service);
+    if (copy.runs) ++cluster_.counts["programs that outlived their node"];
+    copy.has_failed = copy.is_being_updated = false;
+    copy.stops_until.reset();
     copy.starts_until.reset();
     copy.retry_at = {};
   }
@@ -115,6 +130,12 @@ void Machine::keep(std::size_t service) {
   copy.was_unhealthy = defect(service) == Defect::unhealthy;
   const bool is_exclusive = service == exclusive_service;
   const bool is_new = copy.wanted.kind != Wanted::Kind::as_it_is && copy.installed != copy.wanted.package;
+  if (copy.stops_until && (now >= *copy.stops_until || (is_exclusive && !has_lease())))
+    copy.stops_until.reset();
+  if (cluster_.has_programs && (copy.is_stopping || holds_programs_)) stop_copy(copy);
+  if (cluster_.has_programs && is_new && (is_exclusive || service == fixed_port_service))
+    halt_for_update(service);
+  if (copy.stops_until || holds_programs_) return;
   if (is_new) {
     copy.installed = copy.wanted.package;
     copy.has_failed = false;
@@ -131,10 +152,39 @@ void Machine::keep(std::size_t service) {
   if (copy.starts_until && now >= *copy.starts_until) finish_start(service);
 }
 
+void Machine::stop_copy(Copy& copy) {
+  copy.starts_until.reset();
+  copy.is_being_updated = false;
+  if (!std::exchange(copy.runs, false)) return;
+  copy.stops_until = cluster_.now() + cluster_.stop_time;
+  if (cluster_.stop_time > CopyWatch::longest_stop) ++cluster_.counts["slow stops of programs"];
+}
+
+void Machine::halt_for_update(std::size_t service) {
+  Copy& copy = copies.at(service);
+  if (!copy.runs) return;
+  const auto is_halted = [&](const Machine& other) { return other.copies.at(service).is_being_updated; };
+  // A machine that has missed its step catches up whenever it returns.
+  const RolloutNode* const part = table_->deployments[service].rollout.find(id);
+  const bool is_planned = table_->deployments[service].is_rolling() && part != nullptr &&
+                          part->outcome != RolloutNode::Outcome::skipped;
+  if (is_planned && cluster_.frozen_until == Instant() && std::ranges::any_of(cluster_.machines, is_halted))
+    cluster_.violate(5, "a rollout has stopped two copies of " + service_names.at(service) + " at once");
+  stop_copy(copy);
+  copy.is_being_updated = is_planned;
+  cluster_.disturbed_at = cluster_.now();  // a rollout reserves no machine
+  ++cluster_.counts["programs stopped for an update"];
+}
+
+bool Machine::has_processes() const {
+  return std::ranges::any_of(copies, [](const Copy& copy) { return copy.runs || copy.stops_until; });
+}
+
 /// A running version continues if its successor fails.
 void Machine::finish_start(std::size_t service) {
   Copy& copy = copies.at(service);
   copy.starts_until.reset();
+  copy.is_being_updated = false;
   copy.has_failed = defect(service) == Defect::fails_to_start || copy.installed.starts_with(bad_version);
   copy.runs = copy.runs || !copy.has_failed;
   copy.retry_at = cluster_.now() + (copy.has_failed ? 30s : 0s);
@@ -153,15 +203,18 @@ void Machine::update_report(std::size_t service) {
     state = ServiceState::failed;
   if (copy.installed.empty()) state = ServiceState::absent;
   ServiceReport& report = copy.report;
-  if (report.stated_readiness == readiness && report.state == state && report.is_up == copy.runs &&
-      report.package == copy.installed && report.wanted == copy.wanted.package)
+  const bool is_stopping = copy.stops_until.has_value(), is_up = copy.runs || is_stopping;
+  if (report.stated_readiness == readiness && report.state == state && report.is_up == is_up &&
+      report.is_stopping == is_stopping && report.package == copy.installed &&
+      report.wanted == copy.wanted.package)
     return;
   report = {.service = service_names.at(service),
             .package = copy.installed,
             .wanted = copy.wanted.package,
             .state = state,
-            .is_up = copy.runs,
-            .stated_readiness = readiness};
+            .is_up = is_up,
+            .stated_readiness = readiness,
+            .is_stopping = is_stopping};
   ++report_version;
   cluster_.log("{} on {}: {} {}", report.service, id, service_state_name(state), report.unready_reason());
 }
@@ -171,7 +224,8 @@ bool Machine::has_lease() const { return cluster_.now().time_since_epoch() < lea
 void Machine::keep_lease() {
   const Copy& copy = copies.at(exclusive_service);
   const LeaseTime now = cluster_.now().time_since_epoch();
-  const bool is_needed = copy.runs || copy.starts_until || (!copy.installed.empty() && !copy.is_stopping);
+  const bool is_needed =
+      copy.runs || copy.stops_until || copy.starts_until || (!copy.installed.empty() && !copy.is_stopping);
   if (!is_needed && lease_.is_idle(now)) return;
   if (router_.is_in_flight() && cluster_.now() >= lease_times_out_) (void)router_.end(false);
   const std::optional<LeaseRequest> request = lease_.next(is_needed, now);
@@ -193,7 +247,10 @@ void Machine::drain(const Placements::DrainOptions& options) {
   if (!drain_ || drain_->phase() == Drain::Phase::refused)
     drain_ = std::make_unique<Drain>(
         Drain::Node{id, [this](const std::string& service) { return copies.at(index_of(service)).report; },
-                    [](const std::string&) { return false; }},
+                    [this](const std::string& service) {
+                      const Copy& copy = copies.at(index_of(service));
+                      return copy.wanted.kind == Wanted::Kind::nothing && copy.stops_until;
+                    }},
         options);
 }
 
@@ -209,12 +266,14 @@ void Machine::continue_drain() {
       drain_->take(clearances->at(id), cluster_.now());
   if (!is_drained()) return;
   cluster_.log("{} is drained", id);
-  note_last_copies();
+  note_last_copies(false);
 }
 
-void Machine::note_last_copies() {
+void Machine::note_last_copies(bool keeps_programs) {
   for (std::size_t service = 0; service < service_count; ++service)
-    if (works(service) && cluster_.is_last_copy(*this, service)) last_copy_taken = service_names.at(service);
+    if ((!keeps_programs || service == exclusive_service) && works(service) &&
+        cluster_.is_last_copy(*this, service))
+      last_copy_taken = service_names.at(service);
 }
 
 std::vector<Placements::Move> Machine::moves() const {

@@ -17,7 +17,7 @@ using TablePtr = std::shared_ptr<const DeploymentTable>;
 
 /// In the order of the table: two or three copies, one copy, an exclusive copy, and two named machines.
 inline const std::array<std::string, 4> service_names{"web", "single", "solo", "fixed"};
-inline constexpr std::size_t service_count = 4, exclusive_service = 2;
+inline constexpr std::size_t service_count = 4, exclusive_service = 2, fixed_port_service = 0;
 /// Packages that begin with this digit do not start.
 inline constexpr char bad_version = 'f';
 
@@ -29,6 +29,8 @@ struct Copy {
   std::string installed{};
   bool runs = false, has_failed = false, was_unhealthy = false;
   std::optional<Instant> starts_until{};
+  std::optional<Instant> stops_until{};  ///< of a program that gets no requests any more
+  bool is_being_updated = false;         ///< a program that has stopped for another version
   Instant retry_at{}, ready_since{};
   Defect defect = Defect::none;  ///< of this machine
   ServiceReport report{};
@@ -42,7 +44,7 @@ class Machine {
 
   void tick();
   void receive(const TablePtr& table);
-  /// Ends the node and its services. `is_planned`: by a job.
+  /// Ends the node, and the services that do not outlive it. `is_planned`: by a job.
   void stop(Seconds length, bool is_reboot, bool is_planned);
   void drain(const Placements::DrainOptions& options);
   void resume();
@@ -60,7 +62,7 @@ class Machine {
     return copies.at(service).runs && defect(service) == Defect::none;
   }
   [[nodiscard]] bool serves(std::size_t service) const {
-    return works(service) && responds() && !is_drained();
+    return works(service) && !is_frozen && !is_drained();
   }
   [[nodiscard]] Defect defect(std::size_t service) const;
 
@@ -80,12 +82,15 @@ class Machine {
   void start_node();
   [[nodiscard]] Reboot::Machine reboot_hooks();
   void keep(std::size_t service);
+  void stop_copy(Copy& copy);
+  void halt_for_update(std::size_t service);
+  [[nodiscard]] bool has_processes() const;
   void finish_start(std::size_t service);
   void update_report(std::size_t service);
   void keep_lease();
   [[nodiscard]] bool has_lease() const;
   void continue_drain();
-  void note_last_copies();
+  void note_last_copies(bool keeps_programs);
 
   Cluster& cluster_;
   TablePtr table_;
@@ -95,7 +100,8 @@ class Machine {
   Instant lease_times_out_{};
   std::vector<std::function<void()>> posted_;
   int boots_ = 0;
-  bool is_going_down_ = false;
+  std::function<void()> programs_stopped_;
+  bool is_going_down_ = false, holds_programs_ = false;
 };
 
 }  // namespace p2p::sim

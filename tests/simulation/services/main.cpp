@@ -5,6 +5,7 @@
 // 2. Exclusive copies overlap only if a node is frozen, and one broken path costs no lease.
 // 3. When faults end, every deployment that can be satisfied is ready within three minutes, and nothing moves afterwards.
 // 4. Any shortfall of over a minute is listed as a problem.
+// 5. Programs, which every fourth seed has, get their time to stop, and a rollout stops one copy at a time.
 #include <charconv>
 
 #include "tests/simulation/services/planned_work.hpp"
@@ -132,7 +133,7 @@ class Scenario {
   void check_exclusive() {
     const auto has_process = [](const Machine& machine) {
       const Copy& copy = machine.copies.at(exclusive_service);
-      return (copy.runs || copy.starts_until) && !machine.is_frozen;
+      return (copy.runs || copy.starts_until || copy.stops_until) && !machine.is_frozen;
     };
     if (std::ranges::count_if(cluster.machines, has_process) > 1)
       cluster.violate(2, "two exclusive copies run");
@@ -192,7 +193,8 @@ bool has_met_all(Counts& counts) {
        {"elections", "jobs", "successful restarts", "failed restarts", "complete drains", "refused drains",
         "drains with a copy that cannot move", "seconds of waiting for another copy",
         "outages with a warning", "moves of an exclusive copy", "moves of other copies",
-        "relayed lease requests", "expired leases", "rollbacks", "listed shortfalls"}) {
+        "relayed lease requests", "expired leases", "rollbacks", "listed shortfalls",
+        "slow stops of programs", "programs stopped for an update", "programs that outlived their node"}) {
     fmt::print("{:8} {}\n", counts[situation], situation);
     has_all = has_all && counts[situation] > 0;
   }

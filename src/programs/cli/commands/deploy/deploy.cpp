@@ -206,6 +206,7 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   if (args.has("same-nodes")) body.set("same_nodes", true);
   if (const std::vector<std::string> keys = new_settings_in(package.archive); !keys.empty())
     body.set("settings", Array(keys.begin(), keys.end()));
+  if (const auto program = program_facts_in(package.archive)) body.set("program", to_request(*program));
   return body;
 }
 
@@ -247,6 +248,8 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
 
 Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
   Result<Value> plan = post_deployment(args, cli, client, body, true);
+  if (!plan && body.find("program") != nullptr && is_refused_as_unknown(client, plan.error(), programs_level))
+    return fail(too_old_for("[program] in service.toml"));
   const bool needs_copies =
       args.has("copies") || args.has("replace-after") ||
       std::ranges::count(listed_names(std::as_const(body)["settings"]), exclusive_setting) > 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <ranges>
 #include <vector>
 
 #include <fmt/format.h>
@@ -146,6 +147,17 @@ Step read_step(const Value& deployment, std::int64_t number) {
   return step;
 }
 
+std::string program_output_text(const Value& deployment, std::int64_t step) {
+  std::string text;
+  for (const Value& node : nodes_in(deployment))
+    if (number_at(node, "step") == step && node["output"].is_string())
+      for (const auto line : std::views::split(node["output"].as_string(), '\n'))
+        if (!line.empty())
+          text += fmt::format("  {} | {}\n", cell_text(node["node_id"]),
+                              cell_text(Value(std::string(line.begin(), line.end()))));
+  return text;
+}
+
 std::string step_text(const Value& deployment, std::int64_t number, bool is_stopped) {
   const Step step = read_step(deployment, number);
   std::vector<std::string> parts;
@@ -157,7 +169,8 @@ std::string step_text(const Value& deployment, std::int64_t number, bool is_stop
   }
   parts.insert(parts.end(), step.failed.begin(), step.failed.end());
   if (!step.left_out.empty()) parts.push_back("left out: " + names_text(step.left_out, all_names));
-  return fmt::format("step {}  {}\n", number, fmt::join(parts, "; "));
+  return fmt::format("step {}  {}\n", number, fmt::join(parts, "; ")) +
+         program_output_text(deployment, number);
 }
 
 std::string rolled_back_text(const Value& deployment) {

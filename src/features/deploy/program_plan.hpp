@@ -1,0 +1,23 @@
+// What plans and placements have to consider when a service is a program.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include "deploy/fleet.hpp"
+
+namespace p2p {
+
+/// Keeps only the facts of the versions that `next` may run or return to.
+void forget_unused_programs(Deployment& next);
+
+/// Proxies cannot reach a machine that dials out, so such machines count only if the selection has no others.
+[[nodiscard]] bool needs_direct_nodes(const Deployment& deployment, const FleetNodes& fleet);
+
+/// conflict if a version of another service that may be running has the same relay port.
+[[nodiscard]] Result<void> check_relay_is_free(const Deployment& next, const DeploymentTable& table);
+
+/// `current` may be null.
+[[nodiscard]] std::vector<std::string> program_warnings(const Deployment* current, const Deployment& next,
+                                                        const FleetNodes& fleet);
+
+}  // namespace p2p

@@ -1,0 +1,16 @@
+// The time by which anything that waits for a program extends its usual limit.
+#pragma once
+
+#include "framework/service_settings.hpp"
+
+namespace p2p {
+
+/// For the proxies to confirm, to linger and stop, to start a version that fails, and to start the old one again. Zero
+/// for other services.
+[[nodiscard]] inline std::chrono::milliseconds longest_program_change(const ServiceSettings& settings) {
+  constexpr std::chrono::seconds confirmation{30};
+  if (!settings.process.program) return {};
+  return confirmation + settings.process.program->linger + 2 * (settings.stop + settings.start);
+}
+
+}  // namespace p2p
