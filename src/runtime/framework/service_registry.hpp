@@ -122,6 +122,9 @@ class ServiceRegistry {
   /// Before a reboot: unlists all programs, lets them linger and stops them. None starts until `resume_programs`.
   void stop_programs(Job done);
   void resume_programs();
+  [[nodiscard]] bool is_stopped_for_reboot(const std::string& folder) const {
+    return held_programs_.contains(folder);
+  }
   /// Before `stop_all`, while other nodes can still ask this one: unlists the programs that end with the node, and runs
   /// `done` when they have lingered; at once if there are none.
   void unlist_programs(Job done);

@@ -120,6 +120,13 @@ void ServiceRegistry::renew(Slot& at, const Slot::Version& version, Origin origi
 
 // ---------------------------------------------------------------- crashes
 
+const ServiceSlot::Crash* ServiceSlot::crash_of_running_version() const {
+  const bool is_same = last_crash != nullptr && running != nullptr &&
+                       last_crash->content == running->instance().content_hash() &&
+                       last_crash->config == running->settings().config;
+  return is_same ? last_crash.get() : nullptr;
+}
+
 /// An exclusive program is loaded from its folder, since that asks for the lease.
 void ServiceRegistry::remember_program(Slot& at) {
   at.running_since = executor_.clock().now();

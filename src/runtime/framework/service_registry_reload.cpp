@@ -515,6 +515,10 @@ void ServiceRegistry::on_process_exit(const std::string& folder, std::uint64_t n
   if (at.running == nullptr || at.running->number() != number) return;
   at.applying.reset();
   const bool is_program = at.running->program() != nullptr;
+  if (is_program)
+    at.last_crash = std::make_unique<Slot::Crash>(executor_.clock().now(), why,
+                                                  std::string(at.running->instance().content_hash()),
+                                                  at.running->settings().config);
   retire(std::move(at.running), false, {});
   FailureReason reason{"run", is_program ? why : "its process " + why, {}, 0, 0, {}};
   if (at.activity == Activity::idle && at.queued == nullptr) {

@@ -122,6 +122,12 @@ struct ServiceSlot {
   };
   std::unique_ptr<Version> last_good;  ///< ran last; it is started again after a failure
   Instant running_since{};
+  struct Crash {
+    Instant at;
+    std::string message, content;  ///< the content hash of its version
+    Value config;
+  };
+  std::unique_ptr<Crash> last_crash;
   ServiceOffer::Origin origin = ServiceOffer::Origin::folder;  ///< of the last candidate
   bool is_program = false;                                     ///< the last candidate
   bool folder_differs = false;                                 ///< from the running version
@@ -150,6 +156,8 @@ struct ServiceSlot {
   }
   /// Of the program that is to get new requests, if it has a port. HealthChecker knows whether it is healthy.
   [[nodiscard]] std::optional<ProgramListing> listing() const;
+  /// The last one, if the program that runs now has the same files and variables; otherwise null.
+  [[nodiscard]] const Crash* crash_of_running_version() const;
   /// Queues `offer`, replacing one that was queued before.
   void queue(ServiceOffer offer);
   /// The JSON of GET /local/services for this service.
