@@ -35,11 +35,6 @@ std::unexpected<Error> too_much(const fs::path& folder, std::string_view what) {
                                    (folder / ".deployignore").string());
 }
 
-bool is_virtual_environment(const fs::path& folder) {
-  std::error_code error;
-  return fs::exists(folder / "pyvenv.cfg", error) || fs::exists(folder / "conda-meta", error);
-}
-
 /// Finds what belongs into the package.
 class Collector {
  public:
@@ -257,6 +252,11 @@ Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
   items->front().path.clear();
   *entries = *std::move(items);
   return package;
+}
+
+bool is_virtual_environment(const fs::path& folder) {
+  std::error_code error;
+  return fs::exists(folder / "pyvenv.cfg", error) || fs::exists(folder / "conda-meta", error);
 }
 
 mode_t package_mode(mode_t mode) noexcept {

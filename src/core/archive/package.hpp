@@ -52,6 +52,8 @@ struct PackageEntry {
 /// The permissions that a file with this `st_mode` has in a package. What other users may not read keeps its mode, except
 /// that the group may not write and the owner may always read. Everything else gets 0644 or 0755, whatever the umask was.
 [[nodiscard]] mode_t package_mode(mode_t mode) noexcept;
+/// Of Python or conda. It works only where it was created, so no package contains one.
+[[nodiscard]] bool is_virtual_environment(const std::filesystem::path& folder);
 /// Why a path is too deep or too long for a package; empty when it is not.
 [[nodiscard]] std::string path_problem(std::string_view path);
 

@@ -96,6 +96,11 @@ CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& 
   if (std::exchange(held.readiness, readiness) != readiness) held.since = now;
   const bool is_up = report != nullptr && (report->is_up || readiness == Readiness::ready);
   if (is_up) held.is_untried = false;
+  // A download may take any time as long as it advances.
+  if (report != nullptr && report->fetch_progress > held.fetch_progress) {
+    held.fetch_progress = report->fetch_progress;
+    held.down_since.reset();
+  }
   // The rollout decides about a version that does not start.
   if (is_up || deployment.is_rolling() || readiness == Readiness::disabled)
     held.down_since = held.failed_at = std::nullopt;

@@ -37,6 +37,7 @@ class CopyWatch {
     Readiness readiness = Readiness::starting;
     bool is_untried = false;  // this object has placed it, and it has not run yet
     std::optional<Instant> down_since{}, failed_at{}, stopping_since{};
+    std::int64_t fetch_progress = 0;
   };
   /// The time in which some holder is drained.
   struct Move {

@@ -119,7 +119,10 @@ Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chose
 
 Result<void> check_settings(const DeploymentRequest& request, const Chosen& chosen, const FleetNodes& fleet) {
   if (request.settings.empty()) return {};
-  NodeRows rows;
+  NodeRows coordinators, rows;
+  for (const FleetNode& node : fleet)
+    if (node.row.is_coordinator() && !node.is_off) coordinators.push_back(node.row);
+  if (auto checked = check_package_fits(request.settings, coordinators); !checked) return checked;
   for (const FleetNode* node : with_neighbours(chosen, fleet)) rows.push_back(node->row);
   return check_settings_known(request.settings, rows);
 }

@@ -508,7 +508,10 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
           plan_and_start(request, by, std::move(respond));
         });
   };
-  wanted.is_dry_run ? start({}) : copies_.secure(wanted.package, std::move(start));
+  if (wanted.is_dry_run) return start({});
+  if (std::ranges::count(wanted.settings, large_package_setting) > 0)
+    return copies_.secure_large(wanted.package, std::move(start));
+  copies_.secure(wanted.package, std::move(start));
 }
 
 void Deployments::plan_and_start(const DeploymentRequest& request, const Caller& by, Done done) {

@@ -43,6 +43,7 @@ std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
   if (const TomlNode* const flag = settings ? settings->find("exclusive") : nullptr;
       flag != nullptr && flag->value == Value(true))
     used.emplace_back(exclusive_setting);
+  if (is_large_package(archive).value_or(false)) used.emplace_back(large_package_setting);
   return used;
 }
 
@@ -55,7 +56,22 @@ std::vector<std::string> later_settings(const std::vector<std::string>& keys) {
   std::vector<std::string> later;
   for (const auto& [key, level] : new_setting_keys)
     if (level > new_settings_level && std::ranges::count(keys, key) > 0) later.emplace_back(key);
+  if (std::ranges::count(keys, large_package_setting) > 0) later.emplace_back(large_package_setting);
   return later;
+}
+
+Result<void> check_package_fits(const std::vector<std::string>& keys, const NodeRows& rows) {
+  std::vector<std::string_view> older;
+  for (const NodeRow& row : rows)
+    if (row.level() < programs_level) older.emplace_back(row.id);
+  if (older.empty() || std::ranges::count(keys, large_package_setting) == 0) return {};
+  return fail(
+      Error(
+          Errc::conflict,
+          fmt::format(
+              "package: p2p_admin on {} is too old for more than 64 MiB or 10000 files; nothing was changed",
+              fmt::join(older, ", ")))
+          .with("hint", "upgrade p2p_admin on those nodes, or list unneeded files in .deployignore"));
 }
 
 Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows) {
@@ -69,7 +85,7 @@ Result<void> check_settings_known(const std::vector<std::string>& keys, const No
   }
   for (const NodeRow& row : rows)
     if (row.level() < needed) older.emplace_back(row.id);
-  if (used.empty() || older.empty()) return {};
+  if (used.empty() || older.empty()) return check_package_fits(keys, rows);
   return fail(
       Error(Errc::conflict,
             fmt::format("service.toml: p2p_admin on {} is too old for '{}'; nothing was changed",

@@ -19,6 +19,8 @@ inline constexpr int new_settings_level = 10;  ///< the protocol level from whic
 
 /// Listed beside the key if its value is true.
 inline constexpr std::string_view exclusive_setting = "exclusive=true";
+/// No key: listed if the package exceeds the limits of earlier releases.
+inline constexpr std::string_view large_package_setting = "large_package";
 
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
 [[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
@@ -26,6 +28,9 @@ inline constexpr std::string_view exclusive_setting = "exclusive=true";
 
 /// Those that came after `new_settings_level`. A coordinator that is too old for one ignores it, so the client checks them too.
 [[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);
+
+/// conflict if `keys` say that the package is large, and some of these nodes cannot store it.
+[[nodiscard]] Result<void> check_package_fits(const std::vector<std::string>& keys, const NodeRows& rows);
 
 /// conflict, naming the nodes that would refuse one of these keys.
 [[nodiscard]] Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows);

@@ -35,6 +35,19 @@ TEST(NewSettings, the_error_names_only_the_nodes_and_keys_concerned) {
             "service.toml: p2p_admin on a is too old for 'health.warm_up'; nothing was changed");
 }
 
+TEST(NewSettings, a_large_package_is_refused_for_older_nodes) {
+  const TempFolder temp;
+  put(temp / "main.py", "");
+  for (std::size_t i = 1; i < small_package_files; ++i)
+    fs::create_hard_link(temp / "main.py", temp / std::to_string(i));
+  EXPECT_TRUE(new_settings_in(packed(temp.path()).archive).empty());
+  put(temp / "one_more", "");
+  const NodeRows rows{{.id = "a", .metadata = {.protocol_level = 12}},
+                      {.id = "b", .metadata = {.protocol_level = 13}}};
+  EXPECT_THAT(message_of(check_settings_known(new_settings_in(packed(temp.path()).archive), rows)),
+              testing::HasSubstr("on a is too old for more than 64 MiB or 10000 files"));
+}
+
 TEST(NewSettings, are_read_through_symbolic_links) {
   const TempFolder temp;
   put(temp / "prod/service.toml", "[health]");

@@ -17,7 +17,7 @@ constexpr PeerRoute copy_route{.verb = "POST",
                                .scope = "admin:services",
                                .timeout = std::chrono::seconds(150)};
 constexpr std::chrono::seconds package_lookup_timeout{3};
-constexpr std::chrono::minutes copy_check_interval{10};
+constexpr std::chrono::minutes copy_check_interval{10}, longest_copy_wait{1};
 
 }  // namespace
 
@@ -73,6 +73,23 @@ void PackageCopies::secure(const std::string& hash, Done done) {
     const bool has_it = response && (*response)["complete"] == Value(true);
     if ((has_it || ++securing->lacking == securing->members) && !std::exchange(securing->is_copying, true))
       copy(securing, has_it ? node : "");
+  });
+}
+
+void PackageCopies::secure_large(const std::string& hash, Done done) {
+  const auto once = [waiting = std::make_shared<Done>(std::move(done))](const Result<void>& result) {
+    if (Done first = std::exchange(*waiting, nullptr)) first(result);
+  };
+  node_.loop.post_at(node_.clock.now() + longest_copy_wait, [once, alive = std::weak_ptr(alive_)] {
+    if (alive.expired()) return;
+    once(fail(Errc::unavailable,
+              "package: it is still being copied to the coordinators, so nothing was deployed yet; repeat "
+              "the request",
+              Value{{"reason", "copying"}}));
+  });
+  secure(hash, [this, hash, once](const Result<void>& secured) {
+    if (!secured) return once(secured);
+    fetches_.get(hash, once);
   });
 }
 

@@ -30,6 +30,9 @@ class PackageCopies {
 
   /// Among three or more coordinators, `done` runs when a majority of them has the package. Otherwise it runs inside the call.
   void secure(const std::string& hash, Done done);
+  /// As `secure`, and this node has it too. That may take longer than a request can wait: after a minute it fails with the
+  /// reason "copying", and the copying continues.
+  void secure_large(const std::string& hash, Done done);
   /// Fetches those of the packages that this node lacks. Call it once a second on a coordinator.
   void keep(const std::vector<std::string>& hashes);
   /// `may_fetch`: also from other nodes.

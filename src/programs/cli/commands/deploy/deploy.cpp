@@ -128,6 +128,9 @@ Result<void> check_later_settings_here(P2PClient& client, const Value& body, con
     if (std::ranges::any_of(plan["nodes"].as_array(), is_planned)) planned.push_back(row);
   }
   if (check_settings_known(keys, read_node_rows(coordinators))) return {};
+  NodeRows live = read_node_rows(coordinators);
+  std::erase_if(live, [](const NodeRow& row) { return row.is_off(); });
+  if (auto checked = check_package_fits(keys, live); !checked) return checked;
   return check_settings_known(keys, read_node_rows(planned));
 }
 
@@ -299,6 +302,36 @@ void show_contents(const Invocation& args, CliContext& cli, const LocalPackage& 
     cli.terminal.note(line + '\n');
 }
 
+/// The node gives up by itself when the copying of a large package stops advancing.
+Result<Value> begin_deployment(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
+  const bool is_large =
+      std::ranges::count(listed_names(std::as_const(body)["settings"]), large_package_setting) > 0;
+  for (;;) {
+    if (is_large && !session.deadline()) session.client().set_timeout(longest_package_check);
+    Result<Value> begun = post_deployment(args, cli, session.client(), body, false);
+    if (begun || begun.error().detail()["reason"] != Value("copying")) return begun;
+    cli.terminal.note("the package is still being copied to the coordinators\n");
+  }
+}
+
+/// Among many caches, these would go unnoticed in the list of what is left out.
+void warn_of_missing_code(CliContext& cli, const std::filesystem::path& folder, const Package& package) {
+  std::error_code error;
+  const bool has_requirements = std::filesystem::exists(folder / "requirements.txt", error);
+  bool has_named_bytecode = false;
+  for (const std::string& path : package.left_out) {
+    if (!has_requirements && path.ends_with('/') && is_virtual_environment(folder / path))
+      cli.terminal.err(fmt::format(
+          "warning: {} is a virtual environment and is left out; list its packages in requirements.txt\n",
+          cell_text(Value(path))));
+    if (path.ends_with(".pyc") && !std::filesystem::exists((folder / path).replace_extension(".py"), error) &&
+        !std::exchange(has_named_bytecode, true))
+      cli.terminal.err(fmt::format(
+          "warning: {} has no source and is left out; if the program needs it, add !*.pyc to .deployignore\n",
+          cell_text(Value(path))));
+  }
+}
+
 Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
                            const LocalPackage& package, Value body) {
   P2PClient& client = session.client();
@@ -328,7 +361,7 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
     const Error& why = uploaded.error();
     return fail(why.code(), why.message() + "; nothing was deployed", why.detail());
   }
-  const Result<Value> begun = post_deployment(args, cli, client, body, false);
+  const Result<Value> begun = begin_deployment(args, cli, session, body);
   if (!begun) return fail(begun.error());
   return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
@@ -363,6 +396,7 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
             ": invalid service name; rename the folder using a-z, 0-9, '_' and '-', starting with a letter");
   Result<Value> body = deployment_body(args, service, *package);
   if (!body) return fail(body.error());
+  if (body->find("program") != nullptr) warn_of_missing_code(cli, *folder, *package);
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   Result<int> end = deploy_package(args, cli, **session, *package, *std::move(body));
