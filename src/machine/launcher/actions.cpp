@@ -164,6 +164,12 @@ Outcome<Answer> stop_unit(const Request& request) {
   return std::unexpected("processes remain after SIGKILL; see: systemctl status " + unit);
 }
 
+Outcome<Answer> end_unit(const Request& request) {
+  if (auto queued = run_tool({"systemctl", "stop", "--no-block", names_of(request).unit}); !queued)
+    return std::unexpected(queued.error());
+  return Answer{};
+}
+
 /// The account is deleted last, so that no file keeps a uid that someone else may get.
 Outcome<Answer> purge_service(const Request& request) {
   const Names names = names_of(request);
@@ -190,19 +196,20 @@ Outcome<Answer> purge_service(const Request& request) {
 Outcome<Answer> perform(const Request& request) {
   if (request.verb == Verb::show) return show_unit(request);
   if (request.verb == Verb::stop) return stop_unit(request);
+  if (request.verb == Verb::end) return end_unit(request);
   for (const char* root : {state_root, cache_root})
     if (::mkdir(root, 0700) != 0 && errno != EEXIST) return errno_failure(root);
   // Keeps the number of accounts exact, and a service from starting while it is purged.
   const UniqueFd lock(::open(state_root, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!lock || ::flock(lock.get(), LOCK_EX) != 0) return errno_failure(state_root);
-  return request.verb == Verb::start ? start_unit(request) : purge_service(request);
+  return request.verb == Verb::purge ? purge_service(request) : start_unit(request);
 }
 
 void remove_unused_folders() {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(cache_root, error), end; !error && entry != end;
        entry.increment(error)) {
-    const std::filesystem::path unit = "/run/systemd/transient" / entry->path().filename();
+    const std::filesystem::path unit = units_folder / entry->path().filename();
     if (unit.extension() != ".service" || ::access(unit.c_str(), F_OK) == 0 || errno != ENOENT) continue;
     if (auto removed = run_tool({"rm", "-rf", "--one-file-system", entry->path()}); !removed)
       (void)std::fputs(encode_answer(std::unexpected(removed.error())).c_str(), stderr);

@@ -8,9 +8,10 @@
 namespace p2p::launcher {
 namespace {
 
-constexpr std::array verbs = std::to_array<std::string_view>({"start", "stop", "show", "purge"});
+constexpr std::array verbs =
+    std::to_array<std::string_view>({"start", "stop", "show", "purge", "keep", "end"});
 constexpr std::size_t max_service_bytes = 64;
-constexpr std::string_view error_prefix = "error ";
+constexpr std::string_view error_prefix = "error ", unit_prefix = "p2p-admin-service-";
 
 std::string_view take_word(std::string_view& text) {
   const std::string_view word = text.substr(0, text.find_first_of(" \n"));
@@ -46,7 +47,7 @@ Names names_of(const Request& request) {
   const std::string port = std::to_string(request.port), slot = std::to_string(request.slot);
   const std::string owner = request.service + '@' + port;
   const std::string account = account_prefix + digest_of(owner);
-  const std::string stem = "p2p-admin-service-" + owner + '-', unit = stem + slot + ".service";
+  const std::string stem = std::string(unit_prefix) + owner + '-', unit = stem + slot + ".service";
   return {.account = account,
           .unit = unit,
           .all_units = stem + "*.service",
@@ -56,24 +57,40 @@ Names names_of(const Request& request) {
           .private_folder = cache_root + ('/' + unit)};
 }
 
+Outcome<Request> parse_unit_name(std::string_view unit) {
+  Request request{.verb = Verb::end};
+  if (const std::size_t at = unit.find('@'); unit.starts_with(unit_prefix) && at != unit.npos) {
+    request.service = unit.substr(unit_prefix.size(), at - unit_prefix.size());
+    std::string_view port = unit.substr(at + 1), slot = unit.substr(unit.rfind('-') + 1);
+    take_number(port, request.port);
+    take_number(slot, request.slot);
+  }
+  if (!is_plain_name(request.service) || names_of(request).unit != unit)
+    return std::unexpected("not the unit of a service");
+  return request;
+}
+
 std::string encode_request(const Request& request) {
   std::string line(verbs.at(std::to_underlying(request.verb)));
   line += ' ' + std::to_string(request.port) + ' ' + request.service;
   if (request.verb != Verb::purge) line += ' ' + std::to_string(request.slot);
-  if (request.verb == Verb::start)
+  if (request.verb == Verb::start || request.verb == Verb::keep)
     for (const std::uint32_t limit : {request.memory_mib, request.cpu_percent, request.tasks})
       line += ' ' + std::to_string(limit);
+  if (request.verb == Verb::keep) line += ' ' + std::to_string(request.stop_seconds);
   return line + '\n';
 }
 
 Outcome<Request> parse_request(std::string_view line) {
   std::string_view rest = line;
   const auto* const verb = std::ranges::find(verbs, take_word(rest));
-  if (verb == verbs.end()) return std::unexpected("request: unknown word; use start, stop, show or purge");
+  if (verb == verbs.end())
+    return std::unexpected("request: unknown word; use start, keep, end, stop, show or purge");
   Request request{.verb = static_cast<Verb>(verb - verbs.begin())};
   take_number(rest, request.port);
   request.service = take_word(rest);
-  for (std::uint32_t* number : {&request.slot, &request.memory_mib, &request.cpu_percent, &request.tasks})
+  for (std::uint32_t* number :
+       {&request.slot, &request.memory_mib, &request.cpu_percent, &request.tasks, &request.stop_seconds})
     take_number(rest, *number);
   if (!is_plain_name(request.service) || encode_request(request) != line)
     return std::unexpected(

@@ -2,6 +2,8 @@
 // A connection to `socket_path` carries one line in each direction:
 //
 //   start PORT SERVICE SLOT MEMORY_MIB CPU_PERCENT TASKS    fails if that unit exists
+//   keep ... TASKS STOP_SECONDS                             the same for a program, which systemd gives time to stop
+//   end PORT SERVICE SLOT                                   has systemd stop the unit gracefully, and does not wait
 //   stop PORT SERVICE SLOT                                  kills the unit's processes, and waits until they are gone
 //   show PORT SERVICE SLOT
 //   purge PORT SERVICE                                      deletes account and data; fails while the service runs
@@ -25,13 +27,14 @@ inline constexpr const char* socket_unit = "p2p-admin-launch.socket";
 inline constexpr const char* enable_command = "systemctl enable --now p2p-admin-launch.socket";
 inline constexpr const char* state_root = "/var/lib/p2p_admin-services";
 inline constexpr const char* cache_root = "/var/cache/p2p_admin-services";
+inline constexpr const char* units_folder = "/run/systemd/transient";  ///< has a file while a unit exists
 inline constexpr const char* account_prefix = "p2ps-";
 inline constexpr std::size_t max_line_bytes = 2048;
 
 template <class T>
 using Outcome = std::expected<T, std::string>;
 
-enum class Verb : std::uint8_t { start, stop, show, purge };
+enum class Verb : std::uint8_t { start, stop, show, purge, keep, end };
 
 struct Request {
   Verb verb = Verb::show;
@@ -40,6 +43,7 @@ struct Request {
   std::uint32_t slot = 0;  ///< distinguishes the units of one service, which share its account and data
   /// 0 sets no limit.
   std::uint32_t memory_mib = 0, cpu_percent = 0, tasks = 0;
+  std::uint32_t stop_seconds = 0;
 
   friend bool operator==(const Request&, const Request&) = default;
 };
@@ -64,6 +68,8 @@ struct Names {
 };
 
 [[nodiscard]] Names names_of(const Request& request);
+/// The request to `end` this unit, if it is one of a service.
+[[nodiscard]] Outcome<Request> parse_unit_name(std::string_view unit);
 
 /// Lines include their newline.
 [[nodiscard]] std::string encode_request(const Request& request);

@@ -56,6 +56,22 @@ TEST(Launcher, SetsOnlyTheLimitsThatAreGiven) {
               Not(Contains(::testing::ContainsRegex("Max=|Quota="))));
 }
 
+TEST(Launcher, GivesAProgramItsTimeToStop) {
+  const Outcome<Request> request = parse_request("keep 8001 shop 7 0 0 0 125\n");
+  ASSERT_TRUE(request);
+  EXPECT_THAT(unit_command(*request, {}), Contains("--property=TimeoutStopSec=125"));
+  EXPECT_FALSE(parse_request("keep 8001 shop 7 0 0 0\n"));
+}
+
+TEST(Launcher, RecognizesOnlyItsOwnUnits) {
+  EXPECT_EQ(parse_unit_name("p2p-admin-service-my-shop@8001-7.service"),
+            (Request{Verb::end, 8001, "my-shop", 7}));
+  for (const char* unit :
+       {"", "p2p-admin@worker.service", "p2p-admin-service-@", "p2p-admin-service-a@1.service",
+        "p2p-admin-service-a@1-7.service.d", "p2p-admin-service-*@1-7.service"})
+    EXPECT_FALSE(parse_unit_name(unit)) << unit;
+}
+
 TEST(Launcher, LeavesOutWhatAnOldSystemdRefuses) {
   const Request request{Verb::start, 1, "a"};
   EXPECT_THAT(unit_command(request, {.systemd_version = 247}), Contains(HasSubstr("ProtectProc")));

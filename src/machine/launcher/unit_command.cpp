@@ -73,6 +73,10 @@ std::vector<std::string> unit_command(const Request& request, const Machine& mac
   }
   if (request.cpu_percent != 0) set("CPUQuota=" + std::to_string(request.cpu_percent) + '%');
   if (request.tasks != 0) set("TasksMax=" + std::to_string(request.tasks));
+  if (request.verb == Verb::keep) {
+    set("TimeoutStopSec=" + std::to_string(request.stop_seconds));
+    set("After=network.target network-online.target");  // so it stops before the network does
+  }
   command.insert(command.end(), {"--", machine.runner, names.runner_socket, std::to_string(machine.node_uid),
                                  names.state_folder, names.cache_folder, names.private_folder});
   return command;

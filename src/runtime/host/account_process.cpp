@@ -23,7 +23,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds unit_check_interval{1};
+constexpr std::chrono::seconds unit_check_interval{1}, runner_stop_margin{5};
 constexpr std::chrono::seconds memory_kill_relevance{
     2};                                  ///< an exit within this time is put down to the kill
 constexpr int max_runner_messages = 64;  ///< between two checks
@@ -33,13 +33,18 @@ launcher::Request start_request(const AccountSpec& account, const ProcessSetting
   const auto narrow = [](std::int64_t value) {
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(value, 0, UINT32_MAX));
   };
-  return {.verb = launcher::Verb::start,
-          .port = account.port,
-          .service = account.service,
-          .slot = static_cast<std::uint32_t>(SystemRandom().next()),  // nobody can take its socket first
-          .memory_mib = narrow(limits.memory_mib),
-          .cpu_percent = narrow(limits.cpu_percent),
-          .tasks = narrow(limits.tasks)};
+  const AccountSpec::Program program = account.program.value_or(AccountSpec::Program());
+  const auto stop_time = std::chrono::ceil<std::chrono::seconds>(program.stop_timeout) + runner_stop_margin;
+  return {
+      .verb = program.outlives_node ? launcher::Verb::keep : launcher::Verb::start,
+      .port = account.port,
+      .service = account.service,
+      // Random, so that nobody can take its socket first.
+      .slot = program.survivor ? program.survivor->slot : static_cast<std::uint32_t>(SystemRandom().next()),
+      .memory_mib = narrow(limits.memory_mib),
+      .cpu_percent = narrow(limits.cpu_percent),
+      .tasks = narrow(limits.tasks),
+      .stop_seconds = narrow(stop_time.count())};
 }
 
 ProcessSettings::Limits polled_limits(ProcessSettings::Limits limits,
@@ -89,7 +94,13 @@ class AccountProcess::Impl {
  public:
   Impl(Loop& loop, Options options, ChildProcess::Done done)
       : loop_(loop), options_(std::move(options)), done_(std::move(done)) {}
-  ~Impl() { loop_.cancel(timer_); }
+  ~Impl() {
+    loop_.cancel(timer_);
+    if (!unit_) return;
+    if (!program_.survivor) return kill_without_lifeline();
+    detach();
+    program_.on_abandoned();
+  }
 
   Result<void> start(const AccountSpec& account, ChildSpec command) {
     const launcher::Request request = start_request(account, options_.limits);
@@ -98,15 +109,24 @@ class AccountProcess::Impl {
     confinement = {.account = names.account, .unit = names.unit};
     if (account.complete) account.complete(command, folders);
     if (auto attached = attach_streams(run_, command); !attached) return attached;
-    describe(account, command);
+    program_ = account.program.value_or(AccountSpec::Program());
+    runner.slot = request.slot;
     time_limit_ = command.time_limit;
     Result<UniqueFd> listener = listen_for_runner(names.runner_socket);
     if (!listener) return fail(listener.error());
     socket_ = *std::move(listener);
     unit_ = std::make_unique<ServiceUnit>(loop_, request, options_.on_stop);
+    if (program_.survivor) {
+      adopt(*program_.survivor, command);
+      return {};
+    }
+    describe(account, command);
     const auto lifeline = unit_->start(options_.fence, [this](const auto& answer) { on_launched(answer); });
     if (!lifeline) return fail(lifeline.error());
-    run_.attach("lifeline", lifeline->get());
+    if (program_.outlives_node)
+      run_.add("reconnect", names.runner_socket);
+    else
+      run_.attach("lifeline", lifeline->get());
     return {};
   }
 
@@ -122,6 +142,13 @@ class AccountProcess::Impl {
     signal(SIGKILL);
   }
 
+  void detach() {
+    if (!unit_ || !program_.outlives_node) return;
+    unit_->detach();
+    close();
+  }
+
+  UnitRunner runner;
   AccountFolders folders;
   Confinement confinement;
   std::string end_reason;
@@ -141,15 +168,31 @@ class AccountProcess::Impl {
     run_.add("cpu_seconds", std::to_string(command.cpu_seconds));
     run_.add("open_files", std::to_string(command.open_files));
     run_.add("host", options_.on_connected ? 1 : 0);
+    if (account.program) run_.add("requires", "program");
     for (const AccountSpec::Archive& archive : account.archives) {
       run_.add("archive", archive.name);
       run_.attach("archive " + archive.name, archive.file->get());
     }
   }
 
+  void adopt(const UnitRunner& survivor, const ChildSpec& command) {
+    constexpr std::string_view token = "P2P_TOKEN=";
+    run_.type = "adopt";
+    for (const std::string& variable : command.environment)
+      if (variable.starts_with(token)) run_.add("token", variable.substr(token.size()));
+    unit_->adopt();
+    on_launched(launcher::Answer{survivor.uid, survivor.pid, survivor.cgroup});
+  }
+
+  /// This also works while the launcher is away.
+  void kill_without_lifeline() {
+    if (program_.outlives_node && phase_ != Phase::connecting)
+      (void)send_runner_message(socket_.get(), {"signal", {{"number", std::to_string(SIGKILL)}}});
+  }
+
   void on_launched(const launcher::Outcome<launcher::Answer>& answer) {
     if (!answer) return fail_start({Errc::unavailable, answer.error()});
-    runner_ = {answer->uid, answer->pid};
+    runner = {runner.slot, answer->uid, answer->pid, answer->cgroup};
     cgroup_.path = answer->cgroup;
     watch_.emplace(loop_, socket_.get(), [this] { accept_runner(); });
     check();
@@ -160,13 +203,14 @@ class AccountProcess::Impl {
     if (!connection && (errno == EMFILE || errno == ENFILE))
       return fail_start(system_failure("the runner's connection", "accept").error());
     const LocalPeer peer = local_peer(connection);
-    if (peer.uid != runner_.uid || peer.pid != runner_.pid) return;
+    if (peer.uid != runner.uid || peer.pid != runner.pid) return;
     watch_.emplace(loop_, connection.get(), [this] { receive(); });
     socket_ = std::move(connection);
     phase_ = Phase::unpacking;
     confinement.limits = cgroup_.limits(options_.limits);
     const ProcessSettings::Limits polled = polled_limits(options_.limits, confinement.limits);
     limiter_ = ResourceLimiter(polled);
+    if (program_.survivor) memory_kills_ = cgroup_.memory_kills();
     run_.add("polled_memory_mib", polled.memory_mib);
     if (auto sent = send_runner_message(socket_.get(), std::exchange(run_, {})); !sent)
       fail_start(sent.error());
@@ -193,7 +237,7 @@ class AccountProcess::Impl {
   }
 
   void on_host(UniqueFd connection) {
-    if (!options_.on_connected || !is_stream_from(connection, runner_.uid) ||
+    if (!options_.on_connected || !is_stream_from(connection, runner.uid) ||
         ::fcntl(connection.get(), F_SETFL, O_NONBLOCK) != 0)
       return kill("was terminated because its runner has passed an unexpected connection");
     phase_ = Phase::running;
@@ -223,7 +267,7 @@ class AccountProcess::Impl {
     messages_ = 0;
     result_.timed_out = time_limit_.count() > 0 && now - began_ > time_limit_;
     if (result_.timed_out) return kill({});
-    if (phase_ == Phase::connecting && (runner_.pid <= 0 || (::kill(runner_.pid, 0) != 0 && errno == ESRCH)))
+    if (phase_ == Phase::connecting && (runner.pid <= 0 || (::kill(runner.pid, 0) != 0 && errno == ESRCH)))
       return fail_start(
           {Errc::unavailable, "its unit ended at once; see: journalctl -u " + confinement.unit});
     if (phase_ != Phase::running) return;
@@ -281,14 +325,19 @@ class AccountProcess::Impl {
     finish();
   }
 
-  void finish() {
+  void close() {
     phase_ = Phase::ended;
-    result_.duration = loop_.clock().now() - began_;
     run_ = {};
     watch_.reset();
     socket_.reset();
     unit_.reset();
-    loop_.cancel(timer_);
+    loop_.cancel(std::exchange(timer_, 0));
+  }
+
+  void finish() {
+    kill_without_lifeline();
+    close();
+    result_.duration = loop_.clock().now() - began_;
     timer_ = loop_.post_at(loop_.clock().now(), [this] {
       timer_ = 0;
       std::exchange(done_, {})(std::move(result_));  // may destroy this
@@ -306,7 +355,7 @@ class AccountProcess::Impl {
   std::unique_ptr<ServiceUnit> unit_;
   UniqueFd socket_;  // the listener, then the runner's connection
   std::optional<FdWatch> watch_;
-  LocalPeer runner_;
+  AccountSpec::Program program_;
   UnitCgroup cgroup_;
   ResourceLimiter limiter_{options_.limits};
   Executor::TimerId timer_ = 0;
@@ -331,6 +380,8 @@ AccountProcess::~AccountProcess() = default;
 
 void AccountProcess::cancel() { impl_->cancel(); }
 void AccountProcess::signal(int number) { impl_->signal(number); }
+void AccountProcess::detach() { impl_->detach(); }
+const UnitRunner& AccountProcess::runner() const noexcept { return impl_->runner; }
 const std::string& AccountProcess::end_reason() const noexcept { return impl_->end_reason; }
 const AccountFolders& AccountProcess::folders() const noexcept { return impl_->folders; }
 const Confinement& AccountProcess::confinement() const noexcept { return impl_->confinement; }

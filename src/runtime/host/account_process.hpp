@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,13 @@ struct AccountFolders {
   std::string files{};          ///< of this unit alone, and deleted with it; programs in it can run
 };
 
+/// The runner of a unit, as the launcher has reported it.
+struct UnitRunner {
+  std::uint32_t slot = 0, uid = 0;
+  std::int32_t pid = 0;
+  std::string cgroup{};
+};
+
 struct AccountSpec {
   /// A file as `pack_folder` makes it, which is unpacked into `files`/`name`. Its offset is not used.
   struct Archive {
@@ -39,6 +47,16 @@ struct AccountSpec {
   std::vector<Archive> archives{};  ///< at most four
   /// Optional. Puts the unit's paths into `argv`, `environment` and `directory`.
   std::function<void(ChildSpec&, const AccountFolders&)> complete{};
+
+  /// The runner itself is the host of a program.
+  struct Program {
+    bool outlives_node = false;
+    std::chrono::milliseconds stop_timeout{};
+    std::optional<UnitRunner> survivor{};  ///< from an earlier node; it is adopted, and nothing is started
+    /// Destroying the AccountProcess of a survivor leaves it running, and calls this.
+    std::function<void()> on_abandoned = [] {};
+  };
+  std::optional<Program> program{};
 };
 
 /// Both run on the loop, possibly after the AccountProcess has been destroyed.
@@ -72,6 +90,9 @@ class AccountProcess {
   void cancel();
   /// To the command's process group. SIGKILL ends the unit, also if the runner hangs.
   void signal(int number);
+  /// Leaves a program that outlives its node running when this object is destroyed.
+  void detach();
+  [[nodiscard]] const UnitRunner& runner() const noexcept;
 
   /// "used too much memory: ...", if a limit or the loss of the runner has ended the command; otherwise empty.
   [[nodiscard]] const std::string& end_reason() const noexcept;

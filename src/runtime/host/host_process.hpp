@@ -38,6 +38,10 @@ class HostProcess {
 
   /// Null under the node's account.
   [[nodiscard]] const AccountProcess* unit() const noexcept { return unit_.get(); }
+  /// As in AccountProcess.
+  void detach() {
+    if (unit_) unit_->detach();
+  }
   /// As of the last check of the limits.
   [[nodiscard]] std::size_t memory_bytes() const noexcept {
     return unit_ ? unit_->memory_bytes() : memory_used_;

@@ -3,6 +3,7 @@
 #include <array>
 
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/file_io.hpp"
 
@@ -13,6 +14,10 @@ constexpr int unit_stop_attempts = 3;
 constexpr std::chrono::milliseconds unit_stop_pause{1000}, runner_exit_time{100};
 
 }  // namespace
+
+bool unit_exists(const launcher::Request& unit) {
+  return ::access((launcher::units_folder + ('/' + launcher::names_of(unit).unit)).c_str(), F_OK) == 0;
+}
 
 struct ServiceUnit::State {
   enum class Phase : std::uint8_t { idle, starting, started, unwanted };
@@ -75,11 +80,16 @@ Result<UniqueFd> ServiceUnit::start(std::shared_ptr<ProcessFence> fence, Launche
   return other_end;
 }
 
+void ServiceUnit::adopt() noexcept { state_->phase = State::Phase::started; }
+void ServiceUnit::detach() noexcept { state_->phase = State::Phase::idle; }
+
 /// If all attempts fail, the lifeline has ended the unit, and the launcher deletes its folder at a later request.
+/// Without a lifeline, the attempts continue for as long as the unit exists.
 void ServiceUnit::stop(const std::shared_ptr<State>& state, int attempts) {
   if (attempts == unit_stop_attempts) state->on_stop.began();
   ask_launcher(state->loop, state->stop_request(), [state, attempts](const auto& answer) {
-    if (answer || attempts == 1) return state->on_stop.ended(answer ? "" : answer.error());
+    const bool remains = state->request.verb == launcher::Verb::keep && unit_exists(state->request);
+    if (answer || (attempts <= 1 && !remains)) return state->on_stop.ended(answer ? "" : answer.error());
     state->loop.post_at(state->loop.clock().now() + unit_stop_pause,
                         [state, attempts] { stop(state, attempts - 1); });
   });

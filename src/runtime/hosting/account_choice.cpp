@@ -35,9 +35,7 @@ LauncherState find_launcher(const AccountPolicy& policy) {
   if (!is_installed_sdk(policy.python_sdk)) return LauncherState::unusable;
   if (::access(launcher::socket_path, W_OK) == 0) return LauncherState::ready;
   if (!exists("/run/systemd/system") || !may_use_launcher()) return LauncherState::unusable;
-  const bool is_enabled =
-      exists(std::string("/etc/systemd/system/sockets.target.wants/") + launcher::socket_unit);
-  return is_enabled ? LauncherState::away : LauncherState::off;
+  return is_launcher_enabled() ? LauncherState::away : LauncherState::off;
 }
 
 std::string missing_launcher_text(LauncherState state) {
@@ -61,6 +59,13 @@ HostingResult<AccountChoice> choose_for_shared(const AccountPolicy& policy, cons
 }
 
 }  // namespace
+
+bool is_launcher_enabled() {
+  const std::string link = std::string("/etc/systemd/system/sockets.target.wants/") + launcher::socket_unit;
+  return ::access(link.c_str(), F_OK) == 0;
+}
+
+bool can_have_units(const AccountPolicy& policy) { return find_launcher(policy) != LauncherState::unusable; }
 
 AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service) {
   AccountFacts facts{.launcher = find_launcher(policy)};

@@ -39,6 +39,10 @@ struct AccountChoice {
   std::string why_shared{};  ///< as in Confinement
 };
 
+[[nodiscard]] bool is_launcher_enabled();
+/// Whether this node can use the launcher, at least once that is on.
+[[nodiscard]] bool can_have_units(const AccountPolicy& policy);
+
 [[nodiscard]] AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service);
 
 [[nodiscard]] HostingResult<AccountChoice> choose_account(Isolation asked, const AccountPolicy& policy,

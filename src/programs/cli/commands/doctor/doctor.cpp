@@ -142,7 +142,7 @@ Config check_packaged_machine(const PackagedUnit& unit, DoctorReport& report) {
   report.set_packaged_role(unit.role);
   report_unit(unit, report);
   report.ok("root socket", root_socket_text());
-  report.ok("launcher", launcher_text());
+  check_launcher(report);
   if (::geteuid() != 0) {
     report.warn("configuration", "not checked: only root can see the files of " + unit.name,
                 "sudo p2p_admin doctor");

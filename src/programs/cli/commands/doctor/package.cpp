@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "base/read_text.hpp"
+#include "hosting/account_choice.hpp"
 #include "hosting/folder_check.hpp"
 #include "launcher/launch_request.hpp"
 
@@ -71,11 +73,16 @@ std::string root_socket_text() {
       root_socket_unit);
 }
 
-std::string launcher_text() {
+void check_launcher(DoctorReport& report) {
   if (::access(launcher::socket_path, F_OK) == 0)
-    return R"(on: a service with isolation = "auto" gets its own account)";
-  return fmt::format("off: services cannot get their own accounts; to allow it, run: {}",
-                     launcher::enable_command);
+    return report.ok("launcher", R"(on: a service with isolation = "auto" gets its own account)");
+  if (is_launcher_enabled() ||
+      read_text("/etc/passwd").contains(fmt::format("\n{}", launcher::account_prefix)))
+    return report.warn("launcher",
+                       "off: services with their own accounts cannot start, restart or be updated",
+                       launcher::enable_command);
+  report.ok("launcher", fmt::format("off: services cannot get their own accounts; to allow it, run: {}",
+                                    launcher::enable_command));
 }
 
 std::string secret_credential() {

@@ -17,7 +17,7 @@ void check_named_paths(const PackagedUnit& unit, const Config& config, DoctorRep
 [[nodiscard]] std::string root_socket_text();
 
 /// Whether services can get their own accounts, and how to allow that.
-[[nodiscard]] std::string launcher_text();
+void check_launcher(DoctorReport& report);
 
 /// The file from which systemd passes the node its secret for tokens; empty: none. Only root can see it.
 [[nodiscard]] std::string secret_credential();
