@@ -83,6 +83,9 @@ class ServiceInstance {
   /// Whether `recreate` uses the code that was loaded, even if the folder has changed since.
   [[nodiscard]] virtual bool has_loaded_code() const { return true; }
 
+  /// Why it would not start again if it were stopped now; usually empty.
+  [[nodiscard]] virtual std::string obstacle_to_restart() const { return {}; }
+
   // Only for programs.
   [[nodiscard]] virtual ProgramProcess program() const { return {}; }
   virtual void configure_program(const ServiceSettings& /*settings*/) {}
@@ -94,6 +97,10 @@ class ServiceInstance {
   /// If so, a stopping node calls `detach` instead of cleanup(), and `unload` then leaves the process running.
   [[nodiscard]] virtual bool outlives_node() const { return false; }
   virtual void detach() {}
+  /// False for a program that an earlier node has started with other variables.
+  [[nodiscard]] virtual bool was_started_with(const Value& /*config*/) const { return true; }
+  /// It has become the running version.
+  virtual void record_as_serving() {}
   /// Makes further instances from the same files, also after this one has been destroyed.
   using Factory = std::function<std::unique_ptr<ServiceInstance>()>;
   [[nodiscard]] virtual Factory factory() const { return {}; }

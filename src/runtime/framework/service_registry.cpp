@@ -241,6 +241,8 @@ void ServiceRegistry::change_config(const std::string& folder, Value config,
   settings.config = std::move(config);
   if (at.running->program() != nullptr) {
     if (at.activity != Activity::idle) return;  // the waiting version gets the values
+    if (const std::string why = at.running->instance().obstacle_to_restart(); !why.empty())
+      return on_refusal({"account", why, {}, 0, 0, {}});
     at.on_refusal = std::move(on_refusal);
     return renew(at, {at.running->instance().factory(), std::move(settings)}, Origin::renewal);
   }

@@ -107,6 +107,8 @@ class ServiceRegistry {
   }
 
   // Programs (service_registry_programs.cpp).
+  /// The folder has the running version, which was adopted and can now be started again.
+  void confirm_program(const std::string& folder);
   /// Whether any version of a program has yet to end.
   [[nodiscard]] bool has_programs() const;
   /// By service. A program that outlives the node stays listed while the node stops. Changes call `any_changed`.

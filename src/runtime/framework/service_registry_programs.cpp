@@ -74,6 +74,15 @@ bool ServiceRegistry::keeps_program(Slot& at, const ServiceOffer& offer) {
   return true;
 }
 
+void ServiceRegistry::confirm_program(const std::string& folder) {
+  Slot& at = slot(folder);
+  at.folder_differs = false;
+  at.update_reason.reset();
+  at.step.clear();
+  remember_program(at);
+  notify_changed(at);
+}
+
 void ServiceRegistry::start_program(Slot& at) {
   LiveService& next = *at.candidate;
   if (prepare_endpoints && reads_endpoints(&next)) prepare_endpoints();

@@ -93,7 +93,10 @@ void ServiceRegistry::make_candidate(Slot& at, ServiceOffer offer) {
   at.dependency_cycle.clear();
   at.restart_policy = offer.settings.restart;
   at.start_timeout = offer.settings.start;
-  if (auto missing = add_vars ? add_vars(at.folder, name, offer.settings) : std::nullopt) {
+  auto missing = add_vars ? add_vars(at.folder, name, offer.settings) : std::nullopt;
+  if (!offer.instance->was_started_with(offer.settings.config)) {
+    offer.settings.config = Value::object();  // it serves until the change of its variables replaces it
+  } else if (missing) {
     offer.instance->unload();
     if (offer.origin == Origin::folder) at.folder_differs = true;
     return reject(at, *std::move(missing));
@@ -256,6 +259,7 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   if (!rolled_back && at.origin == Origin::folder) at.folder_differs = false;
   at.on_refusal = nullptr;
   remember_program(at);
+  at.running->instance().record_as_serving();
   if (!rolled_back) at.transient_failures = 0;
   at.pending = false;
   at.applying.reset();

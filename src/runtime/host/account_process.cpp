@@ -33,7 +33,7 @@ launcher::Request start_request(const AccountSpec& account, const ProcessSetting
   const auto narrow = [](std::int64_t value) {
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(value, 0, UINT32_MAX));
   };
-  const AccountSpec::Program program = account.program.value_or(AccountSpec::Program());
+  const ProgramUnit program = account.program.value_or(ProgramUnit());
   const auto stop_time = std::chrono::ceil<std::chrono::seconds>(program.stop_timeout) + runner_stop_margin;
   return {
       .verb = program.outlives_node ? launcher::Verb::keep : launcher::Verb::start,
@@ -96,10 +96,8 @@ class AccountProcess::Impl {
       : loop_(loop), options_(std::move(options)), done_(std::move(done)) {}
   ~Impl() {
     loop_.cancel(timer_);
-    if (!unit_) return;
-    if (!program_.survivor) return kill_without_lifeline();
-    detach();
-    program_.on_abandoned();
+    if (program_.survivor) detach();
+    if (unit_) kill_without_lifeline();
   }
 
   Result<void> start(const AccountSpec& account, ChildSpec command) {
@@ -109,7 +107,7 @@ class AccountProcess::Impl {
     confinement = {.account = names.account, .unit = names.unit};
     if (account.complete) account.complete(command, folders);
     if (auto attached = attach_streams(run_, command); !attached) return attached;
-    program_ = account.program.value_or(AccountSpec::Program());
+    program_ = account.program.value_or(ProgramUnit());
     runner.slot = request.slot;
     time_limit_ = command.time_limit;
     Result<UniqueFd> listener = listen_for_runner(names.runner_socket);
@@ -355,7 +353,7 @@ class AccountProcess::Impl {
   std::unique_ptr<ServiceUnit> unit_;
   UniqueFd socket_;  // the listener, then the runner's connection
   std::optional<FdWatch> watch_;
-  AccountSpec::Program program_;
+  ProgramUnit program_;
   UnitCgroup cgroup_;
   ResourceLimiter limiter_{options_.limits};
   Executor::TimerId timer_ = 0;

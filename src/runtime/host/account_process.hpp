@@ -36,6 +36,14 @@ struct UnitRunner {
   std::string cgroup{};
 };
 
+/// The runner itself is the host of a program.
+struct ProgramUnit {
+  bool outlives_node = false;
+  std::chrono::milliseconds stop_timeout{};
+  /// From an earlier node. Nothing is started, and destroying the AccountProcess leaves it running.
+  std::optional<UnitRunner> survivor{};
+};
+
 struct AccountSpec {
   /// A file as `pack_folder` makes it, which is unpacked into `files`/`name`. Its offset is not used.
   struct Archive {
@@ -48,15 +56,7 @@ struct AccountSpec {
   /// Optional. Puts the unit's paths into `argv`, `environment` and `directory`.
   std::function<void(ChildSpec&, const AccountFolders&)> complete{};
 
-  /// The runner itself is the host of a program.
-  struct Program {
-    bool outlives_node = false;
-    std::chrono::milliseconds stop_timeout{};
-    std::optional<UnitRunner> survivor{};  ///< from an earlier node; it is adopted, and nothing is started
-    /// Destroying the AccountProcess of a survivor leaves it running, and calls this.
-    std::function<void()> on_abandoned = [] {};
-  };
-  std::optional<Program> program{};
+  std::optional<ProgramUnit> program{};
 };
 
 /// Both run on the loop, possibly after the AccountProcess has been destroyed.

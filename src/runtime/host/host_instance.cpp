@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json.hpp"
+#include "host/launcher_client.hpp"
 
 namespace p2p {
 namespace {
@@ -27,6 +28,7 @@ struct Starting {
 std::shared_ptr<void> HostInstance::start(Parts parts, Launcher orders, std::string hash, Started started) {
   auto starting = std::make_shared<Starting>();
   starting->host = std::make_unique<ServiceHost>(parts.loop, parts.log, parts.home, orders());
+  if (starting->host->launch().adopted) orders = nullptr;
   starting->started = std::move(started);
   starting->host->start([parts, orders = std::move(orders), hash = std::move(hash),
                          at = starting.get()](Result<DeclaredService> declared) mutable {
@@ -93,6 +95,12 @@ ServiceInstance::Recreated HostInstance::recreate() {
           declared_.name + "`");
   });
   return {};
+}
+
+std::string HostInstance::obstacle_to_restart() const {
+  if (confinement().account.empty() || is_launcher_running()) return {};
+  return std::string("not restarted, because the launcher is not running; run `sudo ") +
+         launcher::enable_command + '`';
 }
 
 CodeLeft HostInstance::unload() {

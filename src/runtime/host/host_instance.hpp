@@ -50,9 +50,11 @@ class HostInstance final : public ServiceInstance {
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }
   [[nodiscard]] bool hands_over_at_stop() const override { return declared_.hand_over; }
   [[nodiscard]] bool has_loaded_code() const override {
-    return language_ == "cpp" || program_ != nullptr || !confinement().account.empty();
+    if (program_ != nullptr) return launcher_ != nullptr;
+    return language_ == "cpp" || !confinement().account.empty();
   }  // its process has its own copy of the library, or of all files
   [[nodiscard]] Recreated recreate() override;
+  [[nodiscard]] std::string obstacle_to_restart() const override;
   CodeLeft unload() override;
 
   [[nodiscard]] ProgramProcess program() const override {
@@ -64,6 +66,16 @@ class HostInstance final : public ServiceInstance {
   /// Its data may be copied to its new account.
   [[nodiscard]] bool starts_alone() const override { return object_->around_initialize != nullptr; }
   [[nodiscard]] Factory factory() const override;
+  [[nodiscard]] bool outlives_node() const override { return host_ && host_->launch().record.forget; }
+  void detach() override { host_->detach(); }
+  [[nodiscard]] bool was_started_with(const Value& config) const override {
+    return program_ == nullptr || program_->was_started_with(config);
+  }
+  void record_as_serving() override {
+    if (program_ != nullptr) program_->record_as_serving();
+  }
+  /// An adopted program has none at first.
+  void set_launcher(Launcher orders) { launcher_ = std::move(orders); }
 
  private:
   HostInstance(Parts parts, Launcher orders, std::string hash, std::string language,

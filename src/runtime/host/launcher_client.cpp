@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include "base/process_limits.hpp"
 #include "base/unique_fd.hpp"
@@ -63,6 +64,8 @@ struct LauncherExchange {
 };
 
 }  // namespace
+
+bool is_launcher_running() { return ::access(launcher::socket_path, W_OK) == 0; }
 
 void ask_launcher(Executor& loop, const launcher::Request& request, LauncherAnswered answered) {
   loop.post(LauncherExchange{loop, request, std::move(answered)});

@@ -10,6 +10,8 @@ namespace p2p {
 
 using LauncherAnswered = std::move_only_function<void(const launcher::Outcome<launcher::Answer>&)>;
 
+[[nodiscard]] bool is_launcher_running();
+
 /// Sends the request now, if possible. `answered` runs later on the loop, within two minutes.
 void ask_launcher(Executor& loop, const launcher::Request& request, LauncherAnswered answered);
 

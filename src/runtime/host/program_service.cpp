@@ -15,6 +15,7 @@ void ProgramService::configure(const ServiceSettings& settings, const std::strin
             .stop_timeout = settings.stop,
             .check_timeout = settings.health.timeout};
   order_.port = order_.settings.fixed_port;
+  if (const auto& adopted = host().launch().adopted) order_.host = adopted->host;
   for (const auto& [name, value] : settings.config.as_object())
     order_.variables[name] = value.is_string() ? value.as_string() : json::dump(value);
   // It is stored, so it is too short to confirm a guess of a secret.
@@ -31,10 +32,31 @@ Task<> ProgramService::precheck(std::uint16_t own_port) {
   (void)co_await request("precheck", std::move(params));
 }
 
+std::string ProgramService::digest_of(const Value& variables) const {
+  const std::uint32_t salt = host().unit() == nullptr ? 0 : host().unit()->runner().slot;
+  return hex(as_text(sha256(std::to_string(salt) + json::dump(variables))));
+}
+
+bool ProgramService::was_started_with(const Value& variables) const {
+  const auto& adopted = host().launch().adopted;
+  return !adopted || adopted->variables == digest_of(variables);
+}
+
+void ProgramService::record_as_serving() const {
+  if (const auto& write = host().launch().record.write; write && host().unit() != nullptr)
+    write(host().unit()->runner(), {order_.host, order_.port, digest_of(config)});
+}
+
+Task<> ProgramService::cleanup() {
+  if (const auto& forget = host().launch().record.forget; forget && host().unit() != nullptr)
+    forget(host().unit()->runner().slot);
+  return HostedService::cleanup();
+}
+
 void ProgramService::choose_port() {
   const HostLaunch& launch = host().launch();
-  Result<ProgramPorts::Claim> port = launch.adopted_port != 0 ? launch.ports->keep(launch.adopted_port)
-                                                              : launch.ports->take(launch.folder, version_);
+  Result<ProgramPorts::Claim> port =
+      launch.adopted ? launch.ports->keep(launch.adopted->port) : launch.ports->take(launch.folder, version_);
   if (!port) throw Error(port.error());
   port_ = *std::move(port);
   order_.port = *port_;
@@ -43,7 +65,8 @@ void ProgramService::choose_port() {
 Task<> ProgramService::initialize_process() {
   const HostLaunch& launch = host().launch();
   constexpr Duration pause{10'000'000};
-  while (launch.stopping_units->contains(launch.folder)) co_await sleep(pause);  // they may hold its port
+  while (!launch.adopted && launch.stopping_units->contains(launch.folder))
+    co_await sleep(pause);  // they may hold its port
   if (order_.settings.auto_port) choose_port();
   const Value ready = co_await greet(Value{{"program", to_value(std::as_const(order_))}});
   if (ready["pid"].kind() == Value::Kind::integer) pid_ = ready["pid"].as_int();

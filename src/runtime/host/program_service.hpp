@@ -22,8 +22,12 @@ class ProgramService final : public HostedService {
   [[nodiscard]] ProgramProcess process() const { return {pid_, order_.port, order_.host}; }
   /// The program has ended.
   void release_port() { port_.reset(); }
+  [[nodiscard]] bool was_started_with(const Value& variables) const;
+  void record_as_serving() const;
+  Task<> cleanup() override;
 
  private:
+  [[nodiscard]] std::string digest_of(const Value& variables) const;
   [[nodiscard]] Task<> initialize_process() override;
   void choose_port();
 

@@ -176,7 +176,7 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
 
 /// The processes of an earlier unit may still hold ports and locks, so initialize() waits until they are gone.
 void ServiceHost::send_hello_response(Value greeting) {
-  if (launch_.stopping_units->contains(launch_.folder)) {
+  if (!launch_.adopted && launch_.stopping_units->contains(launch_.folder)) {
     constexpr std::chrono::milliseconds pause{10};
     loop_.post_at(loop_.clock().now() + pause,
                   [this, alive = alive_, greeting = std::move(greeting)]() mutable {

@@ -39,6 +39,20 @@ class ProgramPorts;
 /// The folder of each unit that is being stopped.
 using StoppingUnits = std::multiset<std::string>;
 
+/// What a program was given at its start.
+struct ProgramStart {
+  std::string host{};
+  std::uint16_t port = 0;
+  std::string variables{};        ///< a digest
+  std::shared_ptr<void> claim{};  ///< of a survivor, which is stopped when this is released
+};
+
+/// Tells the next node which unit of a program serves.
+struct ProgramRecorder {
+  std::function<void(const UnitRunner&, const ProgramStart&)> write{};
+  std::function<void(std::uint32_t slot)> forget{};
+};
+
 /// How to start the process of a service.
 struct HostLaunch {
   std::string folder;             ///< name of the folder; the service's name in messages until `hello`
@@ -51,7 +65,8 @@ struct HostLaunch {
   CallAudit* audit = nullptr;      ///< for the calls that the cap refuses
   LeftoverProcesses* leftovers = nullptr;
   ProgramPorts* ports = nullptr;
-  std::uint16_t adopted_port = 0;  ///< of a program that has survived the previous node
+  std::optional<ProgramStart> adopted{};  ///< the program has survived the previous node
+  ProgramRecorder record{};               ///< set if the program outlives this one
   std::string manual_file;  ///< if set, the user starts the process by hand with the variables in this file
   ProcessSettings::Limits limits;
   std::chrono::milliseconds start_timeout{30'000};  ///< time limit for `hello`
@@ -97,6 +112,12 @@ class ServiceHost final : private HostListener {
   [[nodiscard]] std::size_t memory_bytes() const { return process_ ? process_->memory_bytes() : 0; }
   [[nodiscard]] Confinement confinement() const;
   [[nodiscard]] const HostLaunch& launch() const noexcept { return launch_; }
+  /// Null under the node's account, and after the end.
+  [[nodiscard]] const AccountProcess* unit() const noexcept { return process_ ? process_->unit() : nullptr; }
+  /// As in AccountProcess.
+  void detach() {
+    if (process_) process_->detach();
+  }
   /// None under the node's account.
   [[nodiscard]] std::optional<std::string> own_data_dir() const;
   /// Does nothing before the response to `hello`, or after the end.

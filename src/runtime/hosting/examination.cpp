@@ -8,6 +8,7 @@
 #include "base/portable_build.hpp"
 #include "base/read_text.hpp"
 #include "base/transient_error.hpp"
+#include "host/launcher_client.hpp"
 #include "hosting/account_build.hpp"
 #include "hosting/account_data.hpp"
 #include "hosting/compile_error.hpp"
@@ -193,7 +194,7 @@ ExaminationResult examine_script(const ExaminationRequest& request, const Servic
 
 /// Any file can matter to a program, so its version is the whole package.
 ExaminationResult examine_package(const ExaminationRequest& request, const ServiceAccount& account,
-                                  ServiceSettings settings) {
+                                  ServiceSettings settings, const std::string& service_toml) {
   const auto work = request.store.create_work_folder(request.listing.name, request.number);
   if (!work) return failed(work.error());
   const auto copy = std::make_shared<ProgramCopy>(*work);
@@ -205,6 +206,7 @@ ExaminationResult examine_package(const ExaminationRequest& request, const Servi
   const PipInputs inputs = read_pip_inputs(requirements, folder);
   ExaminationResult done;
   done.kind = ServiceSource::Kind::program;
+  done.service_toml = service_toml;
   done.code = done.program = package->digest;
   if (inputs.outside) {
     done.shared_packages = inputs.for_service;
@@ -318,7 +320,8 @@ ExaminationResult examine_sources(const ExaminationRequest& request, const Servi
 ExaminationResult examine_program(const ExaminationRequest& request, const ServiceAccount& account,
                                   ServiceSettings settings, Snapshot files_so_far) {
   const FolderListing& listing = request.listing;
-  if (settings.process.program) return examine_package(request, account, std::move(settings));
+  if (settings.process.program)
+    return examine_package(request, account, std::move(settings), files_so_far.files().front().bytes);
   if (!settings.process.command.empty())
     return examine_script(request, account, ServiceSource::Kind::command, std::move(settings),
                           std::move(files_so_far));
@@ -406,8 +409,13 @@ ExaminationResult examine_all(ExaminationRequest request) {
     done.outcome = Outcome::disabled;
     return done;
   }
+  const bool had_launcher = is_launcher_running();
   const auto account = account_for(request, settings.process.isolation);
-  if (!account) return failed(account.error());
+  if (!account) {
+    ExaminationResult done = failed(account.error());
+    done.lacks_launcher = settings.process.program && can_have_units(request.accounts) && !had_launcher;
+    return done;
+  }
   if (account->own) {
     const auto time = time_for_copy(AccountRecord(request.accounts, listing.name));
     if (!time) return failed(time.error());

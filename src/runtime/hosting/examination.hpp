@@ -82,6 +82,8 @@ struct ExaminationResult {
   std::shared_ptr<const ProgramCopy> copy;  ///< of a program without its own account
 
   ServiceSettings settings;
+  std::string service_toml;            ///< its text, for a program
+  bool lacks_launcher = false;         ///< a program has failed only for that reason
   std::string code;                    ///< SHA-256 of the library, or of all build inputs
   std::string content;                 ///< SHA-256 of code and service.toml
   std::string program;                 ///< SHA-256 of the service's own files: the same on every machine

@@ -42,20 +42,6 @@ std::vector<std::string> command_of(const HostPaths& paths, ServiceSource::Kind 
   return {paths.program, runs};
 }
 
-std::vector<std::string> environment_of(const HostPaths& paths, ServiceSource::Kind kind,
-                                        const ProcessSettings& process) {
-  std::vector<std::string> names{"HOME", "LANG", "TZ"};
-  names.insert(names.end(), process.env.begin(), process.env.end());
-  std::vector<std::string> environment{"PATH=" + paths.path()};
-  for (const std::string& name : names)
-    if (const auto found = paths.variables.find(name); found != paths.variables.end())
-      environment.push_back(name + '=' + found->second);
-  if (kind == ServiceSource::Kind::python) environment.push_back("PYTHONPATH=" + paths.python_sdk);
-  if (process.program && process.program->endpoints_signal != 0)
-    environment.push_back("ENDPOINTS_DIR=" + paths.endpoints_dir);
-  return environment;
-}
-
 void prefix_search_path(std::vector<std::string>& environment, const std::string& prefix) {
   constexpr std::string_view start = "PATH=";
   for (std::string& variable : environment)
@@ -75,6 +61,20 @@ void write_manual(const HostLaunch& launch) {
 }
 
 }  // namespace
+
+std::vector<std::string> environment_of(const HostPaths& paths, ServiceSource::Kind kind,
+                                        const ProcessSettings& process) {
+  std::vector<std::string> names{"HOME", "LANG", "TZ"};
+  names.insert(names.end(), process.env.begin(), process.env.end());
+  std::vector<std::string> environment{"PATH=" + paths.path()};
+  for (const std::string& name : names)
+    if (const auto found = paths.variables.find(name); found != paths.variables.end())
+      environment.push_back(name + '=' + found->second);
+  if (kind == ServiceSource::Kind::python) environment.push_back("PYTHONPATH=" + paths.python_sdk);
+  if (process.program && process.program->endpoints_signal != 0)
+    environment.push_back("ENDPOINTS_DIR=" + paths.endpoints_dir);
+  return environment;
+}
 
 HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& services_dir,
                                      const std::string& folder, ServiceSource::Kind kind,

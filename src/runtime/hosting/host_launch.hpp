@@ -37,6 +37,10 @@ struct HostPaths {
   }
 };
 
+/// The variables that a process gets from the node.
+[[nodiscard]] std::vector<std::string> environment_of(const HostPaths& paths, ServiceSource::Kind kind,
+                                                      const ProcessSettings& process);
+
 /// `program`: for C++ the library, which is deleted together with the result; for Python the interpreter; for a
 /// [program] the folder of its virtual environment, if any.
 /// `paths` must outlive the result.

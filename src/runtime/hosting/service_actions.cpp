@@ -110,6 +110,9 @@ Result<void> ServiceActions::begin(ServiceAction action, const ServiceSlot& slot
     case ServiceAction::reload: return force_load(folder, service);
     case ServiceAction::restart:
       if (slot.running == nullptr && slot.is_idle()) return force_load(folder, service);
+      if (const std::string why = slot.running ? slot.running->instance().obstacle_to_restart() : "";
+          !why.empty())
+        return fail(Errc::unavailable, service + ": " + why);
       if (registry_.restart(folder)) return {};
       return fail(Errc::conflict, service + " is being stopped; try again when it has stopped");
   }

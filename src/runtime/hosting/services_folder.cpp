@@ -59,6 +59,7 @@ ServicesFolder::~ServicesFolder() { stop(); }
 
 void ServicesFolder::start() {
   read_disabled();
+  adopt_programs();
   if (settings_.watch) {
     FolderWatch::Hooks hooks;
     hooks.changed = [this](const std::string& name, bool list_soon) {
@@ -83,11 +84,13 @@ void ServicesFolder::start() {
 void ServicesFolder::stop() {
   if (std::exchange(stopped_, true)) return;
   alive_.reset();
+  if (survivors_) survivors_->stop();
   if (scan_timer_ != 0) loop_.cancel(scan_timer_);
   if (disk_timer_ != 0) loop_.cancel(disk_timer_);
   for (const auto& [name, at] : folders_) {
     if (at->timer != 0) loop_.cancel(std::exchange(at->timer, 0));
     at->starting.reset();
+    at->adopting.reset();
   }
   watch_.reset();
   sdk_header_.reset();

@@ -37,6 +37,7 @@
 #include "hosting/host_launch.hpp"
 #include "hosting/sdk_header_maker.hpp"
 #include "hosting/start_queue.hpp"
+#include "hosting/surviving_programs.hpp"
 
 namespace p2p {
 
@@ -77,6 +78,9 @@ class ServicesFolder {
   void start();
   /// Loads nothing more, and kills running compilers.
   void stop();
+
+  /// For a node that is stopping: whether even the programs that could outlive it must stop.
+  [[nodiscard]] bool must_end_programs() const;
 
   /// Scans the whole folder now.
   void rescan();
@@ -141,6 +145,9 @@ class ServicesFolder {
     std::string work_dir;            ///< folder of its running build
     std::shared_ptr<void> starting;  ///< its place in the queue or its process, until that has sent `hello`
 
+    std::shared_ptr<void> adopting;   ///< until its surviving program is the running version
+    std::string adopted_environment;  ///< as in ProgramRecord
+
     std::vector<std::string> listed_files;  ///< when it was examined last
     std::vector<std::string> main_files;    ///< of the version that was loaded last (main_files.hpp)
     std::string missing;                    ///< the one that is missing now, and since when
@@ -195,6 +202,15 @@ class ServicesFolder {
   [[nodiscard]] std::shared_ptr<void> start_process(const std::string& name, std::uint64_t job,
                                                     ExaminationResult result,
                                                     std::shared_ptr<ProcessFence> fence);
+  [[nodiscard]] HostInstance::Launcher launcher_for(const std::string& name, const ExaminationResult& result,
+                                                    std::shared_ptr<ProcessFence> fence);
+  static void note_loaded(Folder& at, const ExaminationResult& result);
+  void adopt_programs();
+  void adopt(Folder& at, const ProgramRecord& record, const ServiceSettings& settings);
+  void finish_adoption(Folder& at);
+  [[nodiscard]] bool keeps_adopted(Folder& at, const ExaminationResult& result);
+  [[nodiscard]] ProgramRecorder recorder_for(const std::string& name, const ExaminationResult& result) const;
+  void await_launcher(const std::string& name);
   void enter_account(const std::string& name, ExaminationResult& result, HostInstance& instance);
   void leave_account(const std::string& name);
   void check_shared_packages(const Folder& at);
@@ -230,6 +246,7 @@ class ServicesFolder {
   std::int64_t last_change_ = 0;
   Instant last_change_at_{};
   std::unique_ptr<FolderWatch> watch_;
+  std::shared_ptr<SurvivingPrograms> survivors_;
   std::map<std::string, std::unique_ptr<Folder>, std::less<>> folders_;
   std::set<std::string, std::less<>> disabled_;
   std::set<std::string> logged_;  ///< warnings that were logged already

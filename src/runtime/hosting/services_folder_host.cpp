@@ -150,12 +150,8 @@ void ServicesFolder::wait_for_lease(Folder& at, ExaminationResult result, const 
   loop_.post_at(loop_.clock().now() + pause, std::move(again));
 }
 
-std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std::uint64_t job,
-                                                    ExaminationResult result,
+HostInstance::Launcher ServicesFolder::launcher_for(const std::string& name, const ExaminationResult& result,
                                                     std::shared_ptr<ProcessFence> fence) {
-  const std::size_t waiting = starts_.waiting();
-  log_.info("Hosting", "starting the process of {}{}", name,
-            waiting > 0 ? "; " + std::to_string(waiting) + " more waiting" : "");
   std::string runs = result.staged_library;
   if (result.kind == ServiceSource::Kind::python)
     runs = result.environment ? result.environment->python() : result.settings.process.python;
@@ -165,14 +161,29 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
   std::optional<AccountSpec> account;
   if (result.account.own)
     account = as_host(result.account.own->spec, result.kind, result.environment.has_value());
-  auto orders = [plain = std::move(plain), account, why_shared = result.account.why_shared,
-                 copy = deleted_on_pool(loop_, alive_, result.copy)] {
+  ProgramRecorder record;
+  if (account && result.settings.process.program) {
+    account->program = {.outlives_node = !result.settings.exclusive, .stop_timeout = result.settings.stop};
+    if (!result.settings.exclusive) record = recorder_for(name, result);
+  }
+  return [plain = std::move(plain), account, record, why_shared = result.account.why_shared,
+          copy = deleted_on_pool(loop_, alive_, result.copy)] {
     HostLaunch launch = plain();
     launch.account = account;
+    launch.record = record;
     if (copy) launch.directory = copy->directory();
     launch.why_shared = why_shared;
     return launch;
   };
+}
+
+std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std::uint64_t job,
+                                                    ExaminationResult result,
+                                                    std::shared_ptr<ProcessFence> fence) {
+  const std::size_t waiting = starts_.waiting();
+  log_.info("Hosting", "starting the process of {}{}", name,
+            waiting > 0 ? "; " + std::to_string(waiting) + " more waiting" : "");
+  auto orders = launcher_for(name, result, std::move(fence));
   if (const auto copy = std::exchange(result.copy, nullptr)) log_left_out(log_, name, copy->left_out());
   const std::string content = result.content;
   return HostInstance::start({loop_, log_, registry_.home_runner()}, std::move(orders), content,

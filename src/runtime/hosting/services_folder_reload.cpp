@@ -65,7 +65,7 @@ void ServicesFolder::start_listing(const std::string& name) {
 
 void ServicesFolder::on_listing(FolderListing listing) {
   Folder* at = find_or_add(listing.name);
-  if (at == nullptr || listing.unknown) return;
+  if (at == nullptr || listing.unknown || at->adopting) return;
   // Changes before the folder was watched have sent no events, so it is listed once more.
   if (watch_ && listing.exists && watch_->watch_service(listing.name, listing.folders) && at->timer == 0)
     schedule_listing(*at, settle_time);
@@ -250,6 +250,7 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
   }
   if (!result.used_folders.empty()) at->used_folders = std::move(result.used_folders);
   at->shared_packages = std::move(result.shared_packages);
+  if (result.lacks_launcher) await_launcher(name);
   if (result.has_failed()) return on_failure(*at, std::move(result.reason));
   at->lacks_header = false;
   if (!result.code.empty()) at->main_files = main_files(at->listed_files, result.settings);
@@ -353,6 +354,7 @@ void ServicesFolder::build(Folder& at, const std::shared_ptr<PreparedBuild>& bui
 }
 
 void ServicesFolder::load(Folder& at, ExaminationResult& result) {
+  if (keeps_adopted(at, result)) return;
   if (result.own_process()) return prepare_host(at, std::move(result));
   const LoadMark mark(store_.folder(at.name), result.content);
   if (mark.crashed_before()) {
@@ -375,13 +377,17 @@ void ServicesFolder::load(Folder& at, ExaminationResult& result) {
   register_service(at, result, std::move(loaded->instance));
 }
 
-void ServicesFolder::register_service(Folder& at, ExaminationResult& result,
-                                      std::unique_ptr<ServiceInstance> instance) {
-  if (!result.account.own) leave_account(at.name);
+void ServicesFolder::note_loaded(Folder& at, const ExaminationResult& result) {
   at.package = result.account.digest();
   at.code = result.code;
   at.content = result.content;
   at.settings = result.settings.hash;
+}
+
+void ServicesFolder::register_service(Folder& at, ExaminationResult& result,
+                                      std::unique_ptr<ServiceInstance> instance) {
+  if (!result.account.own) leave_account(at.name);
+  note_loaded(at, result);
   registry_.offer(at.name, std::move(instance), std::move(result.settings));
   registry_.report_program(at.name, std::move(result.program));
   on_work_done(at);

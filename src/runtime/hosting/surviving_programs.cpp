@@ -24,7 +24,7 @@ constexpr std::array program_record_fields{field<&ProgramRecord::slot>("slot").r
                                            field<&ProgramRecord::host>("host"),
                                            field<&ProgramRecord::port>("port"),
                                            field<&ProgramRecord::service_toml>("service_toml"),
-                                           field<&ProgramRecord::code>("code"),
+
                                            field<&ProgramRecord::content>("content"),
                                            field<&ProgramRecord::program>("program"),
                                            field<&ProgramRecord::environment>("environment"),
@@ -66,11 +66,11 @@ std::string SurvivingPrograms::path_of(const std::string& service) const {
 
 Result<ProgramRecord> SurvivingPrograms::read(const std::string& service) const {
   return from_stored<ProgramRecord>(
-      parse_json(read_text(path_of(service), max_program_record)).value_or(Value()));
+      json::parse(read_text(path_of(service), max_program_record)).value_or(Value()));
 }
 
 void SurvivingPrograms::write(const std::string& service, const ProgramRecord& record) {
-  if (const auto written = write_atomically(path_of(service), to_json(to_stored(record))); !written)
+  if (const auto written = write_atomically(path_of(service), json::dump(to_stored(record))); !written)
     log_.warn("Hosting", "{}: the node's next start will restart this program: {}", service,
               written.error().message());
 }
@@ -82,6 +82,7 @@ void SurvivingPrograms::forget(const std::string& service, std::uint32_t slot) {
 
 void SurvivingPrograms::end(const std::string& service, std::uint32_t slot,
                             std::chrono::milliseconds linger) {
+  if (is_stopped_) return;
   forget(service, slot);
   stopping_->insert(service);
   await_end({launcher::Verb::end, policy_.port, service, slot}, loop_.clock().now() + linger, false);
@@ -111,12 +112,13 @@ void SurvivingPrograms::await_end(const launcher::Request& unit, Instant ask_at,
   });
 }
 
-bool EndOfPrograms::is_due(const std::string& python_sdk) const {
-  return time_of_request() != earlier_request_ ||
-         ::access((python_sdk + "/../end-programs").c_str(), F_OK) != 0;
+bool SurvivingPrograms::must_end() const {
+  const std::string script = policy_.python_sdk + "/../end-programs";
+  return can_have_units(policy_) &&
+         (time_of_end_request() != earlier_end_request_ || ::access(script.c_str(), F_OK) != 0);
 }
 
-std::int64_t EndOfPrograms::time_of_request() {
+std::int64_t SurvivingPrograms::time_of_end_request() {
   std::error_code missing;
   return std::filesystem::last_write_time("/run/p2p-admin-end-programs", missing).time_since_epoch().count();
 }

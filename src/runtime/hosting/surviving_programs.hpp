@@ -1,8 +1,7 @@
 // SurvivingPrograms: the programs that keep running between one node and the next. A record names the unit that serves;
 // the next node adopts that one, and ends all others of its port, such as a version that was lingering or starting.
 //
-// Threads:  the main loop's.
-// Lifetime: once it is destroyed, no further unit is ended. What remains is left to the next node.
+// Threads: the main loop's.
 #pragma once
 
 #include <map>
@@ -23,8 +22,8 @@ struct ProgramRecord {
   std::string cgroup{}, host{};
   std::uint16_t port = 0;
   std::string service_toml{};
-  std::string code{}, content{}, program{};  ///< as in ExaminationResult
-  std::string environment{}, variables{};    ///< digests
+  std::string content{}, program{};        ///< as in ExaminationResult
+  std::string environment{}, variables{};  ///< digests
   UnknownMembers unknown{};
 
   static const DocumentType document;
@@ -41,9 +40,15 @@ class SurvivingPrograms : public std::enable_shared_from_this<SurvivingPrograms>
   /// Deletes the record, unless it names another unit by now.
   void forget(const std::string& service, std::uint32_t slot);
   /// Stops a unit gracefully. Until it is gone, no other version of the service starts.
-  void end(const std::string& service, std::uint32_t slot, std::chrono::milliseconds linger = {});
+  void end(const std::string& service, std::uint32_t slot,
+           std::chrono::milliseconds linger = ProgramSettings().linger);
+  /// The node is stopping. What it lets go of from now on is left to the next one.
+  void stop() noexcept { is_stopped_ = true; }
+  /// Whether no node will follow that could adopt them (packaging/end-programs).
+  [[nodiscard]] bool must_end() const;
 
  private:
+  [[nodiscard]] static std::int64_t time_of_end_request();
   [[nodiscard]] std::string path_of(const std::string& service) const;
   [[nodiscard]] Result<ProgramRecord> read(const std::string& service) const;
   void await_end(const launcher::Request& unit, Instant ask_at, bool has_asked);
@@ -52,17 +57,8 @@ class SurvivingPrograms : public std::enable_shared_from_this<SurvivingPrograms>
   Log& log_;
   const AccountPolicy policy_;
   const std::shared_ptr<StoppingUnits> stopping_;
-};
-
-/// Tells a node that is stopping whether its programs must stop too (packaging/end-programs). Create it at the start.
-class EndOfPrograms {
- public:
-  /// `python_sdk`: as in AccountPolicy.
-  [[nodiscard]] bool is_due(const std::string& python_sdk) const;
-
- private:
-  [[nodiscard]] static std::int64_t time_of_request();
-  const std::int64_t earlier_request_ = time_of_request();
+  const std::int64_t earlier_end_request_ = time_of_end_request();
+  bool is_stopped_ = false;
 };
 
 }  // namespace p2p

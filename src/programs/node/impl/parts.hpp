@@ -227,6 +227,7 @@ struct P2PAdminSystem::Parts {
   void stop_serving();
   void stop_services();
   void allow_time_for_cleanup();
+  void allow_time_for_programs();
   void finish_features(std::size_t next);
 };
 

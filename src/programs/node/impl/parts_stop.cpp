@@ -17,8 +17,17 @@ constexpr std::chrono::seconds table_fetch_time{2};
 void P2PAdminSystem::Parts::stop() {
   if (std::exchange(stopping, true)) return;
   watchdog->begin_stopping();
-  if (services->has_programs()) allow_time_for_cleanup();
+  allow_time_for_programs();
+  if (exit_code == exit_not_startable || folder->must_end_programs())
+    return services->stop_programs([this] { stop_serving(); });
   services->unlist_programs([this] { stop_serving(); });
+}
+
+/// Repeated, because some programs stop after others. Each has its own time limit.
+void P2PAdminSystem::Parts::allow_time_for_programs() {
+  if (!services->has_programs()) return;
+  allow_time_for_cleanup();
+  loop.post_at(clock.now() + std::chrono::seconds(1), [this] { allow_time_for_programs(); });
 }
 
 void P2PAdminSystem::Parts::stop_serving() {
