@@ -40,6 +40,13 @@ if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   rm -f /etc/systemd/system/*.wants/p2p-admin[-@]*
 fi
 
+%postun
+# A release without programs replaces this one. A running node ends its programs when it is restarted.
+if [ "$1" != 0 ] && [ -d /run/systemd/system ] && ! grep -qs end-programs /lib/systemd/system/p2p-admin@.service &&
+  ! systemctl --quiet is-active 'p2p-admin@*.service'; then
+  systemctl stop 'p2p-admin-service-*.service'
+fi
+
 %files -f files
 /usr/lib/p2p_admin
 /usr/lib/python3/dist-packages/p2p_client

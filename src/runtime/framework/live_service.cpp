@@ -56,6 +56,8 @@ LiveService::LiveService(ServiceDependencies& dependencies, std::unique_ptr<Serv
   times_.stop = settings_.stop;
   if (program() == nullptr) return;
   times_.start += runner_margin;
+  // Its runner may have 1 GiB to unpack, and a unit of the previous node may still be stopping.
+  if (!instance_->confinement().account.empty()) times_.start += std::chrono::minutes(10);
   times_.stop += runner_margin;
 }
 

@@ -14,6 +14,8 @@
 namespace p2p {
 namespace {
 
+constexpr std::chrono::minutes time_to_unpack{10};  // up to 1 GiB, before the runner says `hello`
+
 /// Deleting many files would block the loop.
 std::shared_ptr<const ProgramCopy> deleted_on_pool(Loop& loop, std::weak_ptr<const void> alive,
                                                    std::shared_ptr<const ProgramCopy> copy) {
@@ -171,6 +173,7 @@ HostInstance::Launcher ServicesFolder::launcher_for(const std::string& name, con
     HostLaunch launch = plain();
     launch.account = account;
     launch.record = record;
+    if (account && account->program) launch.start_timeout += time_to_unpack;
     if (copy) launch.directory = copy->directory();
     launch.why_shared = why_shared;
     return launch;
