@@ -1,7 +1,7 @@
 """The two sides of program_tables.py. Each has its own machines: `ctl`, which also runs nginx, and three workers.
 
-Nomad runs only inside them, with the configuration in contenders/nomad. It uses raw_exec, its lightest driver, without TLS or ACLs,
-and finds the program already on each machine. p2p_admin distributes it, and gives it an account.
+Nomad runs only inside them, with the configuration in contenders/nomad. It uses raw_exec, its lightest driver, without TLS
+or ACLs, and finds the program already on each machine. p2p_admin distributes it, and gives it an account.
 """
 import os
 import re
