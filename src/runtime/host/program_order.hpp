@@ -15,7 +15,6 @@ struct ProgramOrder {
   std::uint16_t port = 0;      ///< 0: none
   ProgramVariables variables{};
   std::chrono::milliseconds start_timeout{30'000}, stop_timeout{30'000}, check_timeout{5'000};
-  std::string identity{};  ///< repeated to the next node; at most 8 KiB
 
   [[nodiscard]] bool operator==(const ProgramOrder&) const = default;
 };

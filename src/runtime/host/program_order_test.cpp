@@ -18,8 +18,7 @@ TEST(ProgramOrder, the_runner_reads_what_the_node_wrote) {
                            .host = "::1",
                            .port = 65535,
                            .variables = {{"D", "$%\n"}},
-                           .stop_timeout = std::chrono::hours(1),
-                           .identity = "v1"};
+                           .stop_timeout = std::chrono::hours(1)};
   EXPECT_TRUE(parse_program_order(to_value(order)).value() == order);
 }
 

@@ -57,7 +57,8 @@ Result<int> host_program(pid_t guard, const sigset_t& handled, const ProgramPlac
 }  // namespace
 
 Result<int> run_as_child(const std::string& directory, const std::string& socket) {
-  ProgramPlace place{directory, socket + ".secrets"};
+  // Beside the program's copy of its files, where the node also cleans up after a power cut.
+  ProgramPlace place{directory, directory + ".secrets-" + std::to_string(::getpid())};
   for (char* const* variable = environ; *variable != nullptr; ++variable)
     place.environment.emplace_back(*variable);
   sigset_t handled;

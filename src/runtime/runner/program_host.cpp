@@ -181,6 +181,10 @@ void ProgramHost::reap() {
 void ProgramHost::on_exit(int status) {
   status_ = status;
   check_->cancel();
+  if (phase_ == Phase::starting &&
+      WTERMSIG(status) == SIGKILL)  // later, the node explains it from the cgroup
+    return end({Errc::unavailable, name() + ' ' + program_exit_text(status) +
+                                       "; check limits.memory_mib and the machine's free memory"});
   if (phase_ != Phase::stopping) return end({Errc::unavailable, name() + ' ' + program_exit_text(status)});
   const int signal = order_.settings.stop_signal;
   if (!WIFSIGNALED(status) || WTERMSIG(status) != signal)
@@ -201,9 +205,8 @@ void ProgramHost::end(const Error& why) {
   if (channel_ && shutdown_id_)
     channel_->send_response(*shutdown_id_, Value::object());
   else if (channel_)
-    channel_->send_notification("failed", Value{{"message", why.message()},
-                                                {"output", output_.last_lines()},
-                                                {"port_taken", why.code() == Errc::conflict}});
+    channel_->send_notification("failed",
+                                Value{{"message", why.message()}, {"output", output_.last_lines()}});
   else if (check_)
     std::fputs(check_->masked(why.message() + '\n' + output_.last_lines()).c_str(), stderr);
   loop_.post([this] { ended_(status_.value_or(W_EXITCODE(1, 0))); });  // after the channel has sent that

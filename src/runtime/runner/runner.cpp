@@ -168,7 +168,6 @@ Result<void> Runner::host_program(RunnerMessage& order) {
   lower_own_limit(RLIMIT_CORE, 0);
   if (const std::int64_t files = order.number("open_files"); files > 0)
     lower_own_limit(RLIMIT_NOFILE, static_cast<rlim_t>(files));
-  labels_ = order.all("label");
   const ProgramPlace place{order.text("directory"), folder_ + "/secrets", order.all("variable")};
   program_ = std::make_unique<ProgramHost>(
       loop_, place, [this](int status) { report_exit(WEXITSTATUS(status), WTERMSIG(status)); });
@@ -212,8 +211,6 @@ void Runner::reconnect() {
   node_ = *std::move(node);
   node_watch_.emplace(loop_, node_.get(), [this] { receive(); });
   RunnerMessage message{"running"};
-  for (const std::string& label : labels_) message.add("label", label);
-  message.add("identity", program_->order().identity);
   message.add("port", program_->order().port);
   message.add("pid", program_->pid());
   message.add("stopping", program_->phase() == ProgramHost::Phase::ready ? 0 : 1);

@@ -49,7 +49,6 @@ class Runner {
   std::unique_ptr<ChildProcess> child_;  // either this or `program_`
   std::unique_ptr<ProgramHost> program_;
   std::string reconnect_;  // where the next node listens; empty: the program ends with this one
-  std::vector<std::string> labels_;
 };
 
 }  // namespace p2p

@@ -1,0 +1,68 @@
+"""What a program gets from a real node, and what remains when it ends."""
+
+import json
+import signal
+import unittest
+from pathlib import Path
+
+import node as harness
+from played_node import is_alive
+from vars_kit import Vars
+from wire import until
+
+SECRET = "pa$$word ${PORT} 100%s\nsecond 'line'\n"
+SCRIPT = """#!/bin/sh
+(trap "" TERM; setsid sleep 600 & echo $! > "$1/child")
+printf %s "$PASSWORD" > "$1/variable"
+printf %s "$FILE" > "$1/path"
+until rm "$1/crash" 2> /dev/null; do sleep 0.05; done
+echo "cannot log in with $PASSWORD"
+exit 3
+"""
+
+
+class Worker(unittest.TestCase):
+    def setUp(self):
+        self.node = node = harness.Node(env={"REDIS_URL": ""})
+        self.addCleanup(node.close)
+        self.folder = node.folders.path
+        Vars(lambda method, path, body: node.request(method, path, body, node.token()), nodes=["*"]).set(SECRET)
+
+    def put(self):
+        self.node.folders.put("shop", {"work.sh": SCRIPT, "service.toml": f"""
+            vars = {{ PASSWORD = "PASSWORD", FILE = "PASSWORD" }}
+            [program]
+            run = ["sh", "work.sh", "{self.folder}"]
+            secret_files = ["FILE"]"""})
+
+    def wait_running(self):
+        self.node.wait_service("shop", lambda entry: entry["status"] == "running")
+        return int((self.folder / "child").read_text()), Path((self.folder / "path").read_text())
+
+    def test_a_secret_arrives_unchanged_and_a_crash_neither_shows_it_nor_leaves_anything(self):
+        self.put()
+        child, file = self.wait_running()
+        self.assertEqual([(self.folder / "variable").read_text(), file.read_text()], [SECRET] * 2)
+        self.assertTrue(is_alive(child))
+        (self.folder / "crash").touch()
+        self.node.wait_log("sh exited with status 3")
+        self.assertFalse(is_alive(child) or file.exists())
+        self.assertIn("cannot log in with ***", self.node.log())
+        self.assertNotRegex(self.node.log(), r"pa\$\$word|second 'line")
+
+    def test_a_failed_start_shows_its_last_lines_without_the_secret(self):
+        (self.folder / "crash").touch()
+        self.put()
+        shown = json.dumps(self.node.wait_service("shop", lambda entry: "status 3" in json.dumps(entry)))
+        self.assertIn("cannot log in with ***", shown)
+        self.assertNotRegex(shown, r"pa\$\$word|second 'line")
+
+    def test_children_and_secret_files_end_with_a_killed_node(self):
+        self.put()
+        child, file = self.wait_running()
+        self.node.signal(signal.SIGKILL)
+        until(lambda: not is_alive(child) and not file.exists(), "nothing remains")
+
+
+if __name__ == "__main__":
+    harness.main()
