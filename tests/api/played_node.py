@@ -77,9 +77,9 @@ class PlayedNode(contextlib.ExitStack):
         return connection
 
     def attach(self, output, *fields):
-        with output:
+        with output, open(os.devnull, "w") as errors:
             packet = "\0".join([*fields, "descriptor=output", "descriptor=errors", ""])
-            socket.send_fds(self.control, [packet.encode()], [output.fileno()] * 2)
+            socket.send_fds(self.control, [packet.encode()], [output.fileno(), errors.fileno()])
         while not (received := socket.recv_fds(self.control, 65536, 1))[1]:
             assert received[0] == b"unpacked\0", received
         self.greet(self.enter_context(socket.socket(fileno=received[1][0])))
