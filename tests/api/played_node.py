@@ -56,7 +56,9 @@ class PlayedNode(contextlib.ExitStack):
         return self.enter_context(open(reading, errors="replace")), open(writing, "w")
 
     def collect(self, reading):
-        threading.Thread(target=lambda: [self.lines.append(line.rstrip("\n")) for line in reading], daemon=True).start()
+        reader = threading.Thread(target=lambda: self.lines.extend(line.rstrip("\n") for line in reading), daemon=True)
+        reader.start()
+        self.callback(reader.join, 30)
         self.callback(self.runner.kill)   # ends that thread before its file is closed
 
     def spawn(self, output, *arguments):

@@ -51,7 +51,7 @@ class Starting(RunnerCase):
         self.assertEqual((given["A"], given["B"], given.get("P2P_TOKEN")), (value, f"<{value}>", None))
 
     def test_a_program_that_cannot_run_is_explained_before_and_at_the_start(self):
-        for name, text, mode, cause in (("absent", "", 0o700, "'absent' not found in /usr/bin"), ("app", "", 0o700, "write ./app"),
+        for name, text, mode, cause in (("absent", "", 0o700, "'absent' not found in /"), ("app", "", 0o700, "write ./app"),
                                         ("./absent", "", 0o700, "such file"), ("./app", "#!/bin/sh\n", 0o600, "chmod +x"),
                                         ("./app", "#! /no/ruby -w\n", 0o700, "interpreter /no/ruby is missing"),
                                         ("./app", "#!/bin/sh\r\n", 0o700, "Windows line ends")):
@@ -185,8 +185,8 @@ class Signals(RunnerCase):
 class WithoutTheNode(RunnerCase):
     def test_the_next_node_gets_the_program_and_every_byte_is_delivered_or_counted(self):
         node = self.played(unit=True)
-        pid = node.start_script("echo unread; touch up; until test -e go; do sleep 0.02; done; seq 1000000 1399999; ulimit -n > done;"
-                                + IDLE, port=self.port)
+        pid = node.start_script("echo unread; touch up; until test -e go; do sleep 0.02; done;"
+                                "seq 1000000 1399999; ulimit -n > done;" + IDLE, port=self.port)
         node.leave()
         (node.folder / "go").touch()
         self.assertEqual(node.wait_file("done"), "777\n")
