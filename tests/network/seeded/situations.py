@@ -26,6 +26,10 @@ class Seen(enum.Enum):
     DRAINED = "a drain moved a copy"
     UNHEALTHY = "a copy was reported unhealthy"
     REPLACED_UNHEALTHY = "an unhealthy copy was replaced"
+    PROGRAM_UPDATED = "a new version of a program was listed"
+    PROGRAM_ROLLED_BACK = "a program that failed its check was rolled back"
+    PROGRAM_RESTARTED = "a killed program was listed again"
+    PROGRAM_MOVED = "a program was listed on another machine"
 
     RESTORED_ALONE = "the only coordinator was restored"
     STANDBY_RUNNING = "a restored writer met a running, newer standby"
