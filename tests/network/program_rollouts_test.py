@@ -64,16 +64,16 @@ class ProgramRollouts(NetworkCase):
         self.deploy("shop", program_files(web))
         with self.losing_nothing(18080) as requests:
             said = self.deploy("shop", program_files(web, 'timeouts.start = "4s"', version=2, status=500), status=7)
-            self.assertRegex(said, r"(?s)web1 failed: [^\n]*500.*web1 \| started 2\n.*rolled back on 1 node")
+            self.assertRegex(said, r"(?s)web1 failed: [^\n]*500.*  started 2\n.*rolled back on 1 node")
         self.assertEqual(requests.seen("version"), ["1"])
         self.assertEqual([event for event, version, _ in self.events("shop") if version == "1"], ["started"] * 2)
         self.assertIn("relay port 18080 already belongs to shop", self.deploy("twin", program_files(web), status=1))
         said = self.deploy("brief", {"service.toml": script("sleep 2; echo no queue; exit 3")}, 1, 7, healthy_for="30s")
-        for text in ("leaves a gap", "empty DATA_DIR", "exited with status 3", "| no queue"):
+        for text in ("leaves a gap", "empty DATA_DIR", "exited with status 3", "  no queue"):
             self.assertIn(text, said)
 
     def set_password(self, value, status=0):
-        code, said = self.ctl.tool(None, "var", "set", "PASSWORD", "--secret", "--for", "till", "--node", ",".join(WORKERS),
+        code, said = self.ctl.tool(None, "var", "set", "PASSWORD", "--for", "till", "--node", ",".join(WORKERS),
                                    "--healthy-for", "0s", text=value)
         self.assertEqual(code, status, said)
         return said
@@ -102,7 +102,8 @@ class ProgramRollouts(NetworkCase):
 
     def exclusive(self):
         for version in (1, 2):
-            files = program_files("", 'exclusive = true\ntimeouts.stop = "120s"', version=version, stop_seconds=STOP_SECONDS)
+            files = program_files('linger = "0s"', 'exclusive = true\ntimeouts.stop = "120s"',
+                                  version=version, stop_seconds=STOP_SECONDS)
             self.deploy("solo", files, copies=1)
         self.assertEqual([event[:2] for event in self.events("solo")],
                          [("started", "1"), ("stopping", "1"), ("stopped", "1"), ("started", "2")])

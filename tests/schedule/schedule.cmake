@@ -43,7 +43,7 @@ slow(100 api.schedules network.notify network.schedules)
 slow(70 network.stalled_disk)
 slow(55 network.endpoints)
 slow(50 api.receivers api.notify network.disk_reserve network.large_inventory network.runbooks openapi.tools)
-slow(50 network.notify_handover)
+slow(50 network.notify_handover network.program_rollouts)
 slow(25 api.notify_refusals network.first_visit)
 slow(20 api.leftovers api.outside_http)
 slow(20 api.cluster_figures api.events api.examples api.host_crash api.system network.audit network.channels

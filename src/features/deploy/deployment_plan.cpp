@@ -425,6 +425,7 @@ Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fle
   Deployment next{
       .service = current.service, .package = {}, .select = current.select, .by = author.by, .at = author.at};
   next.rollout = {.status = RolloutStatus::done, .removes = losing(current, next, fleet)};
+  next.programs = current.programs;
   return next;
 }
 

@@ -23,14 +23,15 @@ void find_neighbours(FleetNodes& fleet) {
       if (at->second != &node.row) node.neighbours.push_back(*at->second);
 }
 
-/// A removed service stays in the list while a node fails to remove it, or its program is stopping.
+/// A removed service stays in the list while a node fails to remove it, or its program still runs.
 bool is_listed(const Deployment& deployment, const FleetNodes& fleet) {
   return !deployment.package.empty() || deployment.is_rolling() ||
          deployment.rollout.status == RolloutStatus::rolled_back ||
          std::ranges::any_of(fleet, [&](const FleetNode& node) {
            if (node.is_off || node.installed(deployment.service).empty()) return false;
            const ServiceReport& report = *node.report(deployment.service);
-           return !node.problem.empty() || !report.error.empty() || report.is_stopping;
+           return !node.problem.empty() || !report.error.empty() ||
+                  (report.is_up && !deployment.programs.empty());
          });
 }
 

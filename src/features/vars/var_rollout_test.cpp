@@ -53,6 +53,22 @@ TEST(Vars, a_name_beats_labels_and_globs_which_beat_the_star_and_equal_ranks_are
   EXPECT_EQ(sent, "own");
 }
 
+TEST(Vars, a_program_gets_its_time_to_stop_even_if_a_report_is_missed) {
+  VarWorld world(1);
+  ASSERT_TRUE(world.set("new", R"({"nodes": ["web-0"], "for": ["shop"], "healthy_for_ms": 0})"));
+  VarRollout rollout;
+  const auto has_failed_after = [&](int seconds, std::chrono::seconds extra_time) {
+    const auto look = [&](const std::string&) {
+      return VarProgress{.instance = "1", .may_read = true, .extra_time = extra_time};
+    };
+    (void)rollout.advance(world.table, look, Instant() + std::chrono::seconds(seconds));
+    return !world.table.changes.back().error.empty();
+  };
+  for (const int seconds : {0, 1, 200}) EXPECT_FALSE(has_failed_after(seconds, std::chrono::seconds(300)));
+  EXPECT_FALSE(has_failed_after(400, {}));
+  EXPECT_TRUE(has_failed_after(421, {}));
+}
+
 TEST(Vars, a_secret_needs_text_and_known_names_and_stays_a_secret) {
   VarWorld world;
   const char* const own = R"({"nodes": ["web-0"]})";

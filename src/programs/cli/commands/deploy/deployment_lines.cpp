@@ -153,8 +153,7 @@ std::string program_output_text(const Value& deployment, std::int64_t step) {
     if (number_at(node, "step") == step && node["output"].is_string())
       for (const auto line : std::views::split(node["output"].as_string(), '\n'))
         if (!line.empty())
-          text += fmt::format("  {} | {}\n", cell_text(node["node_id"]),
-                              cell_text(Value(std::string(line.begin(), line.end()))));
+          text += fmt::format("  {}\n", cell_text(Value(std::string(line.begin(), line.end()))));
   return text;
 }
 
