@@ -164,10 +164,10 @@ void Machine::halt_for_update(std::size_t service) {
   Copy& copy = copies.at(service);
   if (!copy.runs) return;
   const auto is_halted = [&](const Machine& other) { return other.copies.at(service).is_being_updated; };
-  // A machine that has missed its step catches up whenever it returns.
+  // A machine that has missed its step catches up whenever it returns, and a replacement joins the current step.
   const RolloutNode* const part = table_->deployments[service].rollout.find(id);
   const bool is_planned = table_->deployments[service].is_rolling() && part != nullptr &&
-                          part->outcome != RolloutNode::Outcome::skipped;
+                          !part->before.empty() && part->outcome != RolloutNode::Outcome::skipped;
   if (is_planned && cluster_.frozen_until == Instant() && std::ranges::any_of(cluster_.machines, is_halted))
     cluster_.violate(5, "a rollout has stopped two copies of " + service_names.at(service) + " at once");
   stop_copy(copy);
