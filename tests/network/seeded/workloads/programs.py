@@ -31,8 +31,8 @@ class Programs(Workload):
         files = program_files(top='timeouts.start = "5s"', version=version, status=500) if version == "bad" else \
             program_files(version=version)
         for name, text in files.items():
-            via.write(f"shop/{name}", text)
-        return via.command("deploy", "/shop", "--copies", "2", "--node", "web1,web2,web3", "--replace-after", "10s",
+            via.write(f"kiosk/{name}", text)
+        return via.command("deploy", "/kiosk", "--copies", "2", "--node", "web1,web2,web3", "--replace-after", "10s",
                            "--healthy-for", "0s", *options)
 
     def prepare(self) -> None:
@@ -54,18 +54,18 @@ class Programs(Workload):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(response["pid"], signal.SIGKILL)
                     self.killed.add((name, response["version"]))
-                    self.ledger.note(f"the shop is killed on {name}")
+                    self.ledger.note(f"the kiosk is killed on {name}")
 
     def listed(self, via: Host) -> dict[str, dict[str, Any]]:
         """The responses of the copies that this node lists."""
-        rows = via.rows("/endpoints?service=shop", "endpoints", "node")
+        rows = via.rows("/endpoints?service=kiosk", "endpoints", "node")
         with network_of(via):
             return {name: request(f"http://{row['address']}:{row['port']}/", seconds=1)
                     for name, row in rows.items() if row["listed"]}
 
     def observe(self) -> None:
         for name, response in self.listed(writer := self.world.writer()).items():
-            self.ledger.require(name.startswith("web") and name not in self.world.edges, SELECTED, f"the shop is listed on {name}")
+            self.ledger.require(name.startswith("web") and name not in self.world.edges, SELECTED, f"the kiosk is listed on {name}")
             self.ledger.require(response.get("version") != "bad", TRUE, f"a version that never passed is listed on {name}")
             if response["status"] != 200 or response["pid"] == self.serving.get(name, {}).get("pid"):
                 continue
@@ -73,11 +73,11 @@ class Programs(Workload):
             self.ledger.saw(Seen.PROGRAM_RESTARTED, (name, response["version"]) in self.killed)
             self.ledger.saw(Seen.PROGRAM_MOVED, name not in self.first and name not in self.serving)
             self.serving[name] = response
-        rollout = writer.request("GET", "/deployments/shop").json.get("rollout", {})
+        rollout = writer.request("GET", "/deployments/kiosk").json.get("rollout", {})
         self.ledger.saw(Seen.PROGRAM_ROLLED_BACK, rollout.get("status") == "rolled_back" and "500" in rollout["error"])
 
     def unsettled(self) -> Iterator[str]:
-        report = self.world.writer().request("GET", "/deployments/shop").json
+        report = self.world.writer().request("GET", "/deployments/kiosk").json
         rows = [row for row in report.get("nodes", ()) if row["node_id"] not in self.world.removed]
         # A version that no live machine could try is accepted, and the only copy of a package may be lost.
         if report.get("package") in self.bad_packages or self.ledger.had("restore recover") and any(row["error"] for row in rows):
@@ -86,8 +86,8 @@ class Programs(Workload):
         ready = {row["node_id"] for row in rows if row["ready"]}
         running = [host.name for host in self.world.members() for _ in self.pids(host)]
         if running != sorted(ready) or not min(2, len(workers - set(self.world.edges) or workers)) <= len(ready) <= 2:
-            yield f"the shop runs on {running}, and is reported as {rows}"
+            yield f"the kiosk runs on {running}, and is reported as {rows}"
         for via in self.world.members("coordinator"):
             statuses = {name: response["status"] for name, response in self.listed(via).items()}
             if statuses != dict.fromkeys(ready - set(self.world.edges), 200):
-                yield f"{via.name} lists the shop as {statuses}, but it is ready on {ready}"
+                yield f"{via.name} lists the kiosk as {statuses}, but it is ready on {ready}"
