@@ -8,7 +8,7 @@ install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket
   ${packaging}/p2p-admin-prometheus.service ${packaging}/p2p-admin-prometheus.timer
   ${packaging}/p2p-admin-nginx.path ${packaging}/p2p-admin-nginx.service
   DESTINATION lib/systemd/system ${system})
-install(PROGRAMS ${packaging}/reload ${packaging}/activate ${packaging}/end-programs DESTINATION ${private} ${system})
+install(PROGRAMS ${packaging}/reload ${packaging}/reload-nginx ${packaging}/activate ${packaging}/end-programs DESTINATION ${private} ${system})
 install(DIRECTORY ${packaging}/upgrade ${packaging}/patch ${packaging}/prometheus DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE
   PATTERN start PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 # No conffile: `setup` edits it, so dpkg would ask about it whenever the template changes. postinst copies it.

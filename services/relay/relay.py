@@ -4,6 +4,7 @@ HAProxy's own reload is not enough: if one port is taken, it closes all ports fo
 What is wrong goes to $DATA_DIR/problems, which the service's check reads.
 """
 
+import contextlib
 import os
 import re
 import shutil
@@ -19,7 +20,7 @@ QUIET_SECONDS = 3  # the first check must pass, or one taken port would keep all
 SIGNALS = {signal.SIGUSR2, signal.SIGTERM}
 
 
-def usable_listeners(text: str, problems: list[str]) -> str:
+def usable_listeners(text: str, problems: "list[str]") -> str:
     usable = ""
     for section, name, port in re.findall(r"(?m)^(listen p2p-(\S+)\n  bind 127.0.0.1:(\d+)\n(?:  .*\n)*)", text):
         with socket.socket() as probe:
@@ -39,7 +40,7 @@ class HAProxy:
             "haproxy is not installed; install the package haproxy on this machine")
         self.pid, self.loaded = 0, ""
 
-    def load(self, config: str, problems: list[str]) -> None:
+    def load(self, config: str, problems: "list[str]") -> None:
         if self.pid and not Path(f"/proc/{self.pid}").exists():
             sys.exit("haproxy has exited")
         if config == self.loaded:
@@ -47,7 +48,7 @@ class HAProxy:
         Path("haproxy.cfg").write_text(config)
         take_over = ["-x", "haproxy.sock", "-sf", str(self.pid)] if self.pid else []
         started = subprocess.run([self.program, "-D", "-p", "haproxy.pid", "-f", "haproxy.cfg", *take_over],
-                                 capture_output=True, text=True)
+                                 stderr=subprocess.PIPE, universal_newlines=True)
         if started.returncode == 0:
             self.pid, self.loaded = int(Path("haproxy.pid").read_text()), config
         elif self.pid:
@@ -56,29 +57,37 @@ class HAProxy:
             sys.exit(started.stderr)
 
 
+def report(text: str) -> None:
+    file = Path("problems")
+    try:
+        if not file.exists() or file.read_text() != text:
+            file.write_text(text)
+    except OSError:  # on a full disk, keep serving; the missing file fails the check
+        print(text, flush=True)
+        with contextlib.suppress(OSError):
+            file.unlink()
+
+
 def main() -> None:
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     defaults, listeners = Path("relay.cfg").read_text(), Path(os.environ["ENDPOINTS_DIR"], "haproxy.cfg")
     os.chdir(os.environ["DATA_DIR"])
-    haproxy, report, quiet_until = HAProxy(), Path("problems"), 0.0
-    report.unlink(missing_ok=True)
+    haproxy, quiet_until = HAProxy(), 0.0
+    report("starting")
     while True:
-        problems: list[str] = []
+        problems: "list[str]" = []
         try:
             haproxy.load(defaults + usable_listeners(listeners.read_text(), problems), problems)
         except OSError as error:
             if not haproxy.pid:
                 raise
             problems.append(f"haproxy keeps its previous list: {error}")
-        if not report.exists():
-            report.touch()
+        if quiet_until == 0:
             quiet_until = time.monotonic() + QUIET_SECONDS
-        elif time.monotonic() > quiet_until and report.read_text() != "\n".join(problems):
-            print("\n".join(problems) or "all ports are relayed", flush=True)
-            report.write_text("\n".join(problems))
+        report("\n".join(problems) if time.monotonic() > quiet_until else "")
         received = signal.sigtimedwait(SIGNALS, RETRY_SECONDS)
         if received and received.si_signo == signal.SIGTERM:
-            report.unlink()
+            report("stopped")
             return  # the runner ends HAProxy
 
 

@@ -20,6 +20,7 @@ class Endpoints(MachinesTest):
         ctl.put("/root/shop/service.toml", BLOCKS["toml"])
         ctl.run("p2p_admin deploy /root/shop --healthy-for 0s")
         ctl.put("/etc/nginx/conf.d/shop.conf", BLOCKS["text"])
+        wait_for("the upstream", lambda: ctl.succeeds("nginx -t"))
         ctl.run("systemctl start nginx")
         both = "curl -f 127.0.0.1:8080/{0} && curl -f 127.0.0.1:18080/{0}"
         wait_for("both proxies", lambda: ctl.succeeds(both.format("")))
@@ -39,6 +40,10 @@ class Endpoints(MachinesTest):
         ctl.run("rm /etc/nginx/conf.d/broken.conf; touch /root/shop/new; p2p_admin deploy /root/shop --healthy-for 0s")
         wait_for("the new version", lambda: ctl.succeeds(both.format("new")))
         self.assertFalse(ctl.succeeds(FAILED))
+
+        ctl.run(f"echo 'access_log /root/log;' >>{FILES}/nginx.conf; touch {FILES}/.reload-nginx")
+        wait_for("a refusal of other directives", lambda: ctl.succeeds(FAILED))
+        self.assertNotIn("access_log", ctl.read("/etc/nginx/conf.d/p2p-admin.conf"))
 
 
 if __name__ == "__main__":

@@ -120,6 +120,9 @@ class Tour:
         for version in (1, 2):
             self.ctl.write("shop/main.py", f"{SHOP}# {version}\n")
             self.ctl.run("deploy", "/shop", "--node", "web", "--copies", "1", "--healthy-for", "0s")
+        self.ctl.write("site/service.toml", '[program]\nrun = ["sleep", "600"]\nport = "auto"\ncheck = ["true"]\nlinger = "0s"')
+        self.ctl.run("deploy", "/site", "--node", "web", "--healthy-for", "0s")
+        self.use("listEndpoints", query="service=site&format=nginx")
         package = self.use("getDeployment", "shop")["package"]
         self.use("getPackage", package)
         self.use("sharePackage", package, query="seconds=60")
