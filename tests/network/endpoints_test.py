@@ -39,7 +39,7 @@ class Endpoints(NetworkCase):
         with self.no_failures():
             idle = self.relay_a_port_that_was_taken()
             self.update()
-        self.ping(idle)
+        self.move_under(idle)
         self.turn_unhealthy()
         with self.no_failures():
             self.drain()
@@ -88,7 +88,7 @@ class Endpoints(NetworkCase):
 
     def relay_a_port_that_was_taken(self):
         with socket.create_server((LOOP, 16379)):
-            self.deploy("cache", {"service.toml": REDIS}, "--node", "web2")
+            self.deploy("cache", {"service.toml": REDIS}, "--node", "web1")
             until(lambda: "cannot listen on port 16379" in self.status(), self.status)
         until(lambda: accepts(16379), self.ctl.text)
         connection = self.enterContext(socket.create_connection((LOOP, 16379), 30))
@@ -108,6 +108,12 @@ class Endpoints(NetworkCase):
         done("/usr/sbin/haproxy", "-c", "-f", self.files / "haproxy.cfg")
         self.assertIn("no program with a port", self.ctl.ran("endpoints", "relay").stderr)
 
+    def move_under(self, idle):
+        self.ping(idle)
+        self.deploy("cache", {}, "--node", "web2", "--yes")
+        self.assertEqual(idle.recv(1), b"")
+        self.ping(self.enterContext(socket.create_connection((LOOP, 16379), 30)))
+
     def turn_unhealthy(self):
         address = self.listed()["web1"]
         request(f"http://{address}/sick")
@@ -117,7 +123,7 @@ class Endpoints(NetworkCase):
         self.expect("web1", "web2")
 
     def drain(self):
-        self.ctl.run("drain", "web1")
+        self.ctl.run("drain", "web1", code=7)   # the copy has nowhere to move
         self.assertEqual(list(self.listed()), ["web2"])
         self.ctl.run("resume", "web1")
         self.expect("web1", "web2")
