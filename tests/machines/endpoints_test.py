@@ -34,7 +34,7 @@ class Endpoints(MachinesTest):
 
         ctl.put("/etc/nginx/conf.d/broken.conf", "nonsense;")
         for number in range(7):   # more than systemd's start limit, each during the previous reload
-            ctl.run(f"""p2p_admin config set 'endpoints.expect=["new{number}"]' --node ctl""")
+            ctl.run(f"""p2p_admin config set 'endpoints.expect=["new{number}"]' --role coordinator""")
             wait_for("a reload", lambda: ctl.succeeds(f"grep new{number} {FILES}/.list && test ! -e {FILES}/.reload-nginx"))
         wait_for("a visible failure", lambda: ctl.succeeds(FAILED))
         ctl.run("rm /etc/nginx/conf.d/broken.conf; touch /root/shop/new; p2p_admin deploy /root/shop --healthy-for 0s")

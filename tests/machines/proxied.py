@@ -47,5 +47,5 @@ def start_nginx(ctl, proxy, *services):
     node = "coordinator-8001" if proxy is ctl else proxy.name
     ctl.run(f"p2p_admin config set endpoints.write=true endpoints.expect={','.join(services)} --node {node} --yes")
     wait_for("the upstreams", lambda: proxy.run(f"grep p2p-{services[0]} {UPSTREAMS}"))
-    proxy.put("/etc/nginx/sites-enabled/default", f"include {UPSTREAMS};\nserver {{ {' '.join(map(location, services))} }}\n")
-    proxy.run("systemctl enable --now nginx p2p-admin-nginx.path")
+    proxy.put("/etc/nginx/sites-enabled/default", f"server {{ {' '.join(map(location, services))} }}\n")
+    proxy.run("systemctl start p2p-admin-nginx && systemctl enable --now nginx p2p-admin-nginx.path")

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import shutil
 import signal
 import socket
@@ -135,6 +136,8 @@ class Endpoints(NetworkCase):
         until(lambda: "endpoints_not_saved" in self.status(), self.status)
         self.assertEqual(request(f"http://{address}/?sleep=3")["status"], 200)   # longer than linger
         self.assertEqual(request(f"http://{address}/")["status"], 200)
+        if os.environ.get("P2P_LONG_TESTS"):
+            until(lambda: "ctl has not confirmed" in self.net["web1"].text(), self.net["web1"].text, 45)
         self.files.chmod(0o755)
         self.assertEqual(node.wait(20), 0)
         self.expect("web2")
@@ -149,7 +152,7 @@ class Endpoints(NetworkCase):
         self.assertIn(":6379", before)
         self.ctl.stop()
         self.net["web2"].stop(signal.SIGKILL)
-        (self.files / "nginx.conf").unlink()
+        (self.files / "nginx.conf").write_text("")
         self.ctl.start("coordinator", "--listen", "0.0.0.0")
         until(lambda: accepts(16379), self.ctl.text)
         self.assertEqual((self.files / "nginx.conf").read_text(), before)

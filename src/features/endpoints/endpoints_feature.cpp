@@ -37,6 +37,7 @@ class EndpointsFeature final : public Feature {
   void cluster_changed(const ClusterViewPtr&, std::span<const std::string_view>) override {
     if (writes()) schedule_update();
   }
+  void config_changed() override { schedule_update(); }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     if (files_.problem().empty() || !writes()) return {};
     return {make_problem(ProblemCode::endpoints_not_saved, {files_.problem()})};
