@@ -51,6 +51,7 @@ slow(20 api.cluster_figures api.events api.examples api.host_crash api.system ne
 slow(15 network.admin_routes network.quoted_secrets)
 slow(20 browser.job_pages browser.notifications)
 slow(15 api.vars api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages)
+slow(25 network.large_packages)
 slow(10 api.isolated_calls network.isolated_calls)
 slow(10 api.host_hostile network.python_failover)
 
