@@ -82,6 +82,8 @@ class LargePackages(NetworkCase):
             (folder / "compiled.pyc").touch()
             done("mount", "-t", "tmpfs", "-o", f"size=68m,mode=700,uid={machine.user}", "tmpfs", packages)
             try:
+                machine.stop()  # a running node does not see new mounts
+                machine.start("coordinator", "--node-id", "web1")
                 self.assertRegex(machine.run("deploy", folder, env={"TMPDIR": str(packages)}, code=3), "(?s)disk full.*set TMPDIR")
                 done("mount", "-o", "remount,size=100m", packages)  # it would fit, but leave too little
                 printed = machine.run("deploy", folder, code=3)
