@@ -18,14 +18,14 @@ import { Line } from './logs.tsx';
 
 const t = texts({
   en: {
-    copies: 'Copies', node: 'Node', status: 'Status', health: 'Health', version: 'Version', calls: 'Calls', errors: 'Errors', latency: 'Latency, p95', memory: 'Memory', restarts: 'Restarts',
+    copies: 'Copies', address: 'Address', node: 'Node', status: 'Status', health: 'Health', version: 'Version', calls: 'Calls', errors: 'Errors', latency: 'Latency, p95', memory: 'Memory', restarts: 'Restarts',
     since: 'since {time}', timers: 'Failing timers: {names}', methods: 'Failing methods: {names}', part: '{n} of {total}', none: 'No node reports a copy of this service.',
     about: 'Metrics cover the time since each node started. Memory is known for services that run in a process of their own.',
     hour: 'The last hour', rates: 'Calls and errors per second', slow: '95th percentile of the slowest copy, ms', log: 'Recent log lines', quiet: 'There are no recent log lines.',
     role: 'Viewing logs requires the operator role.', limit: 'Only the logs of the first {n} copies are shown. The Logs page has the others.', noLog: 'No log from',
   },
   ru: {
-    copies: 'Копии', node: 'Узел', status: 'Состояние', health: 'Исправность', version: 'Версия', calls: 'Вызовы', errors: 'Ошибки', latency: 'Задержка, p95', memory: 'Память', restarts: 'Перезапуски',
+    copies: 'Копии', address: 'Адрес', node: 'Узел', status: 'Состояние', health: 'Исправность', version: 'Версия', calls: 'Вызовы', errors: 'Ошибки', latency: 'Задержка, p95', memory: 'Память', restarts: 'Перезапуски',
     since: 'с {time}', timers: 'Таймеры со сбоями: {names}', methods: 'Методы со сбоями: {names}', part: '{n} из {total}', none: 'Ни один узел не сообщил о копии этого сервиса.',
     about: 'Метрики считаются с запуска каждого узла. Память известна для сервисов, которые работают в отдельном процессе.',
     hour: 'Последний час', rates: 'Вызовы и ошибки в секунду', slow: '95-й процентиль самой медленной копии, мс', log: 'Последние строки лога', quiet: 'Недавних строк в логе нет.',
@@ -64,14 +64,17 @@ export function CopyTable({ service }: { service: Copies }) {
   const metric = (id: Metric, title: string, text: (value: number) => string): Column<Copy> => ({
     id, title, numeric: true, value: (copy) => copy[id], cell: (copy) => (copy[id] === null ? '–' : text(copy[id])),
   });
+  const ofCalls = [metric('calls', t('calls'), number), metric('errors', t('errors'), number), metric('p95_ms', t('latency'), (ms) => duration(ms / 1000))];
+  const ofProgram: Column<Copy>[] = [
+    { id: 'address', title: t('address'), value: (copy) => copy.process?.address },
+    { id: 'pid', title: 'PID', value: (copy) => copy.process?.pid?.toString() },
+  ];
   const columns: Column<Copy>[] = [
     { id: 'node', title: t('node'), value: (copy) => copy.node_id, cell: (copy) => <a href={link(['nodes', copy.node_id])}>{copy.node_id}</a> },
     { id: 'status', title: t('status'), value: (copy) => copy.status, cell: (copy) => <Status of={copy.status} /> },
     { id: 'health', title: t('health'), value: (copy) => `${copy.health?.state ?? ''} ${reasons(copy)}`, cell: (copy) => <Health copy={copy} /> },
     { id: 'version', title: t('version'), value: (copy) => `${copy.version ?? ''} ${copy.program ?? ''}`, cell: (copy) => <>{copy.version ?? '–'} <small>{copy.program}</small></> },
-    metric('calls', t('calls'), number),
-    metric('errors', t('errors'), number),
-    metric('p95_ms', t('latency'), (ms) => duration(ms / 1000)),
+    ...(service.kind === 'program' ? ofProgram : ofCalls),
     metric('memory_bytes', t('memory'), bytes),
     metric('restarts', t('restarts'), number),
   ];

@@ -23,18 +23,19 @@ import { texts } from '../texts.ts';
 import { duration } from '../units.ts';
 import { Accounts } from './service_accounts.tsx';
 import { type Copies, copiesInterval, CopyTable, OverallHealth, RecentLog, ServiceCharts, type Totals } from './service_copies.tsx';
+import { Endpoints } from './service_endpoints.tsx';
 import { ServiceVars } from './service_vars.tsx';
 
 const t = texts({
   en: {
     services: 'Services', service: 'Service', status: 'Status', version: 'Version', methods: 'Methods', calls: 'Calls', errors: 'Errors', health: 'Health', nodes: 'Nodes', why: 'Reason',
     none: 'There are no services yet. To create one, run:', method: 'Method', about: 'Description', role: 'Role', cache: 'Cached for',
-    page: 'Service page', all: 'All services', log: 'View log', noMethods: 'Methods are listed once the service is running.',
+    program: 'program', page: 'Service page', all: 'All services', log: 'View log', noMethods: 'Methods are listed once the service is running.',
   },
   ru: {
     services: 'Сервисы', service: 'Сервис', status: 'Состояние', version: 'Версия', methods: 'Методы', calls: 'Вызовы', errors: 'Ошибки', health: 'Исправность', nodes: 'Узлы', why: 'Причина',
     none: 'Сервисов пока нет. Создайте первый:', method: 'Метод', about: 'Описание', role: 'Роль', cache: 'Кешируется',
-    page: 'Страница сервиса', all: 'Все сервисы', log: 'Его лог', noMethods: 'Методы появятся здесь, когда сервис заработает.',
+    program: 'программа', page: 'Страница сервиса', all: 'Все сервисы', log: 'Его лог', noMethods: 'Методы появятся здесь, когда сервис заработает.',
   },
 });
 
@@ -54,14 +55,15 @@ export function Services() {
   const totals = new Map(data?.services.map((one) => [one.name, one]));
   const rows = new Map(allServices.value?.map((one) => [one.name, one]));
   for (const [name, one] of totals) if (!rows.has(name)) rows.set(name, unlisted(one));
+  const counted = (s: Service) => (s.kind === 'program' ? undefined : totals.get(s.name));
   const columns: Column<Service>[] = [
-    { id: 'service', title: t('service'), value: (s) => s.name, cell: (s) => <a href={link(['services', s.name])}>{s.name}</a> },
+    { id: 'service', title: t('service'), value: (s) => s.name, cell: (s) => <><a href={link(['services', s.name])}>{s.name}</a>{s.kind === 'program' && <small> {t('program')}</small>}</> },
     { id: 'status', title: t('status'), value: (s) => s.status, cell: (s) => <Status of={s.status} /> },
     { id: 'health', title: t('health'), value: (s) => totals.get(s.name)?.health?.state, cell: (s) => (totals.get(s.name)?.health ? <OverallHealth of={totals.get(s.name)!} /> : '–') },
     { id: 'version', title: t('version'), value: (s) => s.versions?.join(', ') ?? s.version },
-    { id: 'methods', title: t('methods'), value: (s) => s.methods, numeric: true },
-    { id: 'calls', title: t('calls'), value: (s) => totals.get(s.name)?.calls, numeric: true },
-    { id: 'errors', title: t('errors'), value: (s) => totals.get(s.name)?.errors, numeric: true },
+    { id: 'methods', title: t('methods'), value: (s) => (s.kind === 'program' ? null : s.methods), numeric: true },
+    { id: 'calls', title: t('calls'), value: (s) => counted(s)?.calls, numeric: true },
+    { id: 'errors', title: t('errors'), value: (s) => counted(s)?.errors, numeric: true },
     { id: 'nodes', title: t('nodes'), value: (s) => s.nodes.join(', ') },
     { id: 'why', title: t('why'), value: reasonsOf, cell: (s) => <span class="wrap"><Sentence text={reasonsOf(s)} /></span> },
   ];
@@ -111,6 +113,7 @@ export function ServicePage({ name }: { name: string }) {
   const { data: copies, error } = useGathered<Copies>(path`/cluster/services/${name}`);
   const reporting = copies?.copies.filter((copy) => copy.status !== 'unknown').map((copy) => copy.node_id) ?? [];
   const service = allServices.value?.find((one) => one.name === name) ?? (copies && reporting.length > 0 ? unlisted(copies, reporting) : undefined);
+  const isProgram = (copies?.kind ?? service?.kind) === 'program';
   const columns: Column<Method>[] = [
     { id: 'method', title: t('method'), value: (m) => m.name, cell: (m) => <a href={link(['services', name, m.name])}>{m.name}</a> },
     { id: 'about', title: t('about'), value: (m) => m.description, cell: (m) => <span class="wrap"><Sentence text={m.description} /></span> },
@@ -121,16 +124,19 @@ export function ServicePage({ name }: { name: string }) {
   return (
     <>
       <p><a href={link(['services'])}>← {t('all')}</a></p>
-      <h1>{name} {service && <Status of={serviceState(service)} />} {copies && <OverallHealth of={copies} />}</h1>
+      <h1>{name} {isProgram && <small>{t('program')} </small>}{service && <Status of={serviceState(service)} />} {copies && <OverallHealth of={copies} />}</h1>
       <Problems of={{ service: name }} />
       {service && <Commands service={service} />}
       {error !== null && <ProblemBox error={error} />}
       {copies && <CopyTable service={copies} />}
+      {copies && isProgram && <Endpoints service={copies} />}
       {copies && <Accounts service={copies} />}
-      {copies && <ServiceCharts service={copies} />}
-      <h2>{t('methods')}</h2>
-      {list.error !== null && <ProblemBox error={list.error} />}
-      {list.data && <Table label={t('methods')} rows={list.data.methods} columns={columns} id={(method) => method.method} empty={<Empty title={t('noMethods')} />} />}
+      {!isProgram && <>
+        {copies && <ServiceCharts service={copies} />}
+        <h2>{t('methods')}</h2>
+        {list.error !== null && <ProblemBox error={list.error} />}
+        {list.data && <Table label={t('methods')} rows={list.data.methods} columns={columns} id={(method) => method.method} empty={<Empty title={t('noMethods')} />} />}
+      </>}
       {may('admin') && <ServiceVars key={name} service={name} />}
       {copies && <RecentLog service={copies} />}
     </>

@@ -1,0 +1,23 @@
+"""The commands of a program's requirements.txt are on its PATH, under the node's account."""
+
+from node import NodeCase, main, replace
+from program_wheel import files_with_wheel
+from requester import request
+
+
+class Requirements(NodeCase):
+    services = {"tiny": files_with_wheel()}
+
+    def page(self, generation):
+        entry = self.node.wait_service("tiny", lambda entry: entry["generation"] == generation, seconds=120)
+        return request(f"http://{entry['process']['address']}/", "GET")["text"]
+
+    def test_a_console_script_runs_and_the_next_version_reuses_its_environment(self):
+        self.assertEqual(self.page(1), "one")
+        replace(self.node.folders.services / "tiny/index.html", "two")
+        self.assertEqual(self.page(2), "two")
+        self.assertEqual(self.node.log().count("installing the Python packages"), 1)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,22 @@
+// programs_test.py has deployed the program shop to web-1, and opens the dashboard of ctl.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { checkLook, close, open, row } from './page.mjs';
+
+test('a program shows its kind, health and a working address, and no methods', async () => {
+  const page = await open('services');
+  await row(page, 'shop').getByText('program').waitFor();
+  await checkLook(page, 'programs');
+  await page.getByRole('link', { name: 'shop' }).click();
+  const endpoint = row(page.getByRole('region', { name: 'Endpoints' }), 'web-1');
+  await endpoint.getByText('Yes').waitFor();
+  await endpoint.getByText('127.0.0.1:18080').waitFor();
+  const url = new URL(await endpoint.getByText('http://').textContent());
+  assert.equal((await fetch(url)).status, 200);
+  const copy = row(page.getByRole('region', { name: 'Copies' }), url.host);
+  await copy.getByText(/\bhealthy/i).waitFor();
+  assert.equal(await page.getByRole('heading', { name: /Methods|The last hour/ }).count(), 0);
+  await checkLook(page, 'program');
+  await close(page);
+});

@@ -1,0 +1,24 @@
+"""A program in the dashboard of another node; programs.mjs has the steps."""
+
+from dashboard_test import BrowserCase, main, until
+from node import run_program, write
+from programs import WEB, program_files
+
+
+class Programs(BrowserCase):
+    def test_in_a_browser(self) -> None:
+        ctl = self.node("coordinator", "--node-id", "ctl")
+        at = ("--coord", f"127.0.0.1:{ctl.port}")
+        (services := ctl.folders.path / "web-1").mkdir(0o755)
+        self.node("worker", "--node-id", "web-1", "--services-dir", services, *at)
+        until(lambda: ctl.get("/cluster/status").json["live_nodes"] == 2, "both nodes are there", 60)
+        (shop := ctl.folders.home / "shop").mkdir()
+        for name, text in program_files(WEB + "relay = 18080").items():
+            write(shop / name, text)
+        code, out, err = run_program(ctl.folders, "deploy", str(shop), "--node", "web-1", "--healthy-for", "0s", *at)
+        self.assertEqual(code, 0, out + err)
+        self.in_browser("programs.mjs", ctl)
+
+
+if __name__ == "__main__":
+    main()
