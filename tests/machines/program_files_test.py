@@ -1,0 +1,30 @@
+"""A program under its own account finds the commands of its requirements.txt, and gets the default limits of programs."""
+
+import json
+import unittest
+
+from machines import MachinesTest
+from program_wheel import files_with_wheel
+
+
+class ProgramFiles(MachinesTest):
+    def test_a_console_script_serves_each_version(self):
+        ctl, = self.shared().cluster(workers=0)
+        for page in "one", "two":
+            for name, content in {**files_with_wheel(), "index.html": page}.items():
+                ctl.put(f"/root/tiny/{name}", content)
+            ctl.run("p2p_admin deploy /root/tiny --yes --healthy-for 0s", seconds=300)
+            shown = json.loads(ctl.run("p2p_admin services tiny -o json").out)
+            self.assertEqual(ctl.run(f"curl -sS http://{shown['process']['address']}/").out.strip(), page)
+        process = f"/proc/{shown['process']['pid']}"
+        self.assertRegex(ctl.run(f"stat -c %U {process}").out, "^p2ps-")
+        files, possible = (int(ctl.run(f"prlimit -n -o {which} --noheadings -p {pid}").out)
+                           for which, pid in (("SOFT", shown["process"]["pid"]), ("HARD", 1)))
+        self.assertEqual(files, min(65536, possible))
+        unit = ctl.run(f"systemctl show -p MemoryMax -p TasksMax '{shown['confinement']['unit']}'").out
+        self.assertCountEqual(unit.split(), ["MemoryMax=infinity", "TasksMax=8192"])
+        self.assertRegex(ctl.run("p2p_admin services tiny").out, "isolation +account")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
