@@ -53,7 +53,7 @@ class Running(ProgramCase):
         process = self.process("writer")
         until(lambda: os.path.getsize(f"/proc/{process['pid']}/cwd/made.py") > 40, "two seconds of writing")
         self.assertEqual(os.listdir(self.node.folders.services / "writer"), ["service.toml"])
-        self.assertEqual(self.node.service("writer")["generation"], 1)
+        self.assertEqual(self.node.log().count("starting the process of writer"), 1)
 
     def test_any_file_makes_a_version_and_the_old_one_keeps_its_files(self):
         old, folder = self.process("files"), self.node.folders.services / "files"

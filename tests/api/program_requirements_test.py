@@ -3,19 +3,20 @@
 from node import NodeCase, main, replace
 from program_wheel import files_with_wheel
 from requester import request
+from wire import until
 
 
 class Requirements(NodeCase):
     services = {"tiny": files_with_wheel()}
 
-    def page(self, generation):
-        entry = self.node.wait_service("tiny", lambda entry: entry["generation"] == generation, seconds=120)
+    def page(self):
+        entry = self.node.wait_service("tiny", lambda entry: "process" in entry, seconds=120)
         return request(f"http://{entry['process']['address']}/", "GET")["text"]
 
     def test_a_console_script_runs_and_the_next_version_reuses_its_environment(self):
-        self.assertEqual(self.page(1), "one")
+        self.assertEqual(self.page(), "one")
         replace(self.node.folders.services / "tiny/index.html", "two")
-        self.assertEqual(self.page(2), "two")
+        until(lambda: self.page() == "two", self.node.log, 60)
         self.assertEqual(self.node.log().count("installing the Python packages"), 1)
 
 

@@ -1,4 +1,4 @@
-// programs_test.py has deployed the program shop to web-1, and opens the dashboard of ctl.
+// programs_test.py has deployed the program shop to web-1, and then a version that fails.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
@@ -18,5 +18,12 @@ test('a program shows its kind, health and a working address, and no methods', a
   await copy.getByText(/\bhealthy/i).waitFor();
   assert.equal(await page.getByRole('heading', { name: /Methods|The last hour/ }).count(), 0);
   await checkLook(page, 'program');
+  await close(page);
+});
+
+test('a failed rollout shows the last lines of the program', async () => {
+  const page = await open('deployments/shop');
+  await page.locator('pre').getByText('no <b>database</b>').waitFor();
+  await checkLook(page, 'program-rollout');
   await close(page);
 });

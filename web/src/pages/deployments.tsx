@@ -125,7 +125,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
     { id: 'state', title: t('state'), value: (node) => node.state, cell: (node) => <Status of={node.state} /> },
     { id: 'wanted', title: t('wanted'), value: (node) => shortHash(wantedOn(deployment, node)), cell: (node) => <code>{shortHash(wantedOn(deployment, node))}</code> },
     { id: 'has', title: t('has'), value: (node) => shortHash(node.running), cell: (node) => <code>{shortHash(node.running)}</code> },
-    { id: 'why', title: t('why'), value: (node) => node.error ?? node.unready_reason, cell: (node) => <span class="wrap"><Sentence text={node.error ?? node.unready_reason ?? ''} /></span> },
+    { id: 'why', title: t('why'), value: (node) => node.error ?? node.unready_reason, cell: (node) => <><span class="wrap"><Sentence text={node.error ?? node.unready_reason ?? ''} /></span>{node.output && <pre>{node.output}</pre>}</> },
   ];
   return (
     <>
