@@ -27,6 +27,7 @@ class ProgramCase(NodeCase):
         "writer": {"service.toml": WRITER},
         "files": {"service.toml": FILES, "ui/index.html": "one", "main.py": "1/0", "main.cpp": "?", "a.so": "?", "b.so": "?",
                   "node_modules/a.js": "module"},
+        "broken": {"service.toml": 'program.run = ["sh", "Main.py"]', "Main.py": "echo no database; exit 3"},
         "mute": {"service.toml": 'command = ["sh", "-c", "sleep 600"]\ntimeouts.start = "200ms"'},
     }
 
@@ -67,6 +68,13 @@ class Running(ProgramCase):
         self.assertEqual(self.fetch(self.process("files", after=old), "ui/"), "two")
         until(lambda: not os.path.exists(copy), "the old copy is deleted")
         until(lambda: len(list(self.node.folders.state.glob("build/files/work-*"))) == 1, "only one copy is left")
+
+    def test_a_program_that_fails_is_still_shown_as_one_with_its_output(self):
+        entry = self.node.wait_service("broken", lambda entry: entry["reason"])
+        self.assertNotIn("problem", entry, "Main.py is not a misspelt main.py")
+        self.assertEqual(self.node.get("/cluster/services/broken").json["kind"], "program")
+        at = f"127.0.0.1:{self.node.port}"
+        until(lambda: "|   no database\n" in self.cli("services", "broken", "--coord", at)[1], "its last line")
 
     def test_a_command_without_hello_is_pointed_to_programs(self):
         self.assertIn("[program]", self.node.wait_service("mute", lambda entry: entry["reason"])["reason"]["message"])

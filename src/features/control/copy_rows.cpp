@@ -111,6 +111,7 @@ Value copy_row(const std::string& node, const Value& report) {
     row.set(key, is_count(report[key]) ? report[key] : Value());
   for (const char* key : {"p50_ms", "p95_ms"})
     row.set(key, is_count(report[key]) || report[key].kind() == Value::Kind::real ? report[key] : Value());
+  if (report["kind"] == Value("program")) row.set("kind", "program");
   if (report["process"].is_object()) row.set("process", copy_process(report["process"]));
   if (Value confinement = copy_confinement(report["confinement"]); !confinement.is_null())
     row.set("confinement", std::move(confinement));
@@ -128,7 +129,7 @@ void sort_copies(Array& rows) {
 void CopyTotals::add(const Value& row) {
   const std::string& status = row["status"].as_string();
   ++copies_;
-  is_program_ = is_program_ || row["process"].is_object();
+  is_program_ = is_program_ || row["kind"] == Value("program");
   if (status == "running") ++running_;
   if (status == "running" && row["confinement"]["account"].is_null()) ++sharing_;
   // In alphabetical order, "error" and "failed" come before "starting", "stopped" and "unknown".

@@ -13,7 +13,7 @@ Value own_copy(const Value& described, const ServiceSlot& slot, const CallStats:
              {"errors", failed_calls(counters)},
              {"restarts", slot.restarts}};
   for (const char* key :
-       {"status", "program", "health", "reason", "update", "problem", "confinement", "process"})
+       {"status", "program", "health", "reason", "update", "problem", "confinement", "process", "kind"})
     if (const Value& value = described[key]; !value.is_null()) copy.set(key, value);
   if (slot.running != nullptr && slot.running->instance().memory_bytes() > 0)
     copy.set("memory_bytes", slot.running->instance().memory_bytes());

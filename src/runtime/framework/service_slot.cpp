@@ -120,6 +120,7 @@ Value ServiceSlot::describe(std::string_view node_id) const {
   if (Value events = subscriptions_of(this); events.size() > 0) entry.set("events", std::move(events));
   if (lease == Lease::awaited) entry.set("problem", step);
   if (lease == Lease::elsewhere) entry.set("standby", true);
+  if (running != nullptr ? running->program() != nullptr : is_program) entry.set("kind", "program");
   if (has_page) entry.set("ui", true);
   if (!program.empty()) entry.set("program", program.substr(0, shown_digits));
   Value update;

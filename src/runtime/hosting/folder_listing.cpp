@@ -70,11 +70,9 @@ bool declares_program(const UniqueFd& services, const std::string& name) {
 class Lister {
  public:
   Lister(FolderListing& listing, const UniqueFd& services, const std::string& shown, uid_t us)
-      : listing_(listing),
-        services_(services),
-        shown_(shown),
-        us_(us),
-        is_program_(declares_program(services, listing.name)) {}
+      : listing_(listing), services_(services), shown_(shown), us_(us) {
+    listing.is_program = declares_program(services, listing.name);
+  }
 
   void list_recursively(const std::string& inside, int level) {
     const std::string path = inside.empty() ? listing_.name : listing_.name + '/' + inside;
@@ -83,10 +81,10 @@ class Lister {
       listing_.cannot_open = listing_.cannot_open || inside.empty();
       return add_problem(path, "cannot be opened: " + std::generic_category().message(errno));
     }
-    if (!is_program_ || listing_.folders.size() < FolderListing::max_program_folders)
+    if (!listing_.is_program || listing_.folders.size() < FolderListing::max_program_folders)
       listing_.folders.push_back(inside);
     for (const std::string& name :
-         names_in(folder, is_program_ ? max_package_files : FolderListing::max_files)) {
+         names_in(folder, listing_.is_program ? max_package_files : FolderListing::max_files)) {
       if (const char* const excess = exceeded_limit(level)) return add_problem(path, excess);
       ++entries_;
       struct stat facts{};
@@ -95,13 +93,13 @@ class Lister {
       if (S_ISDIR(facts.st_mode) && is_environment(folder, name)) continue;
       const std::string part = inside.empty() ? name : inside + '/' + name;
       const bool is_link = S_ISLNK(facts.st_mode);
-      if (is_link && is_program_ && level > 1) {
+      if (is_link && listing_.is_program && level > 1) {
         add_to_stamp(facts);
         continue;
       }
       if (is_link && !follow(facts, part)) continue;
       add_entry(facts, part);
-      if (S_ISDIR(facts.st_mode) && !(is_link && is_program_)) list_recursively(part, level + 1);
+      if (S_ISDIR(facts.st_mode) && !(is_link && listing_.is_program)) list_recursively(part, level + 1);
     }
   }
 
@@ -110,7 +108,7 @@ class Lister {
     add_to_stamp(facts);
     stamp_.add(path).add({"\0", 1});
     listing_.newest = std::max(listing_.newest, changed_at(facts));
-    if (!S_ISDIR(facts.st_mode) && !(is_program_ && inside.contains('/')))
+    if (!S_ISDIR(facts.st_mode) && !(listing_.is_program && inside.contains('/')))
       listing_.files.push_back(inside);  // for special files `problem` is set below
     if (std::string found =
             permission_problem(without_open_volume(facts, shown_ + '/' + path), shown_ + '/' + path, us_);
@@ -150,7 +148,7 @@ class Lister {
  private:
   /// Null if there is room for another entry.
   [[nodiscard]] const char* exceeded_limit(int level) const {
-    if (is_program_)
+    if (listing_.is_program)
       return entries_ < max_package_files && level <= static_cast<int>(max_package_depth)
                  ? nullptr
                  : "a program can have up to 100000 files and folders, on up to 64 levels; move some out of "
@@ -214,7 +212,6 @@ class Lister {
   const UniqueFd& services_;
   const std::string& shown_;
   uid_t us_;
-  bool is_program_;
   std::size_t entries_ = 0;
   Sha256 stamp_;
 };

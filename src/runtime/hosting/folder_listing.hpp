@@ -34,6 +34,7 @@ struct FolderListing {
   std::string name;
   bool exists = false;
   bool unknown = false;              ///< the services folder could not be opened
+  bool is_program = false;           ///< its service.toml has [program]
   bool cannot_open = false;          ///< the folder cannot be opened; `problem` says why
   std::vector<std::string> files;    ///< "main.cpp", "util/text.hpp"; sorted
   std::vector<std::string> folders;  ///< "" for itself, "util"

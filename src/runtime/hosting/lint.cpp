@@ -90,8 +90,8 @@ class Linter {
   void check_program() {
     if (!read_settings()) return;
     for (const std::string& text : misplaced_settings(settings_)) warn(text, shown(settings_.file));
-    for (const MisnamedFile& file : misnamed_files(listing_.files))
-      if (!settings_.process.program) warn(file.text(), shown(name_ + '/' + file.name));
+    for (const MisnamedFile& file : misnamed_files(listing_.files, !listing_.is_program))
+      warn(file.text(), shown(name_ + '/' + file.name));
     const HostingResult<Kind> kind = program_kind();
     if (!kind) return add_error(kind.error());
     if (*kind == Kind::none) return report_no_program();
@@ -176,15 +176,14 @@ class Linter {
   bool read_settings() {
     const auto file = std::ranges::find(listing_.files, service_toml_name);
     if (file == listing_.files.end()) return true;
-    const std::string text = read_text(place_ / service_toml_name);
-    auto settings = read_service_toml(name_, text);
+    auto settings = read_service_toml(name_, read_text(place_ / service_toml_name));
     if (settings) {
       settings_ = *std::move(settings);
       return true;
     }
     add_error(settings.error());
     listing_.files.erase(file);
-    return !text.contains("program");
+    return !listing_.is_program;
   }
 
   void report_no_program() {

@@ -66,7 +66,7 @@ std::string MisnamedFile::text() const {
   return quoted_for_shell(name) + " is ignored: rename it to " + meant;
 }
 
-std::vector<MisnamedFile> misnamed_files(const std::vector<std::string>& files) {
+std::vector<MisnamedFile> misnamed_files(const std::vector<std::string>& files, bool needs_main) {
   const bool has_program = std::ranges::any_of(files, [](const std::string& file) {
     return file.find('/') == file.npos &&
            (file.ends_with(".so") || std::ranges::find(programs, file) != programs.end());
@@ -80,7 +80,7 @@ std::vector<MisnamedFile> misnamed_files(const std::vector<std::string>& files) 
     if (has_other_extension(usual) && contains(files, service_toml_name))
       continue;  // its `command` may be built of it
     MisnamedFile misnamed{file, std::string(meant), usual != meant};
-    if (!misnamed.is_program() || !has_program) found.push_back(std::move(misnamed));
+    if (!misnamed.is_program() || (needs_main && !has_program)) found.push_back(std::move(misnamed));
   }
   return found;
 }
@@ -102,9 +102,10 @@ std::string folder_too_deep(const std::string& folder, const std::vector<std::st
   return {};
 }
 
-std::string misnamed_files_text(const std::vector<std::string>& files) {
+std::string misnamed_files_text(const std::vector<std::string>& files, bool needs_main) {
   std::string text;
-  for (const MisnamedFile& file : misnamed_files(files)) text += (text.empty() ? "" : "; ") + file.text();
+  for (const MisnamedFile& file : misnamed_files(files, needs_main))
+    text += (text.empty() ? "" : "; ") + file.text();
   return text;
 }
 

@@ -19,7 +19,8 @@ struct MisnamedFile {
 
 /// `files`: of a service's folder. A file whose right name exists as well counts as a copy, and is not listed;
 /// neither is a `Main.py` beside another program.
-[[nodiscard]] std::vector<MisnamedFile> misnamed_files(const std::vector<std::string>& files);
+[[nodiscard]] std::vector<MisnamedFile> misnamed_files(const std::vector<std::string>& files,
+                                                       bool needs_main = true);
 
 /// Whether one of them is what would make the folder a service.
 [[nodiscard]] bool makes_service_when_renamed(const std::vector<std::string>& files);
@@ -29,6 +30,6 @@ struct MisnamedFile {
 [[nodiscard]] std::string folder_too_deep(const std::string& folder, const std::vector<std::string>& files);
 
 /// The texts of all, or an empty one.
-[[nodiscard]] std::string misnamed_files_text(const std::vector<std::string>& files);
+[[nodiscard]] std::string misnamed_files_text(const std::vector<std::string>& files, bool needs_main = true);
 
 }  // namespace p2p

@@ -81,7 +81,7 @@ void ServicesFolder::on_listing(FolderListing listing) {
   at->lacks_program = false;
   if (!std::exchange(at->is_registered, true)) registry_.report_step(at->name, "load");
   notice_new_name(*at, listing);
-  registry_.report_problem(at->name, misnamed_files_text(listing.files));
+  registry_.report_problem(at->name, misnamed_files_text(listing.files, !listing.is_program));
   registry_.report_page(at->name, listing.has_page() && !listing.problem);
   if (!is_settled(*at, listing)) return;
   if (listing.stamp == at->examined_stamp && at->request < Request::examine) return;

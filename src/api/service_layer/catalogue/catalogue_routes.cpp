@@ -67,8 +67,7 @@ Value service_row(ApiContext& api, const ServiceEntry& service) {
   if (!service.reason.empty()) row.set("reason", service.reason);
   if (service.status == ServiceStatus::failed || service.status == ServiceStatus::error)
     row.set("failures", Value{{api.settings.self.node_id, service.reason}});
-  if (described["process"].is_object()) row.set("kind", "program");
-  for (const char* key : {"update", "problem", "step", "waits_long", "ui", "events"})
+  for (const char* key : {"update", "problem", "step", "waits_long", "ui", "events", "kind"})
     if (const Value& value = described[key]; !value.is_null()) row.set(key, value);
   return row;
 }

@@ -1,6 +1,7 @@
 #include "cli/output/details.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "cli/output/cells.hpp"
 
@@ -50,7 +51,11 @@ void write_details(const Value& value, std::size_t indent, WallTime now, const T
   for (const auto& [name, member] : value.as_object()) width = std::max(width, text_width(name));
   for (const auto& [name, member] : value.as_object()) {
     std::string label = space + cell_text(Value(name));
-    if (is_flat(member)) {
+    if (name == "message" && member.is_string() && member.as_string().contains('\n')) {
+      text += label + '\n';
+      for (const auto line : std::views::split(member.as_string(), '\n'))
+        text += space + "  | " + (line.empty() ? "" : cell_text(Value(std::string_view(line)))) + '\n';
+    } else if (is_flat(member)) {
       label.resize(std::max(label.size(), indent + width) + 2, ' ');
       text += label + flat_text(name, member, now, terminal) + '\n';
     } else {
