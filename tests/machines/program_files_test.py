@@ -8,8 +8,18 @@ from program_wheel import files_with_wheel
 
 
 class ProgramFiles(MachinesTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.ctl, = cls.shared().cluster(workers=0)
+
+    def test_the_installed_runner_also_works_under_the_account_of_the_node(self):
+        self.ctl.put("/root/plain/service.toml", 'isolation = "process"\nprogram = { run = ["./nap", "600"], linger = 0 }')
+        self.ctl.run("cp /bin/sleep /root/plain/nap && p2p_admin deploy /root/plain --yes --healthy-for 0s")
+        pid = json.loads(self.ctl.run("p2p_admin services plain -o json").out)["process"]["pid"]
+        self.assertEqual(self.ctl.run(f"cd /proc/{pid} && stat -c %U . && cat comm").out.split(), ["p2p_admin", "nap"])
+
     def test_a_console_script_serves_each_version(self):
-        ctl, = self.shared().cluster(workers=0)
+        ctl = self.ctl
         for page in "one", "two":
             for name, content in {**files_with_wheel(), "index.html": page}.items():
                 ctl.put(f"/root/tiny/{name}", content)
@@ -18,8 +28,8 @@ class ProgramFiles(MachinesTest):
             self.assertEqual(ctl.run(f"curl -sS http://{shown['process']['address']}/").out.strip(), page)
         process = f"/proc/{shown['process']['pid']}"
         self.assertRegex(ctl.run(f"stat -c %U {process}").out, "^p2ps-")
-        files, possible = (int(ctl.run(f"prlimit -n -o {which} --noheadings -p {pid}").out)
-                           for which, pid in (("SOFT", shown["process"]["pid"]), ("HARD", 1)))
+        files, possible = (int(ctl.run(f"grep 'open files' {folder}/limits").out.split()[column])
+                           for folder, column in ((process, 3), ("/proc/1", 4)))
         self.assertEqual(files, min(65536, possible))
         unit = ctl.run(f"systemctl show -p MemoryMax -p TasksMax '{shown['confinement']['unit']}'").out
         self.assertCountEqual(unit.split(), ["MemoryMax=infinity", "TasksMax=8192"])

@@ -55,13 +55,14 @@ export function Services() {
   const totals = new Map(data?.services.map((one) => [one.name, one]));
   const rows = new Map(allServices.value?.map((one) => [one.name, one]));
   for (const [name, one] of totals) if (!rows.has(name)) rows.set(name, unlisted(one));
-  const counted = (s: Service) => (s.kind === 'program' ? undefined : totals.get(s.name));
+  const isProgram = (s: Service) => (s.kind ?? totals.get(s.name)?.kind) === 'program';
+  const counted = (s: Service) => (isProgram(s) ? undefined : totals.get(s.name));
   const columns: Column<Service>[] = [
-    { id: 'service', title: t('service'), value: (s) => s.name, cell: (s) => <><a href={link(['services', s.name])}>{s.name}</a>{s.kind === 'program' && <small> {t('program')}</small>}</> },
+    { id: 'service', title: t('service'), value: (s) => s.name, cell: (s) => <><a href={link(['services', s.name])}>{s.name}</a>{isProgram(s) && <small> {t('program')}</small>}</> },
     { id: 'status', title: t('status'), value: (s) => s.status, cell: (s) => <Status of={s.status} /> },
     { id: 'health', title: t('health'), value: (s) => totals.get(s.name)?.health?.state, cell: (s) => (totals.get(s.name)?.health ? <OverallHealth of={totals.get(s.name)!} /> : '–') },
     { id: 'version', title: t('version'), value: (s) => s.versions?.join(', ') ?? s.version },
-    { id: 'methods', title: t('methods'), value: (s) => (s.kind === 'program' ? null : s.methods), numeric: true },
+    { id: 'methods', title: t('methods'), value: (s) => (isProgram(s) ? null : s.methods), numeric: true },
     { id: 'calls', title: t('calls'), value: (s) => counted(s)?.calls, numeric: true },
     { id: 'errors', title: t('errors'), value: (s) => counted(s)?.errors, numeric: true },
     { id: 'nodes', title: t('nodes'), value: (s) => s.nodes.join(', ') },
