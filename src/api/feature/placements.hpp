@@ -45,6 +45,10 @@ class Placements {
   [[nodiscard]] bool selects(std::string_view folder, std::string_view node) const {
     return epoch(folder, node).has_value();
   }
+  /// Whether a program that was removed from `node` is still within its time to stop.
+  [[nodiscard]] virtual bool may_be_stopping(std::string_view /*folder*/, std::string_view /*node*/) const {
+    return false;
+  }
   /// `changed` runs after each change of the table. There is one listener.
   virtual void on_change(const std::function<void()>& /*changed*/) {}
 
@@ -71,6 +75,7 @@ class Placements {
     bool is_moving = false;
     bool is_needed = false;    ///< its replacement is not ready yet
     bool is_stopping = false;  ///< a program, which has a time limit of its own for that
+    bool is_program = false;
   };
   struct DrainOptions {
     OutagePolicy policy = OutagePolicy::avoid;

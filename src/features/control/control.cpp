@@ -11,12 +11,15 @@ NodeDetail row_with_moves(const ControlContext& node) {
   using enum LeavingCopy::State;
   NodeDetail detail{.row = node.view.self()};
   for (const Placements::Move& move : node.placements->moves())
-    detail.copies.push_back({.service = move.service,
-                             .state = move.is_moving          ? moving
-                                      : move.obstacle.empty() ? moved
-                                                              : stuck,
-                             .nodes = {move.nodes.begin(), move.nodes.end()},
-                             .reason = move.obstacle});
+    detail.copies.push_back(
+        {.service = move.service,
+         .state = move.is_moving          ? moving
+                  : move.obstacle.empty() ? moved
+                                          : stuck,
+         .nodes = {move.nodes.begin(), move.nodes.end()},
+         .reason = move.obstacle + (move.is_program && !move.obstacle.empty()
+                                        ? ", so proxies keep using it unless another copy is healthy"
+                                        : "")});
   const Placements::DrainStatus status = node.placements->drain_status();
   if (status.is_asking || status.is_lingering) detail.waits_for = status.waits_for;
   detail.warnings = status.warnings;

@@ -82,6 +82,7 @@ NodeCondition condition_of(const Deployment& deployment, const FleetNode& node, 
   if (deployment.is_rolling() && !rollout.has_reached(node.id)) return {"waiting"};
   if (!node.problem.empty() && wanted.kind != Wanted::Kind::as_it_is && running != wanted.package)
     return {"failed", node.problem};
+  if (!is_absent && report->is_stopping && wanted.kind == Wanted::Kind::nothing) return {"running"};
   if (!is_absent) return {service_state_name(report->state), report->error};
   return {wanted.kind == Wanted::Kind::package ? "waiting" : "removed",
           report == nullptr ? "" : report->error};

@@ -74,6 +74,7 @@ class Deployments final : public Placements {
   [[nodiscard]] bool has_number(std::string_view folder) const override;
   [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
   [[nodiscard]] std::vector<Program> programs() const override;
+  [[nodiscard]] bool may_be_stopping(std::string_view folder, std::string_view node) const override;
   void on_change(const std::function<void()>& changed) override { changed_ = changed; }
   void set_store_problem(const std::string& folder, const std::string& why) override {
     keeper_.set_store_problem(folder, why);

@@ -1,4 +1,5 @@
 // Deployments of programs: what other features learn about them, and the pace of their rollouts.
+#include "base/calendar_time.hpp"
 #include "deploy/deployments.hpp"
 #include "deploy/program_plan.hpp"
 #include "framework/service_registry.hpp"
@@ -18,6 +19,14 @@ std::vector<Placements::Program> Deployments::programs() const {
                    .replace_after = deployment.copies.value_or(Copies()).replace_after});
   }
   return all;
+}
+
+bool Deployments::may_be_stopping(std::string_view folder, std::string_view node) const {
+  const Deployment* const deployment = table_.snapshot().find(folder);
+  if (deployment == nullptr || std::ranges::count(deployment->rollout.removes, node) == 0) return false;
+  const auto age = node_.clock.wall() - read_rfc3339(deployment->at).value_or(WallTime());
+  return std::ranges::any_of(deployment->programs,
+                             [age](const auto& each) { return age < each.second.longest_change; });
 }
 
 /// Any coordinator may become the writer, and an older one would neither record nor respect the facts.

@@ -108,6 +108,7 @@ Placements::Move Drain::move_of(const Deployment& deployment, const Leaving& lea
   else if (is_held && phase_ == Phase::drained && noted == CopyMove::moving)
     move.obstacle = leaving.obstacle;
   move.is_moving = move.obstacle.empty() && (is_held || noted || node_.is_removing(deployment.service));
+  move.is_program = !deployment.live_programs().empty();
   move.is_stopping = move.is_moving && node_.report(deployment.service).is_stopping;
   // An exclusive copy returns if its successor does not work.
   move.is_needed =

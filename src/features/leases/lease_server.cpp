@@ -103,7 +103,9 @@ void LeaseServer::decide(const std::string& from, const Value& body, NodeDone re
 
 Value LeaseServer::decide_one(LeaseTable& table, const std::string& from, const LeaseMessage& message) const {
   const bool is_placed = node_.placements->epoch(message.service, from) > 0U;
-  if (table.decide(message.service, from + ' ' + message.lock, message.request, is_placed,
+  const bool is_finishing = message.request.kind == LeaseRequest::Kind::renew &&
+                            node_.placements->may_be_stopping(message.service, from);
+  if (table.decide(message.service, from + ' ' + message.lock, message.request, is_placed || is_finishing,
                    node_.clock.now().time_since_epoch()))
     return {{"term", table.term()}, {"refusal", ""}};
   return {{"term", ""},

@@ -187,7 +187,7 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
   const Array stuck = copies_in(*row, "stuck");
   for (const Value& copy : stuck)
     cli.terminal.err(fmt::format(
-        "warning: the copy of {} cannot move: {}; it gets no calls until it moves or you resume {}\n",
+        "warning: the copy of {} cannot move: {}; it gets no method calls until it moves or you resume {}\n",
         cell_text(copy["service"]), cell_text(copy["reason"]), name));
   print_drain_warnings(cli, *row);
   return stuck.empty() ? 0 : exit_partial;
