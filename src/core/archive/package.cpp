@@ -16,6 +16,7 @@
 #include "archive/libarchive.hpp"
 #include "base/digest.hpp"
 #include "base/file_io.hpp"
+#include "base/returned_memory.hpp"
 #include "base/unique_fd.hpp"
 
 namespace p2p {
@@ -247,6 +248,7 @@ Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
   }
   if (auto finished = writer.finish(); !finished) return fail(finished.error());
   package.hash = hex(as_text(sum.finish()));
+  if (items->size() > small_package_files) count_large_buffer_freed();
   if (entries == nullptr) return package;
   if (items->front().path != ".") items->emplace(items->begin());
   items->front().path.clear();

@@ -19,6 +19,7 @@
 #include "archive/package.hpp"
 #include "base/digest.hpp"
 #include "base/file_io.hpp"
+#include "base/returned_memory.hpp"
 #include "base/text_encoding.hpp"
 #include "base/unique_fd.hpp"
 
@@ -136,6 +137,7 @@ class PackageLister {
     std::vector<PackageEntry> all;
     all.reserve(entries_.size());
     for (auto& [name, entry] : entries_) all.push_back(std::move(entry));
+    if (all.size() > small_package_files) count_large_buffer_freed();
     return all;
   }
 
