@@ -74,7 +74,7 @@ class LargePackages(NetworkCase):
                 for idle, peak in zip(before, (command, peak_mib(first), peak_mib(second))):
                     self.assertLess(peak - idle, MOST_GROWTH_MIB)
 
-    def test_full_disks_and_missing_code_are_named(self):
+    def test_full_disks_missing_code_and_too_many_files_are_named(self):
         with cluster("web1") as net:
             machine = net["web1"]
             folder, packages = machine.home / "work/bulky", machine.state / "packages"
@@ -84,12 +84,18 @@ class LargePackages(NetworkCase):
             try:
                 machine.stop()  # a running node does not see new mounts
                 machine.start("coordinator", "--node-id", "web1")
-                self.assertRegex(machine.run("deploy", folder, env={"TMPDIR": str(packages)}, code=3), "(?s)disk full.*set TMPDIR")
+                printed = machine.run("deploy", folder, env={"TMPDIR": str(packages)}, code=3)
+                self.assertRegex(printed, "(?s)disk full.*set TMPDIR")
                 done("mount", "-o", "remount,size=100m", packages)  # it would fit, but leave too little
                 printed = machine.run("deploy", folder, code=3)
                 self.assertRegex(printed, "disk full.*nothing was deployed")
                 self.assertIn("compiled.pyc has no source and is left out", printed)
                 self.assertEqual(os.listdir(packages), ["lock"])
+                many = packages / "many"  # in memory, where creating them is quick
+                many.mkdir()
+                for number in range(100_001):
+                    os.mknod(f"{many}/{number}", 0o644)
+                self.assertIn("contains more than 100000 files", machine.ran("deploy", many).stderr)
             finally:
                 done("umount", "--lazy", packages)
 

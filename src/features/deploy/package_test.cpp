@@ -116,15 +116,6 @@ TEST(Package, too_much_is_refused_with_what_to_do) {
   fs::resize_file(temp / "a/big", max_package_bytes + 1);
   EXPECT_THAT(message_of(pack_folder(temp / "a")),
               testing::AllOf(HasSubstr("contains more than 1 GiB"), HasSubstr(".deployignore")));
-  fs::remove(temp / "a/big");
-  for (std::size_t i = 0; i < max_package_files; ++i) {
-    const fs::path first = temp / "a" / std::to_string(i - i % 1000);  // a file's links are limited
-    if (i % 1000 == 0)
-      put(first, "");
-    else
-      fs::create_hard_link(first, temp / "a" / std::to_string(i));
-  }
-  EXPECT_THAT(message_of(pack_folder(temp / "a")), HasSubstr("contains more than 100000 files"));
 }
 
 TEST(Package, packing_yields_the_entries_of_the_archive) {
