@@ -36,7 +36,7 @@ class Guide(MachinesTest):
             if block.startswith("$ "):
                 for step in re.split(r"(?m)^\$ ", block.replace("10.0.0.5", self.ctl.address))[1:]:
                     self.enter(*step.split("\n", 1))
-            elif block.startswith("include "):
+            elif block.startswith("server "):
                 self.ctl.put("/etc/nginx/sites-enabled/default", block)
             else:
                 for line in block.splitlines():
@@ -49,8 +49,8 @@ class Guide(MachinesTest):
             printed = self.ctl.run(SHELL + command).out
             print(f"$ {command}\n{printed}", end="", flush=True)
             return re.fullmatch(pattern, printed.strip(), re.DOTALL)
-        awaits_the_worker = "/orders/1" in command or " logs " in command
-        self.assertTrue(wait_for(shown, matches, 30) if awaits_the_worker else matches(), shown)
+        may_lag = re.search("/orders/1| logs | endpoints ", command)
+        self.assertTrue(wait_for(shown, matches, 30) if may_lag else matches(), shown)
 
     def test_the_shop_signs_every_order_through_a_good_and_a_bad_update(self):
         self.assertEqual(blocks("toml", PAGE), [(EXAMPLES / name / "service.toml").read_text() for name in PROGRAMS])

@@ -181,6 +181,7 @@ class Programs(MachinesTest):
         proxies = [self.edge, self.ctl]
         wait_for("equal lists", lambda: self.edge.read(UPSTREAMS) == self.ctl.read(UPSTREAMS))
         last = self.edge.read(UPSTREAMS)
+        side_by_side(lambda proxy: proxy.run("systemctl start p2p-admin-nginx"), proxies)   # a reload may be pending
         side_by_side(lambda proxy: proxy.power_off(), proxies)
         for proxy in proxies:
             drop = "iif eth0 th dport 8001 drop; iif eth0 th sport 8001 drop;"
@@ -192,7 +193,7 @@ class Programs(MachinesTest):
             proxy.boot()
             with self.requests("pair", proxy) as pair:
                 wait_for("its node", lambda: proxy.run("pgrep -x p2p_admin"))
-                for _ in range(2 * NEEDS):
+                for _ in range(max(8, NEEDS)):
                     pair.next(30)
             self.assertEqual((pair.failures, len(pair.seen("host")), proxy.read(UPSTREAMS)), ([], 2, last), proxy.name)
         side_by_side(boot_alone, proxies)
