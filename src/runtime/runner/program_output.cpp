@@ -102,14 +102,15 @@ bool ProgramOutput::write(Stream& stream) {
 }
 
 void ProgramOutput::finish() {
-  constexpr int most_steps = 100;
+  constexpr int most_reads = 100;
   for (Stream& stream : streams_) {
-    for (int i = 0; i < most_steps && read(stream); ++i) {
+    for (int i = 0; i < most_reads && read(stream); ++i) {
     }
     if (!stream.line.empty()) end_line(stream);
   }
   flush();
-  for (int i = 0; i < most_steps && retry_ != 0; ++i) {
+  const Instant deadline = loop_.clock().now() + std::chrono::seconds(1);
+  while (retry_ != 0 && loop_.clock().now() < deadline) {
     pollfd room{streams_[streams_[0].buffer.empty() ? 1 : 0].node.get(), POLLOUT, 0};
     ::poll(&room, 1, static_cast<int>(output_pause.count()));
     flush();
