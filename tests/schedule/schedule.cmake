@@ -37,7 +37,7 @@ slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotat
   network.certificates network.remove network.restart network.restore network.rules)
 slow(190 network.availability network.quorum_exclusive network.writer_cut)
 slow(110 api.health_checks network.power_cut)
-slow(30 api.config_set browser.jobs guide.watch-certificates network.masking network.quorum_jobs)
+slow(30 api.config_set api.program_updates browser.jobs guide.watch-certificates network.masking network.quorum_jobs)
 slow(135 network.exclusive)
 slow(100 api.schedules network.notify network.schedules)
 slow(70 network.stalled_disk)
