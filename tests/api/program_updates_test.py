@@ -131,17 +131,17 @@ class ProgramUpdates(unittest.TestCase):
         self.assertEqual((base.failures, len(base.events())), ([], 1))
 
     def case_a_variable_changes_without_a_gap_and_a_bad_value_is_undone(self):
-        variables = Vars(lambda *words: self.node.request(*words, token=self.node.token()))
+        variables = Vars(lambda *words: self.node.request(*words, token=self.node.token()), nodes=["*"])
         picky = {"web.py": "import os\nassert os.environ['KEY'] != 'wrong-value'\n" + WEB_PROGRAM}
         variables.set("first-value")
         with Program(self.node, "shop", files(top='vars.KEY = "PASSWORD"') | picky) as shop:
             variables.set("second-value")
-            variables.set("wrong-value", "rolled_back")
+            variables.set("wrong-value", "undone")
         self.assertEqual((shop.failures, len(shop.seen("pid")), shop.ask()["env"]["KEY"]), ([], 2, "second-value"))
         only = {"name": "OTHER", "for": ["base"]}
         variables.set("first-value", **only)
         base = Program(self.node, "base", files(*free_ports(1), top='vars.KEY = "OTHER"') | picky)
-        variables.set("wrong-value", "rolled_back", **only)
+        variables.set("wrong-value", "undone", **only)
         self.assertEqual((base.wait()["env"]["KEY"], len(base.events())), ("first-value", 4))
 
     def case_a_copy_that_hangs_is_unhealthy_within_10_seconds_and_recovers(self):
@@ -160,6 +160,13 @@ class ProgramUpdates(unittest.TestCase):
         shop.change(files(top="exclusive = true", version=2))
         self.assertNotEqual(shop.wait_version(2)["port"], shop.first["port"])
         self.assertEqual([event for event, _ in shop.events()], ["started 1", "stopping 1", "stopped 1", "started 2"])
+
+    def case_a_version_that_is_still_starting_gets_its_time_to_stop(self):
+        shop = Program(self.node, "early", files())
+        shop.change(files(version=2, status=503, stop_seconds=1))
+        until(lambda: "started 2" in dict(shop.events()), shop.events)
+        shop.order("disable")
+        self.assertLessEqual({"stopped 1", "stopped 2"}, set(dict(shop.events())))
 
     def assert_lingers(self, shop, stop):
         port, began = shop.wait()["port"], time.time()

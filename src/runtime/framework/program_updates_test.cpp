@@ -20,6 +20,7 @@ struct ProgramWorld {
   std::map<std::uint16_t, Instant> dropped_at{};  // by the proxy
   std::set<std::uint16_t> ever_listed{};
   std::map<std::string, int> seen{};
+  std::string host = "127.0.0.1";
   bool is_database_down = false;
 
   [[nodiscard]] Instant now() const { return node->executor.clock().now(); }
@@ -41,7 +42,7 @@ struct ProgramWorld {
 struct PlayedProcess : BaseService {
   PlayedProcess(ProgramWorld& its_world, bool fails) : world(its_world), is_bad(fails) {}
   ~PlayedProcess() override {
-    EXPECT_TRUE(!has_passed || !world.alive.contains(number)) << "killed without its time to stop";
+    EXPECT_FALSE(world.alive.contains(number)) << "killed without its time to stop";
     end();
   }
   void end() {
@@ -61,8 +62,8 @@ struct PlayedProcess : BaseService {
     world.serving.insert(number);
   }
   Task<> cleanup() override {
-    EXPECT_TRUE(world.dropped_at.contains(number) &&
-                world.now() - world.dropped_at[number] >= ProgramSettings().linger);
+    EXPECT_TRUE(!has_passed || (world.dropped_at.contains(number) &&
+                                world.now() - world.dropped_at[number] >= ProgramSettings().linger));
     world.serving.erase(number);
     co_await sleep(Duration{std::chrono::nanoseconds(world.up_to(30'000)).count()});
     end();
@@ -70,6 +71,7 @@ struct PlayedProcess : BaseService {
 
   ProgramWorld& world;
   const std::uint16_t number = ++world.last_number;
+  const std::string host = world.host;
   bool is_bad, overlaps = false, has_passed = false;
 };
 
@@ -83,7 +85,9 @@ struct PlayedProgram final : ServiceInstance {
   [[nodiscard]] std::string_view isolation() const override { return "process"; }
   [[nodiscard]] const std::string& content_hash() const override { return files; }
   [[nodiscard]] BaseService& object() override { return *process; }
-  [[nodiscard]] ProgramProcess program() const override { return {process->number, process->number}; }
+  [[nodiscard]] ProgramProcess program() const override {
+    return {process->has_passed ? 1 : 0, process->number, process->host};
+  }
   [[nodiscard]] Factory factory() const override {
     return [&world = world, files = files] { return std::make_unique<PlayedProgram>(world, files); };
   }
@@ -221,6 +225,19 @@ TEST(ProgramUpdates, the_last_good_version_is_tried_every_30_seconds_until_its_d
   play.wait(std::chrono::seconds(34));
   EXPECT_EQ(play.files(), "good");
   EXPECT_EQ(play.node.update("shop"), "it answers 500");
+}
+
+TEST(ProgramUpdates, a_program_restarts_once_when_the_address_of_its_node_changes) {
+  ProgramPlay play;
+  play.offer("good", true);
+  play.wait();
+  for (const char* host : {"127.0.0.1", "192.0.2.1", "192.0.2.1"}) {
+    play.world.host = host;
+    play.node.services.follow_address(*Endpoint::parse(host, 8001));
+    play.wait();
+    EXPECT_EQ(play.slot()->running->instance().program().host, host);
+  }
+  EXPECT_EQ(play.world.ever_listed.size(), 2U);
 }
 
 TEST(ProgramUpdates, no_program_runs_before_a_reboot_until_that_is_called_off) {

@@ -19,12 +19,13 @@
 
 #include <algorithm>
 
+#include "framework/program_times.hpp"
+
 namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds compile_wait{10};  // calls to a service that is being compiled wait this long
-constexpr std::chrono::seconds held_call_wait{30};        // for a method that only the new version has
-constexpr std::chrono::seconds longest_confirmation{30};  // of confirm_listings
+constexpr std::chrono::seconds held_call_wait{30};  // for a method that only the new version has
 
 }  // namespace
 
@@ -359,9 +360,7 @@ std::chrono::milliseconds ServiceRegistry::longest_stop_timeout() const {
   std::chrono::milliseconds longest{0}, raised{0};
   for (const LiveService* live : live_versions()) {
     const ServiceSettings& settings = live->settings();
-    longest = std::max(longest, settings.stop);
-    if (const ProgramSettings* const program = live->program())
-      longest = std::max(longest, longest_confirmation + program->linger + settings.stop);
+    longest = std::max({longest, settings.stop, longest_program_change(settings)});
     if (settings.stop > times_.stop) raised += settings.stop;
   }
   return std::max(longest, raised);

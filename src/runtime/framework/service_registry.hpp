@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/endpoint.hpp"
 #include "framework/dependencies.hpp"
 #include "framework/live_service.hpp"
 #include "framework/service_slot.hpp"
@@ -121,6 +122,8 @@ class ServiceRegistry {
   [[nodiscard]] bool needs_endpoints() const;
   /// Called before such a program starts, since it needs the files.
   std::function<void()> prepare_endpoints;
+  /// Restarts programs that listen on another address than the one that proxies are given. Call it regularly.
+  void follow_address(const Endpoint& address);
   /// Before a reboot: unlists all programs, lets them linger and stops them. None starts until `resume_programs`.
   void stop_programs(Job done);
   void resume_programs();

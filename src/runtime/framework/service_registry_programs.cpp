@@ -17,6 +17,7 @@ namespace {
 constexpr std::chrono::milliseconds program_poll_interval{20}, quick_restart_pause{100};
 constexpr std::chrono::seconds steady_run_time{
     10};  // a program that has run this long is not in a crash loop
+constexpr std::chrono::seconds move_retry_pause{30};
 
 bool reads_endpoints(const LiveService* live) {
   return live != nullptr && live->program() != nullptr && live->program()->endpoints_signal != 0;
@@ -43,6 +44,7 @@ std::map<std::string, ProgramListing> ServiceRegistry::listings() const {
 
 void ServiceRegistry::unlist(LiveService& live) {
   if (live.program() == nullptr || live.is_unlisted()) return;
+  if (live.instance().program().pid == 0) return;  // it was never ready
   Job confirmed = live.unlist();
   if (hooks_.any_changed) executor_.post([this] { hooks_.any_changed(); });
   if (!confirm_listings || !live.program()->has_port()) return confirmed();
@@ -120,6 +122,19 @@ void ServiceRegistry::retire_program(Slot& at, std::unique_ptr<LiveService> befo
     --at.leaving;
     notify_changed(at);
   });
+}
+
+void ServiceRegistry::follow_address(const Endpoint& address) {
+  const std::string host = address.address_text();
+  for (const auto& [folder, slot] : slots_) {
+    if (slot->running == nullptr || !slot->listing() || !slot->is_idle()) continue;
+    const Result<Endpoint> own = Endpoint::parse(slot->running->instance().program().host, address.port);
+    if (!own || own->is_unspecified() || own->address_text() == host) continue;
+    if (executor_.clock().now() < slot->next_move) continue;
+    slot->next_move = executor_.clock().now() + move_retry_pause;
+    log_.warn("Registry", "{}: restarting it, because the node's address is now {}", slot->service, host);
+    renew(*slot, {slot->running->instance().factory(), slot->running->settings()}, Origin::restart);
+  }
 }
 
 void ServiceRegistry::renew(Slot& at, const Slot::Version& version, Origin origin) {

@@ -219,7 +219,7 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
         failure->message.find("ddress already in use") != std::string::npos)
       failure->message +=
           "; if the running version holds the port, set `reload = \"stop-first\"` in service.toml";
-    if (failure || at.candidate->program() == nullptr)
+    if (!cancelled || at.candidate->program() == nullptr)
       retire(std::move(at.candidate), !failure, {});
     else
       retire_program(at, std::move(at.candidate));

@@ -122,6 +122,7 @@ struct ServiceSlot {
   };
   std::unique_ptr<Version> last_good;  ///< ran last; it is started again after a failure
   Instant running_since{};
+  Instant next_move{};  ///< the earliest restart for a new address
   struct Crash {
     Instant at;
     std::string message, content;  ///< the content hash of its version

@@ -50,7 +50,7 @@ void ProgramService::record_as_serving() const {
 Task<> ProgramService::cleanup() {
   if (const auto& forget = host().launch().record.forget; forget && host().unit() != nullptr)
     forget(host().unit()->runner().slot);
-  return HostedService::cleanup();
+  if (host().has_answered_hello()) co_await HostedService::cleanup();
 }
 
 void ProgramService::choose_port() {

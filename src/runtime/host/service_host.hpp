@@ -120,6 +120,7 @@ class ServiceHost final : private HostListener {
   }
   /// None under the node's account.
   [[nodiscard]] std::optional<std::string> own_data_dir() const;
+  [[nodiscard]] bool has_answered_hello() const noexcept { return hello_response_sent_; }
   /// Does nothing before the response to `hello`, or after the end.
   void notify(std::string_view method);
 

@@ -7,6 +7,7 @@
 #include "base/units.hpp"
 #include "config/config_text.hpp"
 #include "hosting/crash_line.hpp"
+#include "net/local_address.hpp"
 #include "net/port_holder.hpp"
 #include "net/systemd.hpp"
 #include "node/impl/parts.hpp"
@@ -244,6 +245,9 @@ void P2PAdminSystem::Parts::tick() {
   update_deployed_names();
   prepare_links();
   services->explain_waits(*node->catalogue());
+  if (!stopping && services->has_programs() && listen.is_unspecified() &&
+      is_local_address(cluster->advertised()))
+    services->follow_address(cluster->advertised());
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
   if (services->is_stopping()) allow_time_for_cleanup();  // afterwards, since it extends that time limit too
   tell_systemd_when_ready();
