@@ -4,6 +4,7 @@
 #include <system/cgroup_limits.hpp>
 
 #include "access/network_mode.hpp"
+#include "base/staged_file.hpp"
 #include "base/units.hpp"
 #include "endpoints/endpoints_feature.hpp"
 #include "framework/event_handlers.hpp"
@@ -113,7 +114,7 @@ std::shared_ptr<ProgramPorts> P2PAdminSystem::Parts::make_program_ports() {
     return (is_local_address(cluster->advertised()) ? cluster->advertised() : listen).address_text();
   };
   hooks.save = [this, file](const std::string& text) {
-    if (const auto saved = state->write(file, text); !saved)
+    if (const auto saved = write_atomically(state->path() / file, text, {.is_durable = false}); !saved)
       log.warn("Hosting", "{}; programs may get other ports when the node restarts", saved.error().message());
   };
   const Result<Secret> saved = state->read(file);
