@@ -26,6 +26,10 @@ def has_ended(pid):
     return not Path(f"/proc/{pid}").exists()
 
 
+def start_time(pid):
+    return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[19]) / os.sysconf("SC_CLK_TCK")
+
+
 class Program(Requester):
     """A program in the node's folder. In a `with` block, it gets requests as from a proxy whose list is a little old."""
 
@@ -103,11 +107,11 @@ class ProgramUpdates(unittest.TestCase):
             shop.change(files(version=2, status=500, top='timeouts.start = "8s"'))
             self.assertRegex(shop.wait_for("message")["update"]["reason"]["message"], r"(?s)500.*started 2")
         self.assertEqual((shop.failures, shop.seen("pid")), ([], [shop.first["pid"]]))
-        killed_at = time.time()
+        killed_at = time.clock_gettime(time.CLOCK_BOOTTIME)
         os.kill(shop.first["pid"], signal.SIGKILL)
         again = shop.wait(lambda about: about["pid"] != shop.first["pid"])
         self.assertEqual((again["version"], again["port"]), ("1", shop.first["port"]))
-        self.assertLess(again["time"] - killed_at, 3)
+        self.assertLess(start_time(again["pid"]) - killed_at, 2)   # without the time that Python takes to start
 
     def case_a_fixed_port_stops_first_and_returns_to_the_old_files(self):
         port, = free_ports(1)
