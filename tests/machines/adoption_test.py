@@ -1,0 +1,174 @@
+"""A program under its own account keeps running without its node. The next node adopts, replaces or stops it."""
+
+import json
+import unittest
+
+from machines import MachinesTest, wait_for
+from programs import program_files
+from upgrades import package
+
+AUTO = 'port = "auto"\ncheck = "/health"\nlinger = "200ms"\n'
+FIXED = AUTO.replace('"auto"', "7000")
+SERVICES, LAUNCHER = "/etc/p2p_admin/services", "p2p-admin-launch.socket"
+# Plays a runner: sends COUNT messages, and prints the types of those that it gets until the node hangs up.
+PLAYED_RUNNER = """
+import contextlib, socket, sys, time
+name, count = sys.argv[1:]
+node = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+while node.connect_ex("\\0" + name):
+    time.sleep(0.05)
+with contextlib.suppress(ConnectionError):
+    for _ in range(int(count)):
+        node.send(b"usage\\0")
+    while message := node.recv(200_000):
+        print(message.split(b"\\0")[0].decode())
+"""
+
+
+class ProgramCase(MachinesTest):
+    """`ctl` deploys, and the programs run on `host`."""
+
+    node, where = "p2p-admin@coordinator", ""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.ctl = cls.host = cls.shared().add("ctl")[0]
+        cls.ctl.run("p2p_admin setup coordinator")
+
+    def write(self, folder, program=AUTO, **options):
+        for path, text in program_files(program, **options).items():
+            self.ctl.put(f"{folder}/{path}", text)
+
+    def deploy(self, name, program=AUTO, code=0, **options):
+        self.write(f"/root/{name}", program, **options)
+        self.ctl.run(f"p2p_admin deploy /root/{name} --yes --healthy-for 0s {self.where}", code=code)
+        return self.serving(name)
+
+    def status(self, name):
+        return json.loads(self.ctl.run(f"p2p_admin services {name} -o json").out)["copies"][0]
+
+    def get(self, address, path="/"):
+        return json.loads(self.host.run(f"curl -s http://{address}{path}").out)
+
+    def serving(self, name, other_than=None):
+        """The response of the process that the node reports as running."""
+        def ask():
+            process = self.status(name).get("process")
+            return process and process["pid"] != (other_than or {}).get("pid") and self.get(process["address"])
+        return wait_for(f"{name} to serve", ask)
+
+    def events(self, about):
+        return [" ".join(line.split()[:2]) for line in self.host.read(about["env"]["DATA_DIR"] + "/events").splitlines()]
+
+    def units(self, name="*"):
+        return self.host.run(f"systemctl list-units --plain --no-legend 'p2p-admin-service-{name}@*' | cut -d ' ' -f 1").out.split()
+
+    def await_units(self, name, count):
+        wait_for(f"{count} units of {name}", lambda: len(self.units(name)) == count)
+
+    def systemctl(self, verb):
+        self.host.run(f"systemctl reset-failed; systemctl {verb} {self.node}")
+
+    def kill_node(self):
+        self.host.run(f"systemctl kill --kill-who=main -s KILL {self.node}; systemctl stop {self.node}")
+
+
+class Adoption(ProgramCase):
+    def test_it_keeps_its_pid_through_a_restart_a_kill_and_an_upgrade_until_it_is_removed(self):
+        self.ctl.run("p2p_admin var set COLOUR=red --node '*' --for shop --yes")
+        shop = self.deploy("shop", top='vars = { COLOUR = "COLOUR" }')
+        self.assertRegex(self.ctl.read(f"/proc/{shop['pid']}/limits"), "open files +65536")
+        self.systemctl("restart")
+        self.assertEqual(self.serving("shop"), shop)
+        self.kill_node()
+        self.assertEqual(self.get("{host}:{port}".format(**shop)), shop)
+        self.systemctl("start")
+        self.assertEqual(self.serving("shop"), shop)
+        self.ctl.put("/root/new.deb", package("9.0.0"))
+        self.ctl.run("dpkg -i /root/new.deb")
+        self.assertEqual(self.serving("shop"), shop)
+        self.ctl.run("p2p_admin deploy rm shop --yes")
+        self.await_units("shop", 0)
+        self.assertEqual(self.events(shop), ["started 1", "stopping 1", "stopped 1"])
+        self.ctl.run(f"journalctl -u {self.node} | grep 'shop.*stopped 1'")
+
+    def test_the_next_node_acts_on_what_has_changed_meanwhile(self):
+        settings = {"edited": AUTO, "database": FIXED, "broken": AUTO, "removed": AUTO, "sick": AUTO, "unrecorded": AUTO}
+        for name, program in settings.items():
+            self.write(f"{SERVICES}/{name}", program, stop_seconds=0.5)
+        old = {name: self.serving(name) for name in settings}
+        self.systemctl("stop")
+        for name in "edited", "database":
+            self.write(f"{SERVICES}/{name}", settings[name], version=2)
+        self.ctl.put(f"{SERVICES}/broken/service.toml", "[program")
+        self.ctl.run(f"rm -r {SERVICES}/removed /var/lib/p2p_admin/nodes/8001/run/unrecorded.program")
+        self.get("{host}:{port}".format(**old["sick"]), "/sick")
+        self.systemctl("start")
+        for name in "edited", "database", "unrecorded":
+            self.serving(name, other_than=old[name])
+            self.await_units(name, 1)
+        self.await_units("removed", 0)
+        ended = ["stopping 1", "stopped 1"]
+        self.assertEqual({name: self.events(old[name])[1:] for name in old},
+                         {"edited": ["started 2", *ended], "database": [*ended, "started 2"], "broken": [], "removed": ended,
+                          "sick": [], "unrecorded": [*ended, "started 1"]})
+        for name in "broken", "sick":
+            self.assertEqual(self.serving(name), old[name])
+        self.ctl.run(f"cd {SERVICES} && rm -rf {' '.join(settings)}")
+
+    def test_a_kill_during_updates_leaves_one_version_of_each(self):
+        self.write(f"{SERVICES}/lingers", AUTO.replace("200ms", "60s"))
+        self.write(f"{SERVICES}/starts")
+        lingering, serving = self.serving("lingers"), self.serving("starts")
+        self.write(f"{SERVICES}/lingers", version=2)
+        self.write(f"{SERVICES}/starts", version=2, status=500)
+        new = self.serving("lingers", other_than=lingering)
+        wait_for("the bad version", lambda: "started 2" in self.events(serving))
+        self.kill_node()
+        self.write(f"{SERVICES}/starts")
+        self.systemctl("start")
+        for name, kept, ended in ("lingers", new, 1), ("starts", serving, 2):
+            self.await_units(name, 1)
+            self.assertEqual(self.serving(name), kept)
+            self.assertEqual(self.events(kept), ["started 1", "started 2", f"stopping {ended}", f"stopped {ended}"])
+        self.ctl.run(f"rm -r {SERVICES}/lingers {SERVICES}/starts")
+
+    def test_without_the_launcher_it_is_adopted_but_neither_restarted_nor_moved(self):
+        old = self.deploy("store", FIXED.replace("7000", "7001"))
+        self.addCleanup(self.ctl.run, f"systemctl start {LAUNCHER}")
+        self.ctl.run(f"systemctl stop {LAUNCHER}")
+        self.assertIn("the launcher is not running", self.ctl.run("! p2p_admin service restart store 2>&1").out)
+        self.assertRegex(self.ctl.run("p2p_admin doctor", code=None).out, r"warn\w* +launcher")
+        self.systemctl("restart")
+        self.assertEqual(self.serving("store"), old)
+        self.ctl.run(f"kill -9 {old['pid']}")
+        wait_for("a refused start", lambda: "launcher" in str(self.status("store").get("reason")))
+        self.ctl.run(f"systemctl start {LAUNCHER}")
+        self.assertEqual(self.serving("store", other_than=old)["uid"], old["uid"])
+        self.assertEqual(self.events(old), ["started 1", "started 1"])
+
+    def test_only_the_recorded_runner_is_adopted(self):
+        old = self.deploy("guarded")
+        runner = int(self.ctl.run(f"systemctl show -P MainPID {self.units('guarded')[0]}").out)
+        name = self.ctl.read(f"/proc/{runner}/cmdline").split("\0")[1]
+        self.systemctl("stop")
+        self.ctl.run(f"kill -STOP {runner}")
+        self.systemctl("start --no-block")
+        for uid in 65534, old["uid"]:
+            self.assertEqual(self.ctl.run(f"setpriv --reuid {uid} python3 - {name} 0", PLAYED_RUNNER, seconds=25).out, "")
+        self.ctl.run(f"kill -CONT {runner}")
+        self.assertEqual(self.serving("guarded"), old)
+
+    def test_a_runner_that_floods_the_node_is_ended(self):
+        self.ctl.put("/opt/played.py", PLAYED_RUNNER)
+        self.ctl.put("/opt/played", '#!/bin/sh\nexec python3 /opt/played.py "$1" 1000000\n', 0o755)
+        self.ctl.put("/etc/systemd/system/p2p-admin-service-loud@.service.d/played.conf",
+                     "[Service]\nBindReadOnlyPaths=/opt/played:/usr/lib/p2p_admin/p2p_runner\n")
+        self.ctl.run("systemctl daemon-reload")
+        self.write("/root/loud")
+        self.assertIn("too many messages", self.ctl.run("! p2p_admin deploy /root/loud --yes 2>&1").out)
+        self.await_units("loud", 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
