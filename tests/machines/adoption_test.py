@@ -45,7 +45,7 @@ class ProgramCase(MachinesTest):
         return self.serving(name)
 
     def status(self, name):
-        return json.loads(self.ctl.run(f"p2p_admin services {name} -o json").out)["copies"][0]
+        return json.loads(self.host.run(f"p2p_admin services {name} -o json").out)
 
     def get(self, address, path="/"):
         return json.loads(self.host.run(f"curl -s http://{address}{path}").out)
@@ -77,7 +77,8 @@ class Adoption(ProgramCase):
     def test_it_keeps_its_pid_through_a_restart_a_kill_and_an_upgrade_until_it_is_removed(self):
         self.ctl.run("p2p_admin var set COLOUR=red --node '*' --for shop --yes")
         shop = self.deploy("shop", top='vars = { COLOUR = "COLOUR" }')
-        self.assertRegex(self.ctl.read(f"/proc/{shop['pid']}/limits"), "open files +65536")
+        files = min(65536, int(self.ctl.run("prlimit --pid 1 --nofile --noheadings -o HARD").out))
+        self.assertRegex(self.ctl.read(f"/proc/{shop['pid']}/limits"), f"open files +{files} ")
         self.systemctl("restart")
         self.assertEqual(self.serving("shop"), shop)
         self.kill_node()
