@@ -39,9 +39,9 @@ class ProgramCase(MachinesTest):
         for path, text in program_files(program, **options).items():
             self.ctl.put(f"{folder}/{path}", text)
 
-    def deploy(self, name, program=AUTO, code=0, **options):
+    def deploy(self, name, program=AUTO, flags="", **options):
         self.write(f"/root/{name}", program, **options)
-        self.ctl.run(f"p2p_admin deploy /root/{name} --yes --healthy-for 0s {self.where}", code=code)
+        self.ctl.run(f"p2p_admin deploy /root/{name} --yes --healthy-for 0s {self.where} {flags}")
         return self.serving(name)
 
     def status(self, name):
@@ -147,6 +147,15 @@ class Adoption(ProgramCase):
         self.ctl.run(f"systemctl start {LAUNCHER}")
         self.assertEqual(self.serving("store", other_than=old)["uid"], old["uid"])
         self.assertEqual(self.events(old), ["started 1", "started 1"])
+
+    def test_an_adopted_version_returns_when_its_successor_fails(self):
+        settings = FIXED.replace("7000", "7002")
+        self.write(f"{SERVICES}/ledger", settings)
+        old = self.serving("ledger")
+        self.systemctl("restart")
+        self.deploy("bystander")   # meanwhile, the node has examined the folder
+        self.write(f"{SERVICES}/ledger", settings, unknown_option=1)
+        self.assertEqual(self.serving("ledger", other_than=old)["version"], "1")
 
     def test_only_the_recorded_runner_is_adopted(self):
         old = self.deploy("guarded")

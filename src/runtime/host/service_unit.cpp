@@ -88,8 +88,9 @@ void ServiceUnit::detach() noexcept { state_->phase = State::Phase::idle; }
 void ServiceUnit::stop(const std::shared_ptr<State>& state, int attempts) {
   if (attempts == unit_stop_attempts) state->on_stop.began();
   ask_launcher(state->loop, state->stop_request(), [state, attempts](const auto& answer) {
-    const bool remains = state->request.verb == launcher::Verb::keep && unit_exists(state->request);
-    if (answer || (attempts <= 1 && !remains)) return state->on_stop.ended(answer ? "" : answer.error());
+    const bool has_lifeline = state->request.verb != launcher::Verb::keep;
+    if (answer || (!has_lifeline && !unit_exists(state->request))) return state->on_stop.ended("");
+    if (has_lifeline && attempts == 1) return state->on_stop.ended(answer.error());
     state->loop.post_at(state->loop.clock().now() + unit_stop_pause,
                         [state, attempts] { stop(state, attempts - 1); });
   });
