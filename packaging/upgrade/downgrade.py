@@ -18,7 +18,7 @@ NODE_SETTINGS = {"services.health_interval": (1, 3), "services.retry_failed": (1
                  "endpoints.write": (1, 4), "endpoints.dir": (1, 4), "endpoints.expect": (1, 4)}
 SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 3), "events": (1, 3), "health": (1, 3),
                     "health.warm_up": (1, 4), "limits.tasks": (1, 4), 'isolation = "account"': (1, 4),
-                    'isolation = "auto"': (1, 4), "program": (1, 4)}
+                    'isolation = "auto"': (1, 4)}
 MAX_NAMES = 10  # in one line
 
 
@@ -100,10 +100,11 @@ class Downgrade:
 
     def _refused_services(self, running: bool) -> Iterator[str]:
         for folder, runs in sorted(self.services.items()):
-            if runs == running and (keys := self._unknown(_service_settings(_text(folder / "service.toml")), SERVICE_SETTINGS)):
-                remedy = ("it cannot run programs, so remove the service" if "program" in keys
-                          else f"remove {_listed(keys)} from its service.toml")
-                yield f"{self.version} would not start the service {folder.name}; {remedy}"
+            used = _service_settings(_text(folder / "service.toml")) if runs == running else set()
+            if "program" in used and "# runs programs" not in self.state_check:
+                yield f"{self.version} cannot run the program {folder.name}; remove that service, or move it to another machine"
+            elif keys := self._unknown(used, SERVICE_SETTINGS):
+                yield f"{self.version} would not start the service {folder.name}; remove {_listed(keys)} from its service.toml"
 
     def _silenced_receivers(self) -> Iterator[str]:
         if self._is_before((1, 3)) or not self._is_before((1, 4)):

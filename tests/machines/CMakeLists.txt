@@ -30,3 +30,5 @@ set_tests_properties(machines.availability machines.availability_fixed PROPERTIE
 set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500)   # the longest, with two releases of Ansible
 p2p_long_test(machines.programs.long 3600 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}
   ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py --long)
+p2p_long_test(machines.program_endings.long 1200 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}
+  ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/program_endings_test.py --long)

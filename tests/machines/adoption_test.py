@@ -61,13 +61,14 @@ class ProgramCase(MachinesTest):
         return [" ".join(line.split()[:2]) for line in self.host.read(about["env"]["DATA_DIR"] + "/events").splitlines()]
 
     def units(self, name="*"):
-        return self.host.run(f"systemctl list-units --plain --no-legend 'p2p-admin-service-{name}@*' | cut -d ' ' -f 1").out.split()
+        pattern = f"'p2p-admin-service-{name}@*'"
+        return self.host.run(f"systemctl list-units --plain --no-legend {pattern} | cut -d ' ' -f 1").out.split()
 
     def await_units(self, name, count):
         wait_for(f"{count} units of {name}", lambda: len(self.units(name)) == count)
 
     def systemctl(self, verb):
-        self.host.run(f"systemctl reset-failed; systemctl {verb} {self.node}")
+        self.host.run(f"systemctl reset-failed; systemctl {verb} {self.node}", seconds=300)
 
     def kill_node(self):
         self.host.run(f"systemctl kill --kill-who=main -s KILL {self.node}; systemctl stop {self.node}")
@@ -156,6 +157,7 @@ class Adoption(ProgramCase):
         self.deploy("bystander")   # meanwhile, the node has examined the folder
         self.write(f"{SERVICES}/ledger", settings, unknown_option=1)
         self.assertEqual(self.serving("ledger", other_than=old)["version"], "1")
+        self.ctl.run(f"rm -r {SERVICES}/ledger")
 
     def test_only_the_recorded_runner_is_adopted(self):
         old = self.deploy("guarded")

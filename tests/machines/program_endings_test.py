@@ -24,20 +24,23 @@ class Endings(ProgramCase):
     def is_listed(self, about):
         return "{host}:{port}".format(**about) in self.ctl.read(ENDPOINTS)
 
-    def test_1_a_worker_adopts_without_its_coordinator_and_learns_of_a_removal_later(self):
+    def test_1_a_worker_adopts_without_its_coordinator_and_learns_of_changes_later(self):
         self.ctl.run("p2p_admin var set KEY --node '*' --for kept --yes", "correct-horse")
         kept, gone = self.deploy("kept", top='vars = { KEY = "KEY" }'), self.deploy("gone")
         only = self.deploy("only", flags="--copies 1", top="exclusive = true")
         self.systemctl("stop")
         self.assertEqual(self.events(only), ENDED)
         self.assertEqual([self.is_listed(kept), self.is_listed(only)], [True, False])
+        self.ctl.run("p2p_admin var set KEY --node '*' --for kept --yes", "battery-staple", code=7)
         self.ctl.run("p2p_admin deploy rm gone --yes; p2p_admin deploy rm only --yes; systemctl stop p2p-admin@coordinator")
         self.systemctl("start --no-block")
         self.assertEqual(self.serving("kept"), kept)
         self.ctl.run("systemctl start p2p-admin@coordinator")
         self.await_units("gone", 0)
         self.assertEqual(self.events(gone), ENDED)
-        self.assertEqual(self.serving("kept"), kept)
+        self.assertEqual(self.serving("kept", other_than=kept)["env"]["KEY"], "battery-staple")
+        self.await_units("kept", 1)
+        self.assertEqual(self.events(kept), ["started 1", *ENDED])
 
     def test_2_a_plain_reboot_unlists_it_and_waits_until_it_has_stopped(self):
         job = self.deploy("job", AUTO.replace("200ms", "3s"), top='timeouts.stop = "120s"', stop_seconds=95 if LONG else 3)
@@ -51,16 +54,13 @@ class Endings(ProgramCase):
         wait_for("the next start", lambda: len(self.events(job)) == 4)
         self.assertEqual(self.events(job), [*ENDED, "started 1"])
 
-    def test_3_a_variable_that_changes_around_a_crash_reaches_it_without_a_gap(self):
-        self.ctl.run("p2p_admin var set SHADE=red --node '*' --for paint --yes")
-        red = self.deploy("paint", top='vars = { SHADE = "SHADE" }', start_seconds=2)
-        self.ctl.run("p2p_admin var set SHADE=blue --node '*' --for paint --yes &>/dev/null &")
-        self.await_units("paint", 2)
-        self.kill_node()
+    def test_3_the_node_stops_it_if_the_installed_release_cannot_adopt(self):
+        old = self.deploy("old")
+        self.host.run("mv /usr/lib/p2p_admin/end-programs /root")
+        self.systemctl("stop")
+        self.assertEqual(self.events(old), ENDED)
+        self.host.run("mv /root/end-programs /usr/lib/p2p_admin")
         self.systemctl("start")
-        self.assertEqual(self.serving("paint", other_than=red)["env"]["SHADE"], "blue")
-        self.await_units("paint", 1)
-        self.assertEqual(self.events(red)[-3:], ENDED)
 
     def test_4_removing_the_package_stops_it(self):
         last = self.deploy("last")

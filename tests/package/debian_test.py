@@ -148,7 +148,7 @@ class InDebian(unittest.TestCase):
         self.install(package("p2p-admin"), package("p2p-admin-dev"))
         self.assertEqual(config.read_text(), edited)
         spared = 'do "/etc/needrestart/conf.d/p2p-admin.conf"; for $r (keys %{$nrconf{override_rc}}) { print grep /$r/, @ARGV }'
-        units = "p2p-admin@worker.service", "p2p-admin-root@1.service"
+        units = "p2p-admin@worker.service", "p2p-admin-root@1.service", "p2p-admin-service-shop@8001-1.service"
         self.assertEqual(self.inside("perl", "-e", spared, "ssh.service", *units), "".join(units))
         self.assertNotEqual(self.version(), before)
         self.assertEqual(node.call("hello.greet"), '"hello world"', "nothing has stopped it before systemd restarts it")

@@ -55,6 +55,12 @@ class Downgrades(unittest.TestCase):
             self.assertEqual(len(self.machine("1.3.0", {"service.toml": text}).obstacles()), obstacles, text)
             self.assertEqual(self.machine("1.4.0", {"service.toml": text}).obstacles(), [])
 
+    def test_a_program_forbids_the_rollback_to_a_package_without_programs(self):
+        old = self.machine("1.4.0", {"service.toml": "[program]\nrun = ['a']"})
+        self.assertIn("cannot run the program", old.obstacles()[0])
+        state_check = (Path(__file__).resolve().parents[2] / "packaging/preinst.in").read_text()
+        self.assertEqual(Downgrade("1.4.0", state_check, old.state, old.settings, old.services).obstacles(), [])
+
     def test_only_a_receiver_that_would_get_nothing_forbids_the_rollback(self):
         for option, obstacles in ('"format": "teams"', 1), ('"format": "ntfy"', 0), ('"skip_watched": true', 0), ("damaged", 0):
             files = {"notify.json": '{"extended_receivers": [{"name": "ops", ' + option + "}]}"}

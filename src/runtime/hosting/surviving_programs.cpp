@@ -70,7 +70,9 @@ Result<ProgramRecord> SurvivingPrograms::read(const std::string& service) const 
 }
 
 void SurvivingPrograms::write(const std::string& service, const ProgramRecord& record) {
-  if (const auto written = write_atomically(path_of(service), json::dump(to_stored(record)), {.is_durable = false}); !written)
+  if (const auto written =
+          write_atomically(path_of(service), json::dump(to_stored(record)), {.is_durable = false});
+      !written)
     log_.warn("Hosting", "{}: the node's next start will restart this program: {}", service,
               written.error().message());
 }

@@ -45,7 +45,8 @@ Result<Endpoint> free_program_address(const ProgramOrder& order) {
   const int error = try_bind(address);
   if (error == EACCES)
     return fail(Errc::forbidden,
-                fmt::format("port {} is reserved for root; choose one from 1024, grant CAP_NET_BIND_SERVICE to the service's unit (docs/guide/accounts.md), or lower the "
+                fmt::format("port {} is reserved for root; choose one from 1024, grant CAP_NET_BIND_SERVICE "
+                            "to the service's unit (docs/guide/accounts.md), or lower the "
                             "sysctl net.ipv4.ip_unprivileged_port_start",
                             order.port));
   // Closed connections can cause this error too.
