@@ -85,7 +85,8 @@ class ProgramRollouts(NetworkCase):
         with self.losing_nothing(18081) as requests:
             self.set_password("second password")
             changed = self.events("till")
-            self.assertEqual(changed[2:], [(event, "1", name) for name in WORKERS for event in ("started", "stopping", "stopped")])
+            self.assertEqual(changed[2:],
+                             [(event, "1", name) for name in WORKERS for event in ("started", "stopping", "stopped")])
             served = len(requests.responses)
             self.assertIn("exited with status 1", self.set_password("wrong password", 7))
         self.assertEqual({response["env"]["PASSWORD"] for response in requests.responses[served:]}, {"second password"})

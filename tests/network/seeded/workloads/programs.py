@@ -1,4 +1,4 @@
-"""A program with two copies, which is updated, broken and killed. In the end the endpoints are exactly the copies that respond."""
+"""A program with two copies, which is updated, broken and killed. In the end the endpoints are the copies that respond."""
 
 import contextlib
 import os
@@ -18,7 +18,7 @@ from seeded.world import World
 
 
 class Programs(Workload):
-    share = 0.3
+    share = 0.5
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
@@ -38,12 +38,13 @@ class Programs(Workload):
     def prepare(self) -> None:
         self.world.insist(lambda via: self.deploy(via, "first"))
         self.first = [host.name for host in self.world.members() if self.pids(host)]
+        self.observe()
 
     def pids(self, host: Host) -> list[int]:
         return [pid for pid, line in host.processes().items() if b"\0web.py\0" in line]
 
     def step(self, number: int, chance: Random) -> None:
-        action, via = chance.choice(("update", "break", "kill")), self.world.coordinator(chance)
+        action, via = chance.choice(("update", "break", "kill")), self.world.coordinator(chance, for_change=True)
         if action != "kill":
             reply = self.deploy(via, "bad" if action == "break" else f"v{number}", "--detach")
             if reply.ok and action == "break":
@@ -65,7 +66,7 @@ class Programs(Workload):
 
     def observe(self) -> None:
         for name, response in self.listed(writer := self.world.writer()).items():
-            self.ledger.require(name.startswith("web") and name not in self.world.edges, SELECTED, f"the kiosk is listed on {name}")
+            self.ledger.require(name.startswith("web") and name not in self.world.edges, SELECTED, f"{name} is an endpoint")
             self.ledger.require(response.get("version") != "bad", TRUE, f"a version that never passed is listed on {name}")
             if response["status"] != 200 or response["pid"] == self.serving.get(name, {}).get("pid"):
                 continue
