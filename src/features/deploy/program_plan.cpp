@@ -7,15 +7,16 @@
 namespace p2p {
 namespace {
 
-std::string gap_warning(const Deployment& next) {
+std::string gap_warning(const Deployment& next, bool has_port) {
   if (next.is_exclusive())
     return next.service + " is unavailable during each update, because it is exclusive";
   const bool is_single = next.rollout.nodes.size() == 1;
   return fmt::format(
-      "{} has a fixed port or none, so its old version stops before the new one starts, and {} leaves a gap; "
-      "to avoid that, use port = \"auto\" or {}",
-      next.service, is_single ? "updating its only copy" : "updating all copies at once",
-      is_single ? "a second copy" : "a smaller --batch");
+      "{} has {}, so its old version stops before the new one starts, and {} leaves a gap; "
+      "to avoid that, use {}{}",
+      next.service, has_port ? "a fixed port" : "no port",
+      is_single ? "updating its only copy" : "updating all copies at once",
+      has_port ? "port = \"auto\" or " : "", is_single ? "a second copy" : "a smaller --batch");
 }
 
 }  // namespace
@@ -66,7 +67,7 @@ std::vector<std::string> program_warnings(const Deployment* current, const Deplo
   const bool is_first = current == nullptr || current->package.empty();
   if (program.stops_first && next.rollout.steps == 1 && next.rollout.nodes.size() >= holders &&
       (holders == 1 || !is_first))
-    warnings.push_back(gap_warning(next));
+    warnings.push_back(gap_warning(next, program.has_port));
   if (!unlisted.empty())
     warnings.push_back(
         fmt::format("{}: copies on machines that dial out ({}) are never listed as endpoints{}", next.service,

@@ -162,7 +162,8 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
   if ((warmed == warmed_at_.end() ? age : now - warmed->second) >
       longest_start + rollout.healthy_for + deployment.extra_time())
     end_node(node, Outcome::failed,
-             fmt::format("not ready after {} minutes: {}{}{}", longest_start.count(),
+             fmt::format("not ready after {} minutes: {}{}{}",
+                         (longest_start + deployment.extra_time()) / std::chrono::minutes(1),
                          service_state_name(report.state), why.empty() ? "" : ", ", why));
 }
 
