@@ -53,7 +53,10 @@ class Worker(unittest.TestCase):
     def test_a_failed_start_shows_its_last_lines_without_the_secret(self):
         (self.folder / "crash").touch()
         self.put()
-        shown = json.dumps(self.node.wait_service("shop", lambda entry: "status 3" in json.dumps(entry)))
+        for_viewers = json.dumps(self.node.wait_service("shop", lambda entry: "status 3" in json.dumps(entry)))
+        self.assertNotIn("cannot log in", for_viewers)
+        self.node.wait_log("its last output")
+        shown = next(line for line in self.node.log().splitlines() if "its last output" in line)
         self.assertIn("cannot log in with ***", shown)
         self.assertNotRegex(shown, r"pa\$\$word|second 'line")
 

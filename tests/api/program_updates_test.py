@@ -105,7 +105,8 @@ class ProgramUpdates(unittest.TestCase):
     def case_a_version_that_answers_500_is_never_listed_not_even_after_a_crash(self):
         with Program(self.node, "bad", files()) as shop:
             shop.change(files(version=2, status=500, top='timeouts.start = "8s"'))
-            self.assertRegex(shop.wait_for("message")["update"]["reason"]["message"], r"(?s)500.*started 2")
+            self.assertIn("500", shop.wait_for("message")["update"]["reason"]["message"])
+            self.assertNotIn(b"started 2", self.node.get("/local/services", "viewer").body)
         self.assertEqual((shop.failures, shop.seen("pid")), ([], [shop.first["pid"]]))
         killed_at = time.clock_gettime(time.CLOCK_BOOTTIME)
         os.kill(shop.first["pid"], signal.SIGKILL)
@@ -120,7 +121,8 @@ class ProgramUpdates(unittest.TestCase):
         second = base.wait_version(2)
         self.assertEqual([event for event, _ in base.events()], ["started 1", "stopping 1", "stopped 1", "started 2"])
         base.change({"web.py": "raise SystemExit('no such table')"}, "web.py")
-        base.wait_for("no such table")
+        base.wait_for("exited with status 1")
+        self.node.wait_log(r"its last output:\n  no such table")
         self.assertNotEqual(base.wait_version(2)["pid"], second["pid"])
 
     def case_a_missing_program_and_a_taken_port_are_refused_before_the_old_version_stops(self):

@@ -71,21 +71,39 @@ class EndpointsFeature final : public Feature {
     });
   }
 
+  /// Nothing while a copy that may have been adopted awaits its first check; other nodes then keep what they knew.
+  [[nodiscard]] std::optional<bool> health_to_report(const ServiceSlot& slot) const {
+    const auto& copies = exchange_.own().copies;
+    const auto last = std::ranges::find(copies, slot.folder, &ReportedCopy::folder);
+    if (node_.is_stopping && last != copies.end()) return last->is_healthy;  // checks have ended
+    if (node_.health.has_passed(slot.service))
+      return node_.health.health_of(slot.service) != Health::unhealthy;
+    if (!node_.health.last_failure(slot.service).empty()) return false;
+    if (!has_settled_ && last == copies.end()) return std::nullopt;
+    return true;
+  }
+
   void report() {
-    has_settled_ = has_settled_ || (node_.services_folder.first_scan_done() && node_.services.is_settled());
-    ProgramReport own{.is_starting = !has_settled_, .writes_files = writes()};
+    bool is_complete = true;
+    ProgramReport own{.writes_files = writes()};
     for (const auto& [name, listing] : node_.services.listings()) {
       const ServiceSlot& slot = *node_.services.find(name);
+      const std::optional<bool> is_healthy = health_to_report(slot);
+      is_complete = is_complete && is_healthy.has_value();
+      if (!is_healthy) continue;
       if (!node_.is_stopping)
         is_drained_ = node_.view.self().state == "draining";  // a stopping node says so too
       own.copies.push_back({.folder = slot.folder,
                             .port = listing.port,
-                            .is_healthy = node_.health.health_of(name) != Health::unhealthy,
+                            .is_healthy = *is_healthy,
                             .outlives_node = listing.survives_node,
                             .is_drained = is_drained_,
                             .relay = listing.relay,
                             .is_http = listing.is_http});
     }
+    has_settled_ = has_settled_ ||
+                   (is_complete && node_.services_folder.first_scan_done() && node_.services.is_settled());
+    own.is_starting = !has_settled_;
     // Nodes without a report share their catalogue's index.
     const auto is_here = [this](const Placements::Program& program) {
       return node_.placements->selects(program.folder, node_.peers.self());

@@ -8,6 +8,7 @@
 
 #include "endpoints/program_report.hpp"
 #include "feature/feature.hpp"
+#include "framework/program_times.hpp"
 
 namespace p2p {
 
@@ -15,7 +16,7 @@ inline constexpr PeerRoute program_report_route{.verb = "POST", .pattern = "/pee
 
 class ReportExchange {
  public:
-  static constexpr std::chrono::seconds longest_confirmation{30};
+  static constexpr std::chrono::seconds longest_confirmation = longest_listing_confirmation;
   /// Runs `done` when this node's files, if it writes any, follow `reports`.
   using Apply = std::function<void(NodeDone done)>;
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "framework/viewer_reason.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {
@@ -181,8 +182,8 @@ NodeEvents::Service NodeEvents::snapshot_of(const ServiceSlot& slot) {
   service.pending = slot.pending;
   const bool failed =
       slot.has_given_up || slot.status == ServiceStatus::failed || slot.status == ServiceStatus::error;
-  if (failed && slot.reason) service.failure = slot.reason->text();
-  if (!failed && slot.update_reason) service.failure = slot.update_reason->text();
+  if (failed && slot.reason) service.failure = for_viewers(*slot.reason).text();
+  if (!failed && slot.update_reason) service.failure = for_viewers(*slot.update_reason).text();
   return service;
 }
 

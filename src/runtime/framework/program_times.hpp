@@ -5,12 +5,14 @@
 
 namespace p2p {
 
+inline constexpr std::chrono::seconds longest_listing_confirmation{30};
+
 /// For the proxies to confirm, to linger and stop, to start a version that fails, and to start the old one again. Zero
 /// for other services.
 [[nodiscard]] inline std::chrono::milliseconds longest_program_change(const ServiceSettings& settings) {
-  constexpr std::chrono::seconds confirmation{30};
   if (!settings.process.program) return {};
-  return confirmation + settings.process.program->linger + 2 * (settings.stop + settings.start);
+  return longest_listing_confirmation + settings.process.program->linger +
+         2 * (settings.stop + settings.start);
 }
 
 }  // namespace p2p

@@ -20,6 +20,7 @@
 #include <algorithm>
 
 #include "framework/program_times.hpp"
+#include "framework/viewer_reason.hpp"
 
 namespace p2p {
 namespace {
@@ -85,7 +86,7 @@ void ServiceRegistry::publish(Slot& at, ServiceStatus status) {
     entry.own_generation = at.running->generation();
     entry.startup_wait = held_call_wait;
   }
-  if (at.reason) entry.reason = "is not running: " + at.reason->text();
+  if (at.reason) entry.reason = "is not running: " + for_viewers(*at.reason).text();
   if (status == ServiceStatus::stopped) entry.reason = "is stopped: " + at.disabled_reason;
   if (at.step == "compile" || at.step == "load") entry.startup_wait = compile_wait;
   if (status == ServiceStatus::starting) {

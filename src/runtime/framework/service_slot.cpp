@@ -2,6 +2,7 @@
 
 #include "base/known_secrets.hpp"
 #include "framework/event_handlers.hpp"
+#include "framework/viewer_reason.hpp"
 
 namespace p2p {
 namespace {
@@ -115,7 +116,7 @@ Value ServiceSlot::describe(std::string_view node_id) const {
   if (!loaded_at.empty()) entry.set("loaded_at", loaded_at);
   if (status == ServiceStatus::error || (status == ServiceStatus::failed && retry != 0))
     entry.set("retry_at", rfc3339(retry_at));
-  entry.set("reason", reason ? reason->to_value() : Value());
+  entry.set("reason", reason ? for_viewers(*reason).to_value() : Value());
   if (!problem.empty()) entry.set("problem", problem);
   if (Value events = subscriptions_of(this); events.size() > 0) entry.set("events", std::move(events));
   if (lease == Lease::awaited) entry.set("problem", step);
@@ -125,7 +126,7 @@ Value ServiceSlot::describe(std::string_view node_id) const {
   if (!program.empty()) entry.set("program", program.substr(0, shown_digits));
   Value update;
   if (pending) update.set("pending", true);
-  if (update_reason) update.set("reason", update_reason->to_value());
+  if (update_reason) update.set("reason", for_viewers(*update_reason).to_value());
   if (!update.is_null()) entry.set("update", std::move(update));
   return entry;
 }

@@ -4,6 +4,7 @@
 
 #include "base/known_secrets.hpp"
 #include "base/trimmed.hpp"
+#include "framework/viewer_reason.hpp"
 
 namespace p2p {
 namespace {
@@ -95,7 +96,7 @@ std::string program_failure_text(const Value& params) {
   std::vector<std::string_view> lines;
   for (const auto line : std::views::split(output, '\n'))
     if (!trimmed(std::string_view(line)).empty()) lines.emplace_back(line);
-  if (!lines.empty()) text += "\nits last output:";
+  if (!lines.empty()) text += program_output_heading;
   for (std::size_t i = lines.size() - std::min(lines.size(), max_failure_lines); i < lines.size(); ++i)
     text += "\n  " + failure_line(lines[i], max_failure_line);
   return text;
