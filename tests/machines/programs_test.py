@@ -1,4 +1,21 @@
 """Programs on several machines, under continuous requests through nginx. With --long, a stop takes 90 of its 120 seconds.
+
+What must hold for programs, and where it is tested (a file in tests/, and a part of the case's name):
+
+A slowly starting copy is updated: no request fails     api/program_updates_test.py       updates_of_a_slowly_starting_copy
+A version always answers 500: it is never listed,       api/program_updates_test.py       a_version_that_answers_500
+  and is rolled back                                    network/program_rollouts_test.py  bad_versions
+One of two copies turns unhealthy: unlisted in 10 s     network/endpoints_test.py         turn_unhealthy
+A secret changes: batch by batch, no request fails      network/program_rollouts_test.py  secret
+The only copy is drained: it awaits a healthy one       this file                         the_only_copy_serves
+The old version lingers: its port is not given away     api/program_updates_test.py       share_no_port
+The node restarts or is upgraded: same pid, until `rm`  machines/adoption_test.py         it_keeps_its_pid
+A slow stop finishes in updates, drains and reboots     this file                         finish
+A worker has no port: it deploys without a check        this file, the service `job`      an_update_lets
+A secret with $, % and newlines arrives unchanged       api/program_process_test.py       a_secret_arrives_unchanged
+A script leaves children: they end with it              api/program_process_test.py       nor_leaves_anything
+A dependency moves: clients use the same address        this file                         its_dependency_moves
+The proxy's machine boots alone: it has the last list   this file                         a_proxy_boots_alone
 """
 
 import json
