@@ -100,12 +100,14 @@ class PlayedNode(contextlib.ExitStack):
             self.control = self.accept(listener)
         return self.control.recv(65536).decode().split("\0")[:-1]
 
-    def adopt(self):
+    def offer_adoption(self):
         reading, writing = self.pipe()
         self.collect(reading)
         self.attach(writing, "adopt", "token=second", "unknown=1")
-        self.send(id=self.hello["id"], result={})
-        return self.expect("ready")["pid"]
+
+    def adopt(self):
+        self.offer_adoption()
+        return self.start(["ignored"]).expect("ready")["pid"]
 
     def send(self, **message):
         frame = json.dumps({"jsonrpc": "2.0", **message}).encode()

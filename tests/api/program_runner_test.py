@@ -198,6 +198,23 @@ class WithoutTheNode(RunnerCase):
         self.assertTrue(node.lines[:2**17] == [str(1_000_000 + i) for i in range(2**17)])
         self.assertGreater(lost, 2_000_000)
 
+    def test_the_next_node_gets_only_values_that_it_can_mask(self):
+        for responds, shown in ((True, "same-value ***"), (False, "*** ***")):
+            node = self.played(unit=True)
+            node.start_script("trap 'echo late $A $B; exit' TERM; touch up; until test -e go; do sleep 0.02; done;"
+                              "echo early $A $B; echo > done;" + LOOPING, variables={"A": "same-value", "B": "old-value"})
+            node.leave()
+            (node.folder / "go").touch()
+            node.wait_file("done")
+            node.come_back()
+            node.offer_adoption()
+            if responds:
+                node.start(["ignored"], variables={"A": "same-value", "B": "new-value"}).expect("ready")
+            node.runner.terminate()
+            last = node.expect("failed")["output"].splitlines()
+            node.wait_line("late")
+            self.assertEqual([node.lines, last], [[f"early {shown}", f"late {shown}"]] * 2)
+
     def test_sigterm_still_lets_the_program_finish(self):
         node = self.played(unit=True)
         node.start_script("trap 'sleep 0.1; echo finished $KEY; exit' TERM;" + LOOPING, variables={"KEY": "top-secret"})

@@ -36,7 +36,7 @@ ProgramHost::ProgramHost(Loop& loop, ProgramPlace place, Ended ended)
     : loop_(loop), place_(std::move(place)), ended_(std::move(ended)) {}
 
 void ProgramHost::attach(UniqueFd connection, const std::string& token, ProgramOutput::Pipes output) {
-  output_.attach(std::move(output));
+  held_pipes_ = std::move(output);
   shutdown_id_.reset();
   channel_ = std::make_shared<HostChannel>(loop_, std::move(connection), static_cast<HostListener&>(*this));
   const Value check{{"name", "health_check"},
@@ -51,7 +51,18 @@ void ProgramHost::attach(UniqueFd connection, const std::string& token, ProgramO
                                               {"service", Value{{"methods", Value::array({check})}}}});
 }
 
+/// A node that has just started can mask only the values in its response to `hello`.
+void ProgramHost::release_output(const Value& known_variables) {
+  if (!held_pipes_) return;
+  SecretMask unknown;
+  for (const auto& [name, value] : order_.variables)
+    if (known_variables[name] != Value(value)) unknown.add(value);
+  output_.attach(std::move(*held_pipes_), std::move(unknown));
+  held_pipes_.reset();
+}
+
 void ProgramHost::on_response(std::int64_t, Result<Value> greeting) {
+  release_output(greeting ? (*greeting)["program"]["variables"] : Value());
   if (phase_ == Phase::ready && greeting) become_ready();
   if (phase_ != Phase::waiting) return;
   if (const Result<void> started = greeting ? start(*greeting) : fail(greeting.error()); !started)
@@ -200,6 +211,7 @@ void ProgramHost::end(const Error& why) {
   if (pid_ > 0) ::kill(-pid_, SIGKILL);
   kill_descendants();
   place_.remove_secrets();
+  release_output({});
   output_.finish();
   report_dropped_output();
   if (channel_ && shutdown_id_)

@@ -39,6 +39,7 @@ class ProgramHost final : private HostListener {
   [[nodiscard]] Result<ProgramCommand> prepare(const Value& greeting);
   [[nodiscard]] Result<Value> precheck(const Value& greeting);
   [[nodiscard]] Result<void> start(const Value& greeting);
+  void release_output(const Value& known_variables);
   void probe();
   void become_ready();
   void give_up();
@@ -59,6 +60,7 @@ class ProgramHost final : private HostListener {
   ProgramOrder order_;
   Endpoint address_;
   ProgramOutput output_{loop_};
+  std::optional<ProgramOutput::Pipes> held_pipes_;  // until the node responds to `hello`
   ReloadSignal reload_{loop_, output_};
   std::unique_ptr<ProgramCheck> check_;
   std::string last_check_ = "it has not responded";

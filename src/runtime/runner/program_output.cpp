@@ -29,16 +29,23 @@ Result<ProgramOutput::Pipes> ProgramOutput::open() {
   return pipes;
 }
 
-void ProgramOutput::attach(Pipes node) {
+void ProgramOutput::attach(Pipes node, SecretMask unknown) {
+  mask_ = std::move(unknown);
+  for (std::string& line : last_lines_) mask(line);
   for (std::size_t i = 0; i < node.size(); ++i) {
     Stream& stream = streams_[i];
     if (int unread = 0; ::ioctl(stream.node.get(), FIONREAD, &unread) == 0)  // by the previous node
       dropped_ += static_cast<std::size_t>(unread);
     stream.node = std::move(node[i]);
     stream.written = 0;
+    mask(stream.buffer);
     ::fcntl(stream.node.get(), F_SETFL, O_NONBLOCK);
   }
   flush();
+}
+
+void ProgramOutput::mask(std::string& lines) const {
+  if (SecretMask::Stream whole; !mask_.empty()) lines = mask_.apply(lines, whole, true);
 }
 
 /// False if there is nothing to read now.
@@ -60,6 +67,7 @@ bool ProgramOutput::read(Stream& stream) {
 
 void ProgramOutput::end_line(Stream& stream) {
   std::string line = std::exchange(stream.line, {}) + '\n';
+  mask(line);
   if (streams_[0].buffer.size() + streams_[1].buffer.size() + line.size() <= max_buffered_output)
     stream.buffer += line;
   else

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/result.hpp"
+#include "base/secret_mask.hpp"
 #include "base/unique_fd.hpp"
 #include "net/fd_watch.hpp"
 
@@ -24,7 +25,8 @@ class ProgramOutput {
 
   /// Returns the program's ends.
   [[nodiscard]] Result<Pipes> open();
-  void attach(Pipes node);
+  /// `unknown` has the values that this node cannot mask.
+  void attach(Pipes node, SecretMask unknown);
   /// Adds a line of the runner's own.
   void warn(const std::string& text);
   /// After the program's end: passes on the rest, and waits up to a second for the node to take it.
@@ -42,6 +44,7 @@ class ProgramOutput {
     std::size_t written = 0;  // of the buffer's first line
   };
 
+  void mask(std::string& lines) const;
   bool read(Stream& stream);
   void end_line(Stream& stream);
   void flush();
@@ -49,6 +52,7 @@ class ProgramOutput {
 
   Loop& loop_;
   std::array<Stream, 2> streams_;
+  SecretMask mask_;
   std::deque<std::string> last_lines_;
   std::size_t dropped_ = 0;  // bytes
   Executor::TimerId retry_ = 0;
