@@ -98,7 +98,6 @@ class PlayedNode(contextlib.ExitStack):
     def come_back(self):
         with self.listen() as listener:
             self.control = self.accept(listener)
-        return self.control.recv(65536).decode().split("\0")[:-1]
 
     def offer_adoption(self):
         reading, writing = self.pipe()

@@ -31,6 +31,7 @@ class Worker(unittest.TestCase):
     def put(self):
         self.node.folders.put("shop", {"work.sh": SCRIPT, "service.toml": f"""
             vars = {{ PASSWORD = "PASSWORD", FILE = "PASSWORD" }}
+            timeouts.stop = "1s"
             [program]
             run = ["sh", "work.sh", "{self.folder}"]
             secret_files = ["FILE"]"""})
@@ -59,6 +60,13 @@ class Worker(unittest.TestCase):
         shown = next(line for line in self.node.log().splitlines() if "its last output" in line)
         self.assertIn("cannot log in with ***", shown)
         self.assertNotRegex(shown, r"pa\$\$word|second 'line")
+
+    def test_a_child_that_ignores_the_stop_signal_is_killed_with_a_warning(self):
+        self.put()
+        child, _ = self.wait_running()
+        self.node.post("/admin/services/shop/restart")
+        self.node.wait_log("did not stop within 1 s and were killed")
+        self.assertFalse(is_alive(child))
 
     def test_children_and_secret_files_end_with_a_killed_node(self):
         self.put()

@@ -147,10 +147,21 @@ class Signals(RunnerCase):
             self.assertTrue((node.folder / "done").exists())
             self.assertFalse(is_alive(int(node.wait_file("child"))))
 
-    def test_a_program_that_a_script_started_without_exec_can_finish(self):
-        node = self.played()
-        node.start_script(f"(trap 'sleep 0.1; touch done; exit' TERM; {LOOPING}); true")
-        node.ask("shutdown")
+    def test_a_program_that_scripts_started_without_exec_gets_one_signal_and_can_finish(self):
+        server = "trap 'echo x >> got' TERM; touch up; until test -e got; do sleep 0.02; done; sleep 0.2; mv got done"
+        for script in ("(%s); true", "( (%s); true); true", "trap exit TERM; sleep 600 & (%s) & wait"):
+            node = self.played()
+            node.start_script(script % server)
+            node.ask("shutdown")
+            self.assertEqual((node.folder / "done").read_text(), "x\n", script)
+
+    def test_a_program_that_never_passes_its_check_can_finish(self):
+        for patience in (200, 2000, 20_000):   # a busy machine may not have started it yet
+            node = self.played().start(["sh", "-c", "trap 'sleep 0.1; touch done; exit' TERM;" + LOOPING],
+                                       check_command=["false"], start_ms=patience)
+            self.assertIn("did not pass its check", node.expect("failed")["message"])
+            if (node.folder / "up").exists():
+                break
         self.assertTrue((node.folder / "done").exists())
 
     def test_a_program_that_ignores_the_signal_is_killed_with_a_warning(self):
@@ -158,7 +169,7 @@ class Signals(RunnerCase):
         pid = node.start_script("trap '' TERM;" + IDLE, stop_ms=100)
         node.ask("shutdown")
         self.assertFalse(is_alive(pid))
-        node.wait_line("did not stop within 0.1 s")
+        self.assertEqual(node.notifications, [{"killed_after_ms": 100}])
 
     def test_children_and_secret_files_go_whichever_process_is_killed(self):
         for victim in range(3):
@@ -190,7 +201,7 @@ class WithoutTheNode(RunnerCase):
         node.leave()
         (node.folder / "go").touch()
         self.assertEqual(node.wait_file("done"), "777\n")
-        self.assertEqual(node.come_back(), ["running", f"port={self.port}", f"pid={pid}", "stopping=0"])
+        node.come_back()
         self.assertEqual((node.adopt(), node.hello["params"]["token"], node.health()), (pid, "second", {"status": "healthy"}))
         node.ask("shutdown")
         lost = sum(each["lost_bytes"] for each in node.notifications)
@@ -237,10 +248,12 @@ class WithoutTheNode(RunnerCase):
         node.leave()
         os.seteuid(65534)
         try:
-            self.assertEqual(node.come_back(), [])
+            node.come_back()
+            self.assertEqual(node.control.recv(1), b"")
         finally:
             os.seteuid(0)
-        self.assertIn(f"pid={pid}", node.come_back())
+        node.come_back()
+        self.assertEqual(node.adopt(), pid)
 
 
 if __name__ == "__main__":

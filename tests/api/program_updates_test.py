@@ -84,6 +84,16 @@ class ProgramUpdates(unittest.TestCase):
                 with self.subTest(name):
                     running.result()
 
+    def case_a_version_that_listens_and_then_exits_gets_no_request_without_a_check(self):
+        content = program_files(f'port = "auto"\nlinger = "{LINGER}s"')
+        broken = ("import os, socket, time\nserver = socket.create_server((os.environ['HOST'], int(os.environ['PORT'])))\n"
+                  "server.accept()\ntime.sleep(0.5)\nos._exit(3)\n")
+        with Program(self.node, "unchecked", content) as shop:
+            shop.change({"web.py": broken}, "web.py")
+            shop.wait_for("exited with status 3")
+            self.assertEqual(shop.ask()["pid"], shop.first["pid"])
+        self.assertEqual(shop.failures, [])
+
     def case_updates_of_a_slowly_starting_copy_lose_no_request_and_share_no_port(self):
         with Program(self.node, "slow", files(stop_seconds=5)) as shop:
             shop.change(files(version=2, start_seconds=2))

@@ -7,6 +7,7 @@
 #include "base/json.hpp"
 #include "framework/declared_methods.hpp"
 #include "framework/event_handlers.hpp"
+#include "framework/program_times.hpp"
 
 namespace p2p {
 namespace {
@@ -55,9 +56,9 @@ LiveService::LiveService(ServiceDependencies& dependencies, std::unique_ptr<Serv
   times_.start = settings_.start;
   times_.stop = settings_.stop;
   if (program() == nullptr) return;
-  times_.start += runner_margin;
+  times_.start += settings_.stop + runner_margin;  // a failed start is reported after the program has stopped
   // Its runner may have 1 GiB to unpack, and a unit of the previous node may still be stopping.
-  if (!instance_->confinement().account.empty()) times_.start += std::chrono::minutes(10);
+  if (!instance_->confinement().account.empty()) times_.start += longest_program_unpacking;
   times_.stop += runner_margin;
 }
 

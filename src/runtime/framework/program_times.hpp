@@ -6,6 +6,8 @@
 namespace p2p {
 
 inline constexpr std::chrono::seconds longest_listing_confirmation{30};
+/// For up to 1 GiB, before the runner says `hello`.
+inline constexpr std::chrono::minutes longest_program_unpacking{10};
 
 /// For the proxies to confirm, to linger and stop, to start a version that fails, and to start the old one again. Zero
 /// for other services.

@@ -65,7 +65,8 @@ Value to_value(const ProgramOrder& order) {
                {"variables", order_table(order.variables)},
                {"start_ms", order.start_timeout.count()},
                {"stop_ms", order.stop_timeout.count()},
-               {"check_ms", order.check_timeout.count()}};
+               {"check_ms", order.check_timeout.count()},
+               {"trial_ms", order.trial.count()}};
 }
 
 Result<ProgramOrder> parse_program_order(const Value& document) try {
@@ -83,7 +84,8 @@ Result<ProgramOrder> parse_program_order(const Value& document) try {
       .variables = order_variables(document["variables"]),
       .start_timeout = order_number<milliseconds>(document["start_ms"], max_order_ms),
       .stop_timeout = order_number<milliseconds>(document["stop_ms"], max_order_ms),
-      .check_timeout = order_number<milliseconds>(document["check_ms"], max_order_ms)};
+      .check_timeout = order_number<milliseconds>(document["check_ms"], max_order_ms),
+      .trial = order_number<milliseconds>(document["trial_ms"], max_order_ms)};
   if (order.settings.run.empty()) return fail(Errc::invalid_params, "the node has named no program to run");
   return order;
 } catch (const Error& error) {

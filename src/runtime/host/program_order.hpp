@@ -15,6 +15,7 @@ struct ProgramOrder {
   std::uint16_t port = 0;      ///< 0: none
   ProgramVariables variables{};
   std::chrono::milliseconds start_timeout{30'000}, stop_timeout{30'000}, check_timeout{5'000};
+  std::chrono::milliseconds trial{0};  ///< if set, a second check must pass this long after the first
 
   [[nodiscard]] bool operator==(const ProgramOrder&) const = default;
 };

@@ -4,31 +4,19 @@
 #include <sstream>
 
 #include <fmt/format.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include "framework/program_settings.hpp"
 #include "host/runner_message.hpp"
+#include "host/try_bind.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::uint64_t auto_port_count = last_auto_port - first_auto_port + 1;
 
-/// Connections in TIME_WAIT do not count.
-template <class Address>
-bool has_listener(int family, const Address& address) {
-  const UniqueFd socket(::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const int on = 1;
-  return socket && ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
-         ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
-         errno == EADDRINUSE;
-}
-
 /// On all addresses, since a program may ignore HOST.
 bool is_free_port(std::uint16_t port) {
-  return !has_listener(AF_INET, sockaddr_in{AF_INET, htons(port), {}, {}}) &&
-         !has_listener(AF_INET6, sockaddr_in6{AF_INET6, htons(port), 0, {}, 0});
+  return try_bind({{}, port, false}) != EADDRINUSE && try_bind({{}, port, true}) != EADDRINUSE;
 }
 
 }  // namespace
@@ -63,8 +51,8 @@ void ProgramPorts::end_reservations() {
 
 Result<ProgramPorts::Claim> ProgramPorts::take(const std::string& service, const std::string& version) {
   end_reservations();
-  if (const auto last = served_.find(service); last != served_.end() && last->second.version == version) {
-    const std::uint16_t port = last->second.port;
+  if (served_last(service, version)) {
+    const std::uint16_t port = served_.at(service).port;
     if (reserved_.at(port).claim.expired() && is_free_port(port)) return keep(port);
   }
   for (std::uint64_t tried = 0; tried < auto_port_count; ++tried) {
@@ -81,6 +69,11 @@ ProgramPorts::Claim ProgramPorts::keep(std::uint16_t port) {
   reserved_[port].claim = claim;
   reserved_[port].end = Instant::max();
   return claim;
+}
+
+bool ProgramPorts::served_last(const std::string& service, const std::string& version) const {
+  const auto last = served_.find(service);
+  return last != served_.end() && last->second.version == version;
 }
 
 void ProgramPorts::note_serving(const std::string& service, const std::string& version, std::uint16_t port) {

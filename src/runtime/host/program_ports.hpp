@@ -36,6 +36,7 @@ class ProgramPorts {
   [[nodiscard]] Result<Claim> take(const std::string& service, const std::string& version);
   /// For a program that listens already.
   [[nodiscard]] Claim keep(std::uint16_t port);
+  [[nodiscard]] bool served_last(const std::string& service, const std::string& version) const;
   void note_serving(const std::string& service, const std::string& version, std::uint16_t port);
 
  private:

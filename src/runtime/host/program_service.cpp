@@ -66,8 +66,13 @@ Task<> ProgramService::initialize_process() {
   const HostLaunch& launch = host().launch();
   constexpr Duration pause{10'000'000};
   while (!launch.adopted && launch.stopping_units->contains(launch.folder))
-    co_await sleep(pause);  // they may hold its port
+    co_await sleep(pause);  // greet() waits too, but their port must be free before choose_port()
   if (order_.settings.auto_port) choose_port();
+  // A server such as gunicorn listens first, and exits when it then cannot load its application.
+  constexpr std::chrono::seconds new_version_trial{3};
+  if (port_ && order_.settings.check_path.empty() && order_.settings.check_command.empty() &&
+      !launch.ports->served_last(launch.folder, version_))
+    order_.trial = new_version_trial;
   const Value ready = co_await greet(Value{{"program", to_value(std::as_const(order_))}});
   if (ready["pid"].kind() == Value::Kind::integer) pid_ = ready["pid"].as_int();
   if (port_) launch.ports->note_serving(launch.folder, version_, *port_);

@@ -470,6 +470,11 @@ void ServiceHost::write_log(const Value& params) {
   if (const Value& lost = params["lost_bytes"]; launch_.program && lost.kind() == Value::Kind::integer)
     return log_.warn(name(), "{} bytes of its output were dropped while the node was away or busy",
                      lost.as_int());
+  if (const Value& time = params["killed_after_ms"]; launch_.program && time.kind() == Value::Kind::integer)
+    return log_.warn(name(),
+                     "its processes did not stop within {:g} s and were killed; raise timeouts.stop, or "
+                     "check program.stop_signal",
+                     static_cast<double>(time.as_int()) / 1000);
   // A line that the service's own settings ask for is written like its output.
   const bool is_wanted = params["wanted"] == Value(true) && log_.enabled(LogLevel::info);
   if (!message.is_string() || !(is_wanted || log_.enabled(level)) ||

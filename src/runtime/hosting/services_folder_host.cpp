@@ -8,13 +8,12 @@
 
 #include "base/pool_job.hpp"
 #include "base/read_text.hpp"
+#include "framework/program_times.hpp"
 #include "hosting/account_data.hpp"
 #include "hosting/services_folder.hpp"
 
 namespace p2p {
 namespace {
-
-constexpr std::chrono::minutes time_to_unpack{10};  // up to 1 GiB, before the runner says `hello`
 
 /// Deleting many files would block the loop.
 std::shared_ptr<const ProgramCopy> deleted_on_pool(Loop& loop, std::weak_ptr<const void> alive,
@@ -173,7 +172,7 @@ HostInstance::Launcher ServicesFolder::launcher_for(const std::string& name, con
     HostLaunch launch = plain();
     launch.account = account;
     launch.record = record;
-    if (account && account->program) launch.start_timeout += time_to_unpack;
+    if (account && account->program) launch.start_timeout += longest_program_unpacking;
     if (copy) launch.directory = copy->directory();
     launch.why_shared = why_shared;
     return launch;

@@ -1,14 +1,13 @@
 #include "runner/program_check.hpp"
 
-#include <cstring>
 #include <ranges>
 
 #include <fmt/format.h>
-#include <netinet/in.h>
 
 #include "base/lower_case.hpp"
 #include "base/signal_text.hpp"
 #include "base/trimmed.hpp"
+#include "host/try_bind.hpp"
 #include "net/host_port.hpp"
 #include "net/port_holder.hpp"
 #include "runner/descendants.hpp"
@@ -18,20 +17,6 @@ namespace {
 
 constexpr int max_check_redirects = 5;
 constexpr std::size_t max_check_body = 4 * 1024 * 1024, max_check_output = 1024;
-
-/// errno, or 0.
-int try_bind(const Endpoint& at) {
-  sockaddr_in v4{AF_INET, htons(at.port), {}, {}};
-  sockaddr_in6 v6{AF_INET6, htons(at.port), 0, {}, 0};
-  std::memcpy(&v4.sin_addr, at.address.data(), sizeof v4.sin_addr);
-  std::memcpy(&v6.sin6_addr, at.address.data(), sizeof v6.sin6_addr);
-  const UniqueFd socket(::socket(at.v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const int on = 1;
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  const int bound = at.v6 ? ::bind(socket.get(), reinterpret_cast<sockaddr*>(&v6), sizeof v6)
-                          : ::bind(socket.get(), reinterpret_cast<sockaddr*>(&v4), sizeof v4);
-  return bound == 0 ? 0 : errno;
-}
 
 }  // namespace
 

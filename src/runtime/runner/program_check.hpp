@@ -19,7 +19,7 @@ namespace p2p {
 
 class ProgramCheck {
  public:
-  /// node_unreachable means that the program has not been disturbed.
+  /// The error is node_unreachable if no connection was made.
   using Done = std::function<void(const Result<void>&)>;
 
   ProgramCheck(Loop& loop, const ProgramOrder& order, const ProgramCommand& command, const Endpoint& address);

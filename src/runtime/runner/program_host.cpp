@@ -121,7 +121,11 @@ Result<void> ProgramHost::start(const Value& greeting) {
   if (check_->is_empty()) {
     after(unchecked_start_time, [this] { probe(); });
   } else {
-    after(order_.start_timeout, [this] { give_up(); });
+    after(order_.start_timeout + order_.trial, [this] {
+      give_up({Errc::timeout,
+               fmt::format("{} did not pass its check within {:.4g} s (timeouts.start): {}{}", name(),
+                           seconds(order_.start_timeout), last_check_, check_->address_hint())});
+    });
     probe();
   }
   return {};
@@ -131,10 +135,12 @@ void ProgramHost::probe() {
   check_->run([this](const Result<void>& result) {
     reap();
     if (phase_ != Phase::starting) return;
+    if (result && order_.trial.count() > 0)
+      return after(std::exchange(order_.trial, {}), [this] { probe(); });
     if (result) return become_ready();
     last_check_ = result.error().message();
     if (result.error().code() == Errc::not_found)
-      return end({Errc::not_found, "program.check: " + last_check_});
+      return give_up({Errc::not_found, "program.check: " + last_check_});
     after(probe_pause(loop_.clock().now() - started_at_, result.error()), [this] { probe(); });
   });
 }
@@ -146,9 +152,10 @@ void ProgramHost::become_ready() {
   if (channel_) channel_->send_notification("ready", Value{{"pid", pid_}});
 }
 
-void ProgramHost::give_up() {
-  end({Errc::timeout, fmt::format("{} did not pass its check within {:.4g} s (timeouts.start): {}{}", name(),
-                                  seconds(order_.start_timeout), last_check_, check_->address_hint())});
+/// A program that fails its check may still be writing to its data.
+void ProgramHost::give_up(Error why) {
+  start_failure_ = std::move(why);
+  stop();
 }
 
 void ProgramHost::check_health(std::int64_t id) {
@@ -166,15 +173,17 @@ void ProgramHost::stop() {
   if (phase_ >= Phase::stopping) return;
   phase_ = Phase::stopping;
   reload_.set_target(0, 0);
-  ::kill(pid_, order_.settings.stop_signal);
-  ::kill(pid_, SIGCONT);
+  signal_once(pid_);
   after(order_.stop_timeout, [this] {
-    output_.warn(
-        fmt::format("{} did not stop within {:.4g} s and was killed; raise timeouts.stop, or check "
-                    "program.stop_signal",
-                    name(), seconds(order_.stop_timeout)));
-    kill();
+    if (channel_) channel_->send_notification("log", Value{{"killed_after_ms", order_.stop_timeout.count()}});
+    end({Errc::timeout, name() + " did not stop within timeouts.stop and was killed"});
   });
+}
+
+void ProgramHost::signal_once(pid_t process) {
+  if (!signalled_.insert(process).second) return;
+  ::kill(process, order_.settings.stop_signal);
+  ::kill(process, SIGCONT);
 }
 
 void ProgramHost::kill() { end({Errc::cancelled, name() + " was killed"}); }
@@ -184,9 +193,13 @@ void ProgramHost::reap() {
     siginfo_t child{};
     if (::waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) != 0)
       return end({Errc::cancelled, name() + " was stopped"});
-    if (child.si_pid == 0 || child.si_pid == check_->pid()) return;
+    if (child.si_pid == 0 || child.si_pid == check_->pid()) break;
+    signalled_.erase(child.si_pid);
     if (int status = 0; ::waitpid(child.si_pid, &status, 0) == pid_ && !status_) on_exit(status);
   }
+  // A script ends without passing the signal on. Its children are ours now, and get the remaining time.
+  if (phase_ == Phase::stopping && status_)
+    for (const std::int64_t child : children_of(::getpid())) signal_once(static_cast<pid_t>(child));
 }
 
 void ProgramHost::on_exit(int status) {
@@ -196,12 +209,7 @@ void ProgramHost::on_exit(int status) {
       WTERMSIG(status) == SIGKILL)  // later, the node explains it from the cgroup
     return end({Errc::unavailable, name() + ' ' + program_exit_text(status) +
                                        "; check limits.memory_mib and the machine's free memory"});
-  if (phase_ != Phase::stopping) return end({Errc::unavailable, name() + ' ' + program_exit_text(status)});
-  const int signal = order_.settings.stop_signal;
-  if (!WIFSIGNALED(status) || WTERMSIG(status) != signal)
-    return end({Errc::cancelled, name() + " was stopped"});
-  // A script dies from the signal without passing it on. Its children are ours now, and get the remaining time.
-  for (const std::int64_t child : children_of(::getpid())) ::kill(static_cast<pid_t>(child), signal);
+  if (phase_ != Phase::stopping) end({Errc::unavailable, name() + ' ' + program_exit_text(status)});
 }
 
 void ProgramHost::end(const Error& why) {
@@ -214,13 +222,13 @@ void ProgramHost::end(const Error& why) {
   release_output({});
   output_.finish();
   report_dropped_output();
+  const std::string cause = start_failure_.value_or(why).message();
   if (channel_ && shutdown_id_)
     channel_->send_response(*shutdown_id_, Value::object());
   else if (channel_)
-    channel_->send_notification("failed",
-                                Value{{"message", why.message()}, {"output", output_.last_lines()}});
+    channel_->send_notification("failed", Value{{"message", cause}, {"output", output_.last_lines()}});
   else if (check_)
-    std::fputs(check_->masked(why.message() + '\n' + output_.last_lines()).c_str(), stderr);
+    std::fputs(check_->masked(cause + '\n' + output_.last_lines()).c_str(), stderr);
   loop_.post([this] { ended_(status_.value_or(W_EXITCODE(1, 0))); });  // after the channel has sent that
 }
 

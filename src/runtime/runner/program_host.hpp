@@ -5,6 +5,8 @@
 // Lifetime: until the loop has stopped.
 #pragma once
 
+#include <set>
+
 #include "host/host_channel.hpp"
 #include "runner/program_check.hpp"
 #include "runner/reload_signal.hpp"
@@ -27,8 +29,6 @@ class ProgramHost final : private HostListener {
   void kill();
 
   [[nodiscard]] Phase phase() const noexcept { return phase_; }
-  [[nodiscard]] const ProgramOrder& order() const noexcept { return order_; }
-  [[nodiscard]] pid_t pid() const noexcept { return pid_; }
 
  private:
   void on_request(std::int64_t id, std::string_view method, Value params) override;
@@ -42,7 +42,8 @@ class ProgramHost final : private HostListener {
   void release_output(const Value& known_variables);
   void probe();
   void become_ready();
-  void give_up();
+  void give_up(Error why);
+  void signal_once(pid_t process);
   void check_health(std::int64_t id);
   void on_exit(int status);
   void end(const Error& why);
@@ -67,6 +68,8 @@ class ProgramHost final : private HostListener {
   Instant started_at_{};
   pid_t pid_ = 0;
   std::optional<int> status_;
+  std::optional<Error> start_failure_;
+  std::set<pid_t> signalled_;
 };
 
 }  // namespace p2p

@@ -210,11 +210,6 @@ void Runner::reconnect() {
   if (!node || local_peer(*node).uid != node_uid_) return on_node_lost();
   node_ = *std::move(node);
   node_watch_.emplace(loop_, node_.get(), [this] { receive(); });
-  RunnerMessage message{"running"};
-  message.add("port", program_->order().port);
-  message.add("pid", program_->pid());
-  message.add("stopping", program_->phase() == ProgramHost::Phase::ready ? 0 : 1);
-  send(message);
 }
 
 void Runner::on_signal() {
