@@ -123,6 +123,7 @@ class Lint(ProgramCase):
             (0, 'write "./start"', ["start"], "", {"start": "#!/bin/sh\n"}),
             (0, "KEY becomes an argument", ["true", "--key=${KEY}"]),
             (0, "KEY becomes an argument", ["true", "${URL}"], 'env.URL = "db://${KEY}"'),
+            (0, "the two collide", ["true"], "port = 6379\nrelay = 6379"),
             (0, "mentions PORT", ["true"], 'port = "auto"'),
             (0, "write ${PORT}", ["true", "$PORT"], 'port = "auto"'),
             (0, "no warnings", ["true", "${KEY}"], 'secret_files = ["KEY"]'),

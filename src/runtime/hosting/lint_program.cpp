@@ -33,6 +33,10 @@ class ProgramLinter {
       warn("port",
            "neither `run`, `env` nor a file mentions PORT; pass ${PORT}, unless the program reads this "
            "environment variable itself");
+    if (program_.relay != 0 && program_.relay == program_.fixed_port)
+      warn("relay",
+           "it equals `port`, so the two collide if the program listens on 127.0.0.1 or on all addresses; "
+           "choose another number");
     return std::move(findings_);
   }
 
