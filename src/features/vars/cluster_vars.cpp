@@ -68,6 +68,8 @@ Result<Value> ClusterVars::serve(const std::string& machine, const Value& reques
   note_lost(machine, request["stamps"]);
   const VarTable& table = table_.snapshot();
   const VarChange* const change = table.running();
+  if (change != nullptr && change->is_undone_later_on(machine))
+    return fail(Errc::conflict, "the change is being undone on other machines first");
   const bool is_trial = change != nullptr && change->is_tried_on(machine);
   if (is_trial && request["instance"] !=
                       Value(std::ranges::find(change->machines, machine, &VarChange::Machine::id)->instance))

@@ -55,8 +55,12 @@ VarProgress ClusterVars::progress_of(const VarReports& reports, const std::strin
   const VarReport& report = *found->second;
   const VarTable& table = table_.snapshot();
   const Kind kind = report.has_failed ? Kind::failed : report.is_busy ? Kind::busy : Kind::fine;
-  return {std::cmp_equal(report.table_version, table.version) ? kind : Kind::busy, report.note, instance,
-          report.may_read(table.changes.back().entries), report.extra_time};
+  return {std::cmp_equal(report.table_version, table.version) ? kind : Kind::busy,
+          report.note,
+          instance,
+          report.may_read(table.changes.back().entries),
+          report.extra_time,
+          report.stops_first};
 }
 
 void ClusterVars::advance(const VarReports& reports) {

@@ -162,7 +162,8 @@ Value MachineVars::report_with(VarProgress progress) const {
                    .note = std::move(progress.note),
                    .uses = services_.uses(),
                    .newer = {newer_.begin(), newer_.end()},
-                   .extra_time = progress.extra_time};
+                   .extra_time = progress.extra_time,
+                   .stops_first = progress.stops_first};
   for (const VarEntry& entry : settled_) report.newest_stamp = std::max(report.newest_stamp, entry.stamp);
   return to_response(report);
 }

@@ -205,16 +205,21 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
       return done({.note = folder + " is loading or applying the value",
                    .extra_time = readers_.contains(folder) ? readers_.at(folder).extra_time
                                                            : std::chrono::milliseconds()});
+  const bool stops_first = std::ranges::any_of(touched, [this](const std::string& folder) {
+    const auto& running = node_.services.find_folder(folder)->running;
+    return running != nullptr && running->settings().process.program &&
+           running->settings().reload == ReloadMode::stop_first;
+  });
   fan_out(
       node_.loop, std::move(touched), {.batch = {100, true}},
       [this](std::size_t, const std::string& folder, NodeDone reply) { judge_one(folder, std::move(reply)); },
-      [done = std::move(done)](const std::vector<FanOutRow>& rows) {
+      [stops_first, done = std::move(done)](const std::vector<FanOutRow>& rows) {
         std::vector<std::string> remarks;
         for (const FanOutRow& row : rows) {
           if (row.error) return done({Kind::failed, row.error->message()});
           if (row.result.is_string()) remarks.push_back(row.result.as_string());
         }
-        done({Kind::fine, names_text(remarks)});
+        done({.kind = Kind::fine, .note = names_text(remarks), .stops_first = stops_first});
       });
 }
 

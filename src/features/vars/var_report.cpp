@@ -25,7 +25,8 @@ constexpr std::array var_report_fields{field<&VarReport::table_version>("version
                                        field<&VarReport::note>("note").required(),
                                        field<&VarReport::newer>("newer").required(),
                                        field<&VarReport::uses>("uses").required(),
-                                       field<&VarReport::extra_time>("extra_time_ms").omit_empty()};
+                                       field<&VarReport::extra_time>("extra_time_ms").omit_empty(),
+                                       field<&VarReport::stops_first>("stops_first").omit_empty()};
 constinit const DocumentType VarReport::document = document_type<VarReport>(var_report_fields);
 
 Result<VarReport> VarReport::read(const Value& received) {

@@ -25,6 +25,7 @@ struct VarReport {
   std::vector<Use> uses{};
   std::vector<std::string> newer{};        ///< the keys of its entries that the writer has lost
   std::chrono::milliseconds extra_time{};  ///< as in VarProgress
+  bool stops_first = false;                ///< likewise
 
   /// The variables of a service that is still loading are unknown.
   [[nodiscard]] bool may_read(const VarEntries& entries) const;

@@ -22,6 +22,12 @@ VarProgress var_trial_progress(const VarChange::Machine& machine, VarProgress pr
   return progress;
 }
 
+void undo_next_batch(VarChange& change) {
+  std::size_t count = 0;
+  for (VarChange::Machine& machine : change.machines)
+    if (machine.state == VarState::passed && count++ < change.batch) machine.state = VarState::settling;
+}
+
 }  // namespace
 
 std::vector<std::string> VarRollout::watched(const VarChange& change) {
@@ -49,17 +55,19 @@ bool VarRollout::is_overdue(const VarProgress& progress, Instant::duration waite
 
 bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
   using Kind = VarProgress::Kind;
-  const VarChange& change = table.changes.back();
+  VarChange& change = table.changes.back();
   bool has_passed = true;
-  for (const VarChange::Machine& machine : change.machines) {
+  std::string error;
+  for (VarChange::Machine& machine : change.machines) {
     if (machine.state != VarState::trying) continue;
     const std::string& id = machine.id;
     const VarProgress progress = var_trial_progress(machine, look(id));
     const bool is_late =
         progress.kind == Kind::busy && is_overdue(progress, now - began_ - change.healthy_for);
-    if (is_late || progress.kind == Kind::failed) {
-      table.decide(id + ": " + (is_late ? late_var_note(progress) : progress.note));
-      return true;
+    if (progress.kind == Kind::fine) machine.stops_first = progress.stops_first;
+    if (error.empty() && (is_late || progress.kind == Kind::failed)) {
+      error = id + ": " + (is_late ? late_var_note(progress) : progress.note);
+      machine.stops_first = false;  // so that it is restored first
     }
     if (progress.kind != Kind::fine) fine_since_.erase(id);
     if (progress.kind == Kind::busy ||
@@ -67,7 +75,9 @@ bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
          now - fine_since_.emplace(id, now).first->second < change.healthy_for))
       has_passed = false;
   }
-  return has_passed && start_batch(table, look, now);
+  if (error.empty()) return has_passed && start_batch(table, look, now);
+  table.decide(std::move(error));
+  return true;
 }
 
 /// The earlier batches are watched again with the last one, since a value can take a while to do harm.
@@ -114,8 +124,10 @@ bool VarRollout::settle(VarChange& change, const Look& look, Instant now) {
     machine.note = progress.kind == Kind::busy ? late_var_note(progress) : progress.note;
     has_changed = true;
   }
+  if (!watched(change).empty()) return has_changed;
+  undo_next_batch(change);
   if (watched(change).empty()) change.phase = VarChange::Phase::ended;
-  return has_changed || change.phase == VarChange::Phase::ended;
+  return true;
 }
 
 }  // namespace p2p

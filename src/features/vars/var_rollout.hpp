@@ -20,6 +20,7 @@ struct VarProgress {
   std::string instance{};                  ///< of its node, if known
   std::optional<bool> may_read{};          ///< a changed variable; unknown without a report
   std::chrono::milliseconds extra_time{};  ///< that its programs may need beyond `time_to_apply`
+  bool stops_first = false;  ///< a program runs with the value, and has to stop before it can take another
 };
 
 class VarRollout {

@@ -180,6 +180,29 @@ TEST(VarRollout, a_copy_that_is_placed_after_the_plan_tries_the_value) {
   EXPECT_TRUE(world.table.changes.back().is_tried_on("web-0"));
 }
 
+TEST(VarRollout, programs_that_stop_first_are_restored_batch_by_batch_after_the_machine_that_failed) {
+  using Kind = VarProgress::Kind;
+  for (const auto& [stops_first, failing, expected] :
+       {std::tuple(true, "web-2", "2 0 1 "), {true, "web-1", "1 0 2 "}, {false, "web-2", "012 "}}) {
+    VarWorld world(3);
+    ASSERT_TRUE(world.set("new", R"({"nodes": ["*"], "for": ["shop"], "batch": 1, "healthy_for_ms": 0})"));
+    const auto look = [&](const std::string& id) {
+      const bool fails = id == failing && world.table.changes.back().is_tried_on("web-2");
+      return VarProgress{
+          .kind = fails ? Kind::failed : Kind::fine, .instance = "1", .stops_first = stops_first};
+    };
+    std::string batches;
+    while (world.table.running() != nullptr) {
+      ASSERT_TRUE(VarRollout().advance(world.table, look, {}));
+      world.table = *parse_table<VarTable>(serialise_table(world.table));
+      if (world.table.changes.back().phase != VarChange::Phase::settling) continue;
+      for (const std::string& id : VarRollout::watched(world.table.changes.back())) batches += id.back();
+      batches += ' ';
+    }
+    EXPECT_EQ(batches, expected);
+  }
+}
+
 TEST(VarRollout, a_change_for_a_full_inventory_can_be_read_again) {
   VarTable table;
   table.changes.emplace_back().machines.resize(20'000);

@@ -26,7 +26,8 @@ constexpr std::array var_machine_fields{
     field<&VarChange::Machine::state>("state").required().one_of(
         "waiting|trying|passed|settling|applied|restored|untouched|failed|offline"),
     field<&VarChange::Machine::note>("note").required(),
-    field<&VarChange::Machine::instance>("instance").required()};
+    field<&VarChange::Machine::instance>("instance").required(),
+    field<&VarChange::Machine::stops_first>("stops_first").omit_empty().only_in_storage()};
 
 constexpr std::array var_change_fields{
     field<&VarChange::id>("change_id").required(),
@@ -69,6 +70,12 @@ bool VarChange::is_tried_on(const std::string& machine) const {
   const auto found = std::ranges::lower_bound(machines, machine, {}, &Machine::id);
   return phase == Phase::trying && found != machines.end() && found->id == machine &&
          found->state != State::waiting;
+}
+
+bool VarChange::is_undone_later_on(const std::string& machine) const {
+  const auto found = std::ranges::lower_bound(machines, machine, {}, &Machine::id);
+  return phase == Phase::settling && found != machines.end() && found->id == machine &&
+         found->state == State::passed;
 }
 
 std::string VarChange::title() const { return fmt::format("{} version {}", var_names_text(entries), id); }
@@ -125,8 +132,12 @@ void VarTable::decide(std::string error) {
     if (error.empty()) put(entry);
     entry.value.clear();
   }
-  for (VarChange::Machine& machine : change.machines)
-    machine.state = !error.empty() && machine.state == State::waiting ? State::untouched : State::settling;
+  for (VarChange::Machine& machine : change.machines) {
+    if (!error.empty() && machine.state == State::waiting)
+      machine.state = State::untouched;
+    else
+      machine.state = !error.empty() && machine.stops_first ? State::passed : State::settling;
+  }
   change.phase = change.machines.empty() ? VarChange::Phase::ended : VarChange::Phase::settling;
   change.error = std::move(error);
 }

@@ -4,6 +4,7 @@
 //
 // While a change is tried, only the machines that it has reached see its entries, and they do not save them. The entries then
 // join the table, or are dropped if a machine has failed. While it settles, the machines fetch and save the result.
+// If it is undone, machines with `stops_first` stay `passed`, and keep the tried entries, until their batch is due.
 //
 // Pure. Threads: any.
 #pragma once
@@ -25,7 +26,8 @@ struct VarChange {
     bool is_reader = true;  ///< one of its services uses a changed variable, or may do so
     State state = State::waiting;
     std::string note{};
-    std::string instance{};  ///< of its node when its batch began
+    std::string instance{};    ///< of its node when its batch began
+    bool stops_first = false;  ///< as in VarProgress
     UnknownMembers unknown{};
     static const DocumentType document;
   };
@@ -43,6 +45,7 @@ struct VarChange {
   UnknownMembers unknown{};
 
   [[nodiscard]] bool is_tried_on(const std::string& machine) const;
+  [[nodiscard]] bool is_undone_later_on(const std::string& machine) const;
   /// "DB_HOST,DB_USER --label env=prod version 7"
   [[nodiscard]] std::string title() const;
   [[nodiscard]] std::string_view status() const;
