@@ -47,6 +47,7 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
 }
 
 void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
+  loaded.is_program = true;
   loaded.is_stopping =
       slot.leaving > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
   if (const auto& reason = slot.running != nullptr ? slot.update_reason : slot.reason)

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "deploy/placement.hpp"
+#include "deploy/program_plan.hpp"
 #include "deploy/rollout.hpp"
 
 namespace p2p {
@@ -200,7 +201,8 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
           .rollout = {.rollout = deployment.rollout,
                       .error = text_or_null(deployment.rollout.error),
                       .stalled = deployment.is_rolling() ? text_or_null(stalled) : std::nullopt},
-          .nodes = std::move(nodes)};
+          .nodes = std::move(nodes),
+          .proxy_problems = proxy_problems(deployment, fleet)};
 }
 
 }  // namespace p2p

@@ -73,6 +73,10 @@ constexpr std::array deployment_page_fields{
     field<&DeploymentPage::at>("at"),
     field<&DeploymentPage::rollout>("rollout"),
     field<&DeploymentPage::nodes>("nodes"),
+    field<&DeploymentPage::proxy_problems>(
+        "proxy_problems",
+        "For a program with a port: each node whose proxies may lack its current endpoints, with the cause")
+        .omit_empty(),
     field<&DeploymentPage::is_dry_run>("dry_run", "Only in the response to a dry run").omit_empty(),
     field<&DeploymentPage::warnings>("warnings", "Only in the response to a change or a dry run")
         .omit_empty(),

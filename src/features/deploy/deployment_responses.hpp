@@ -51,6 +51,7 @@ struct DeploymentPage {
   std::string by{}, at{};
   RolloutPage rollout{};
   std::vector<DeployedNode> nodes{};
+  std::vector<std::string> proxy_problems{};
   // Only in the response to a change.
   bool is_dry_run = false;
   std::optional<std::vector<std::string>> warnings{}, widens_to{};

@@ -284,6 +284,9 @@ void Deployments::report(const std::string& from, std::uint64_t version, const s
   // A failure with an earlier table says nothing about this one: the disk may have room again.
   if (std::string problem = unstored_problem(); !problem.empty() && table_.unstored().version >= version)
     page.set("problem", std::move(problem));
+  Value stale = Value::object();
+  for (const auto& [id, cause] : stale_proxies_()) stale.set(id, cause);
+  if (stale.size() > 0) page.set("stale_proxies", std::move(stale));
   if (also.empty()) return done(std::move(page.set("services", std::move(services))));
   report_one(also, [page = std::move(page), services = std::move(services),
                     done = std::move(done)](ServiceReport own) mutable {
@@ -429,7 +432,7 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
       !checked)
     return fail(checked.error());
   if (auto checked = check_program(*planned, nodes); !checked) return fail(checked.error());
-  std::vector<std::string> warnings = program_warnings(table_.snapshot().find(service), *planned, nodes);
+  std::vector<std::string> warnings = warn_of_program(*planned, nodes);
   if (planned->copies && table_.snapshot().last_epoch == 0)
     warnings.emplace_back(
         "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "

@@ -50,6 +50,7 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       node.heard_at = node_.clock.now();
       node.drain = drain_stage();
       node.problem = unstored_problem();
+      node.stale_proxies = stale_proxies_();
       for (const std::string& service : table_.snapshot().services())
         node.reports[service] = keeper_.report(service);
       if (own != nullptr) node.reports[own->service] = *own;
@@ -59,6 +60,7 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       node.folder = known->folder;
       node.is_unsuitable = known->is_unsuitable;
       node.problem = known->problem;
+      node.stale_proxies = known->stale_proxies;
       node.reports = known->services;
       node.heard_at = known->at;
       node.drain = known->drain;

@@ -45,6 +45,16 @@ Result<void> Deployments::check_program(const Deployment& next, const FleetNodes
   return check_relay_is_free(next, table_.snapshot());
 }
 
+std::vector<std::string> Deployments::warn_of_program(const Deployment& next, const FleetNodes& nodes) const {
+  if (next.programs.empty()) return {};
+  FleetNodes claimed = nodes;
+  placer_.reservations().mark(claimed, node_.clock.now());
+  std::vector<std::string> all = program_warnings(table_.snapshot().find(next.service), next, claimed);
+  std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));
+  std::ranges::move(proxy_problems(next, nodes), std::back_inserter(all));
+  return all;
+}
+
 bool Deployments::is_followed_closely(std::string_view service) const {
   constexpr std::size_t max_nodes = 16;  // each look asks all of them
   const Deployment* const deployment = table_.snapshot().find(service);

@@ -10,6 +10,7 @@ namespace {
 constexpr PeerRoute relayed_report_route = relayed_route(report_route, "/peer/deployments/relayed");
 /// The second attempt overlaps the first, so that a node that is off delays no command for longer than one timeout.
 constexpr std::chrono::seconds direct_head_start{1};
+constexpr std::size_t max_stale_proxies = 64;  // in one report; each node also reports itself
 
 }  // namespace
 
@@ -111,6 +112,10 @@ void NodeReports::take(const std::string& node, const Result<Value>& document) {
     report.problem = problem.as_string().substr(0, 500);
   if (const Value& drain = (*document)["drain"]; drain.is_string())
     report.drain = drain == Value("idle") ? DrainStage::idle : DrainStage::leaving;
+  if (const Value& stale = (*document)["stale_proxies"]; stale.is_object())
+    for (const auto& [id, cause] : stale.as_object())
+      if (cause.is_string() && (id == node || report.stale_proxies.size() < max_stale_proxies))
+        report.stale_proxies[id.substr(0, 128)] = cause.as_string().substr(0, 500);
   if (services.is_array())
     for (const Value& row : services.as_array())
       if (const Result<ServiceReport> service = ServiceReport::parse(row))

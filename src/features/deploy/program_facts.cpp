@@ -10,6 +10,7 @@ constexpr std::array program_facts_fields{field<&ProgramFacts::has_port>("has_po
                                           field<&ProgramFacts::is_http>("http"),
                                           field<&ProgramFacts::stops_first>("stops_first"),
                                           field<&ProgramFacts::relay>("relay").range(0, 65535),
+                                          field<&ProgramFacts::fixed_port>("fixed_port").range(0, 65535),
                                           field<&ProgramFacts::linger>("linger_ms"),
                                           field<&ProgramFacts::longest_change>("longest_change_ms")};
 constinit const DocumentType ProgramFacts::document = document_type<ProgramFacts>(program_facts_fields);
@@ -23,6 +24,7 @@ std::optional<ProgramFacts> ProgramFacts::of(std::string_view service_toml) {
                       .is_http = !program->check_path.empty(),
                       .stops_first = settings->reload == ReloadMode::stop_first,
                       .relay = program->relay,
+                      .fixed_port = program->fixed_port,
                       .linger = program->linger,
                       .longest_change = longest_program_change(*settings)};
 }

@@ -15,7 +15,7 @@ namespace p2p {
 struct ProgramFacts {
   bool has_port = false, is_http = false;
   bool stops_first = false;  ///< two versions cannot run side by side
-  std::int64_t relay = 0;
+  std::int64_t relay = 0, fixed_port = 0;
   std::chrono::milliseconds linger{}, longest_change{};  ///< see longest_program_change
   UnknownMembers unknown{};
   static const DocumentType document;

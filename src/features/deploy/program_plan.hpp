@@ -16,6 +16,12 @@ void forget_unused_programs(Deployment& next);
 /// conflict if a version of another service that may be running has the same relay port.
 [[nodiscard]] Result<void> check_relay_is_free(const Deployment& next, const DeploymentTable& table);
 
+/// About a relay port that is the fixed port of another service. They collide only on one machine and address.
+[[nodiscard]] std::vector<std::string> port_warnings(const Deployment& next, const DeploymentTable& table);
+
+/// One sentence for each node whose proxies may lack the current endpoints; none unless it is a program with a port.
+[[nodiscard]] std::vector<std::string> proxy_problems(const Deployment& deployment, const FleetNodes& fleet);
+
 /// `current` may be null.
 [[nodiscard]] std::vector<std::string> program_warnings(const Deployment* current, const Deployment& next,
                                                         const FleetNodes& fleet);

@@ -133,6 +133,44 @@ TEST_F(DeployedPrograms, the_only_copy_blocks_a_restart_only_if_it_would_end) {
   EXPECT_FALSE(is_granted(MachineClaim::Kind::restart));
 }
 
+TEST_F(DeployedPrograms, stopping_the_last_ready_copy_gets_a_warning_unless_another_can_take_over) {
+  run(plan('1', "port = 8080", 2));
+  const auto warnings = [this](const char* port = "port = 8080") {
+    return program_warnings(&web(), plan('2', port, 2), fleet_);
+  };
+  const auto warns = testing::ElementsAre(testing::HasSubstr("only from a "));
+  EXPECT_TRUE(warnings().empty());
+  fleet_[1].is_off = fleet_[1].row.in_inventory = true;
+  fleet_[1].row.status = "dead";
+  EXPECT_TRUE(warnings().empty());  // c starts first
+  fleet_.pop_back();
+  EXPECT_THAT(warnings(), testing::ElementsAre(testing::HasSubstr("a gap")));
+  fleet_[1].is_off = false;
+  fleet_[1].row.status = "alive";
+  fleet_[1].claim = FleetNode::Claim::down;
+  EXPECT_THAT(warnings(), warns);
+  EXPECT_TRUE(warnings("port = 'auto'").empty());
+}
+
+TEST_F(DeployedPrograms, a_relay_port_that_is_a_fixed_port_gets_a_warning_whichever_comes_first) {
+  run(plan('1', "port = 8080\nrelay = 18080", 1));
+  EXPECT_THAT(port_warnings(plan('a', "port = 18080\nrelay = 8080", 1, "other"), table_),
+              testing::ElementsAre(testing::HasSubstr("port 8080 of other"),
+                                   testing::HasSubstr("port 18080 of web")));
+  EXPECT_TRUE(port_warnings(plan('a', "port = 8080", 1, "other"), table_).empty());
+}
+
+TEST_F(DeployedPrograms, a_stale_proxy_is_named_once_and_only_for_programs_that_it_may_miss) {
+  run(plan('1', "port = 'auto'", 1));
+  fleet_[1].stale_proxies["c"] = "late";
+  EXPECT_TRUE(proxy_problems(web(), fleet_).empty());
+  fleet_[0].stale_proxies["c"] = "late";
+  EXPECT_THAT(proxy_problems(web(), fleet_), testing::ElementsAre(testing::ContainsRegex("on c .*late")));
+  fleet_[2].stale_proxies["c"] = "disk full";
+  EXPECT_THAT(proxy_problems(web(), fleet_), testing::ElementsAre(testing::EndsWith("disk full")));
+  EXPECT_TRUE(proxy_problems(plan('a', "", 1, "worker"), fleet_).empty());
+}
+
 TEST_F(DeployedPrograms, facts_go_with_the_last_version_that_needs_them) {
   EXPECT_EQ(to_stored(web()).find("programs"), nullptr);
   for (char version = '1'; version <= '9'; ++version) run(plan(version, "", 1));

@@ -16,6 +16,16 @@ void end_node(RolloutNode& node, Outcome outcome, std::string error = {}) {
   node.error = std::move(error);
 }
 
+/// A program without facts would never be listed.
+void end_running_node(RolloutNode& node, const Deployment& deployment, const ServiceReport& report) {
+  if (!report.is_program || deployment.programs.contains(report.package))
+    return end_node(node, Outcome::good);
+  end_node(node, Outcome::failed,
+           "it is a program, but the coordinator could not read its package when it was deployed; upload the "
+           "package "
+           "first, then deploy again");
+}
+
 bool is_partial(const Deployment& deployment) {
   return deployment.is_rolling() || deployment.rollout.status == RolloutStatus::failed;
 }
@@ -152,7 +162,7 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
   }
   if (knows_it && has_package && report.state == ServiceState::running && !report.is_stopping &&
       report.healthy_for >= rollout.healthy_for)
-    return end_node(node, Outcome::good);
+    return end_running_node(node, deployment, report);
   if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
   if (knows_it && report.fetch_progress > 0 &&
       std::exchange(fetch_progress_[node.id], report.fetch_progress) != report.fetch_progress)

@@ -202,6 +202,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.fetch_progress = static_cast<std::int64_t>(versions_.fetch_progress(report.wanted));
   report.is_up = !service.installed.empty() &&
                  (loaded.state == LoadedState::running || loaded.is_leaving || loaded.is_stopping);
+  report.is_program = loaded.is_program;
   report.is_stopping = loaded.is_stopping;
   report.ends_with_node = loaded.ends_with_node;
   report.attempt = service.attempt;

@@ -52,10 +52,10 @@ class ServiceKeeper {
     std::string name{};    ///< as in ServiceReport
     std::string why_shared{};
     // Only of programs.
-    bool is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
-    std::string output{};                              ///< the last lines that belong to `error`
-    Instant crashed_at{}, healthy_since{};             ///< by its periodic checks
-    std::string crash{};                               ///< its cause, followed by the last lines
+    bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
+    std::string output{};                   ///< the last lines that belong to `error`
+    Instant crashed_at{}, healthy_since{};  ///< by its periodic checks
+    std::string crash{};                    ///< its cause, followed by the last lines
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {

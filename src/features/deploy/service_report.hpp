@@ -53,6 +53,7 @@ struct ServiceReport {
   std::string output{};         ///< the last lines of one that has failed
   bool is_stopping = false;     ///< some version still lingers or stops
   bool ends_with_node = false;  ///< it runs, and would not survive a restart of its node
+  bool is_program = false;
 
   /// For an earlier release, as far as its other members tell.
   [[nodiscard]] Readiness readiness() const;

@@ -31,7 +31,10 @@ class EndpointsFeature final : public Feature {
   }
 
   void tick() override {
-    if (!std::exchange(has_ticked_, true)) node_.placements->on_change([this] { schedule_update(); });
+    if (!std::exchange(has_ticked_, true)) {
+      node_.placements->on_change([this] { schedule_update(); });
+      node_.placements->report_stale_proxies([this] { return stale_proxies(); });
+    }
     update();
   }
   void cluster_changed(const ClusterViewPtr&, std::span<const std::string_view>) override {
@@ -54,6 +57,15 @@ class EndpointsFeature final : public Feature {
  private:
   [[nodiscard]] bool writes() const {
     return node_.config.endpoints.write || node_.services.needs_endpoints();
+  }
+
+  [[nodiscard]] Placements::StaleProxies stale_proxies() {
+    Placements::StaleProxies all;
+    for (const std::string& id : exchange_.overdue_writers())
+      all[id] = "the node has not confirmed a change within 30 s; see the log of " + node_.peers.self();
+    if (std::string problem = writes() ? files_.problem() : ""; !problem.empty())
+      all[node_.peers.self()] = std::move(problem);
+    return all;
   }
 
   void update() {

@@ -81,6 +81,13 @@ void ReportExchange::confirm(Job done) {
   deliver();
 }
 
+std::vector<std::string> ReportExchange::overdue_writers() {
+  if (std::ranges::none_of(deliveries_, [](const auto& each) { return each.second.is_overdue; })) return {};
+  std::vector<std::string> ids = writers();
+  std::erase_if(ids, [this](const std::string& id) { return !deliveries_[id].is_overdue; });
+  return ids;
+}
+
 void ReportExchange::deliver() {
   if (last_change_ == 0 && waiters_.empty()) return;
   const std::vector<std::string> ids = writers();
@@ -105,7 +112,7 @@ void ReportExchange::send(const std::string& id) {
       delivery = {.confirmed = sequence};
     else
       delivery = {delivery.confirmed, node_.clock.now() + report_retry_pause, false,
-                  response.error().message()};
+                  response.error().message(), delivery.is_overdue};
     node_.loop.post([this] { deliver(); });
   };
   if (id == node_.peers.self()) return apply_(std::move(done));
@@ -117,6 +124,7 @@ bool ReportExchange::is_over(const Waiter& waiter, const std::vector<std::string
   if (node_.clock.now() < waiter.deadline) return std::ranges::none_of(ids, is_behind);
   for (const std::string& id : ids) {
     const std::string& error = deliveries_[id].error;
+    deliveries_[id].is_overdue |= is_behind(id);
     if (is_behind(id))
       node_.log.warn(
           "Endpoints",

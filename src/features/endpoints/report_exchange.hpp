@@ -30,6 +30,8 @@ class ReportExchange {
   void deliver();
   /// `done` runs later: when the live writers have confirmed `own`, or after `longest_confirmation`.
   void confirm(Job done);
+  /// The writers for which `confirm` has given up, and which have not confirmed since.
+  [[nodiscard]] std::vector<std::string> overdue_writers();
 
  private:
   struct Delivery {
@@ -37,6 +39,7 @@ class ReportExchange {
     Instant next{};
     bool is_running = false;
     std::string error{};
+    bool is_overdue = false;
   };
   struct Waiter {
     std::uint64_t sequence;

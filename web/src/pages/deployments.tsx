@@ -56,6 +56,7 @@ function Differences({ deployment }: { deployment: Deployment }) {
   return (
     <>
       {deployment.copies?.shortfall && <div class="warn">▲ <Sentence text={deployment.copies.shortfall} /></div>}
+      {deployment.proxy_problems?.map((text) => <div key={text} class="warn"><span class="wrap">▲ <Sentence text={text} /></span></div>)}
       {unready(deployment).map((node) => (
         <div key={node.node_id} class="warn"><span class="wrap">▲ <Sentence text={t('unready', { node: node.node_id, why: node.unready_reason ?? '' })} /></span></div>
       ))}

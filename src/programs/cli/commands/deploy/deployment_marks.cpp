@@ -63,6 +63,7 @@ std::string deployment_notes(const Value& deployment) {
     text = fmt::format("{}: {}\n", service, cell_text(stalled));
   if (const Value& shortfall = deployment["copies"]["shortfall"]; shortfall.is_string())
     text += fmt::format("{}: {}\n", service, cell_text(shortfall));
+  for (const std::string& problem : listed_names(deployment["proxy_problems"])) text += problem + '\n';
   for (const auto& [note, nodes] : notes)
     text += fmt::format("{} on {}: {}\n", service, fmt::join(nodes, ", "), note);
   return text + uncovered_note(deployment);

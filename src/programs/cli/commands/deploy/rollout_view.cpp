@@ -115,6 +115,9 @@ class RolloutView {
       print_document(cli_.terminal, cli_.output, last_);
     if (is_machine_readable(cli_.output)) cli_.terminal.note(pending_line(last_));
     cli_.terminal.err(shared_account_warnings(last_));
+    const std::vector<std::string> problems = listed_names(std::as_const(last_)["proxy_problems"]);
+    for (const std::string& problem : problems) cli_.terminal.err("error: " + problem + '\n');
+    if (!problems.empty()) return exit_partial;
     if (is_return && has_returned(last_)) return require_all && is_incomplete(last_) ? exit_partial : 0;
     return rollout_exit_code(last_, require_all);
   }
