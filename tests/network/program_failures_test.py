@@ -1,0 +1,105 @@
+"""Changes of programs that go wrong: proxies miss them, a value is undone, or the other copy is out of service."""
+
+import json
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+from machines import NetworkCase, cluster
+from node import NodeCase, run_program, write
+from programs import program_files
+from wire import LOOP, until
+
+WORKERS = ("web1", "web2", "web3")
+AUTO = 'port = "auto"\nlinger = "0s"\n'
+FIXED = """vars = { REFUSED_ON = "REFUSED_ON" }
+[program]
+run = ["sh", "-c", '[ "$REFUSED_ON" != "$HOST" ] && exec python3 web.py --version "$REFUSED_ON" --start-seconds 0.5']
+port = 8080
+linger = "0s"
+"""
+
+
+class ProgramFailures(NetworkCase):
+    def test_gaps_are_avoided_or_reported(self):
+        self.net = self.enterContext(cluster("ctl", *WORKERS))
+        self.ctl = self.net["ctl"]
+        for story in (self.undone_variable, self.stale_proxies, self.last_ready_copy):
+            with self.subTest(story.__name__):
+                story()
+
+    def errors(self, *words, status=0):
+        ran = self.ctl.ran(*words)
+        self.assertEqual(ran.returncode, status, ran)
+        return ran.stderr
+
+    def deploy(self, name, files, *options, status=0):
+        (folder := self.ctl.home / name).mkdir(exist_ok=True)
+        for file, text in files.items():
+            (folder / file).write_text(text)
+        return self.errors("deploy", name, "--healthy-for", "0s", *options, status=status)
+
+    def refuse_on(self, address, status):
+        code, said = self.ctl.tool(None, "var", "set", "REFUSED_ON", "--plain", "--for", "fixed", "--node", ",".join(WORKERS),
+                                   "--healthy-for", "0s", "--batch", "1", text=address)
+        self.assertEqual(code, status, said)
+
+    def undone_variable(self):
+        self.refuse_on("none", 0)
+        self.deploy("fixed", program_files() | {"service.toml": FIXED}, "--role", "worker", "--batch", "3")
+        self.refuse_on(bad := self.net["web3"].address, 7)
+        lines = [(*line.split(), name) for name in WORKERS for file in self.net[name].state.glob("**/fixed/events")
+                 for line in file.read_text().splitlines()]
+        events = [(event, value, name) for event, value, _, _, name in sorted(lines, key=lambda line: float(line[3]))]
+        self.assertEqual(events[-7:], [("started", "none", "web3")] + [
+            (*event, name) for name in WORKERS[:2] for event in (("stopping", bad), ("stopped", bad), ("started", "none"))])
+
+    def stale_proxies(self):
+        """nginx fails on web2, and web3 does not hear of the change."""
+        self.ctl.run("config", "set", "endpoints.write=true", "--node", "web2,web3")
+        for version in (1, 2):
+            self.assertNotIn("proxies", self.deploy("shop", program_files(AUTO, version=version), "--node", "web1"))
+        (marker := self.net["web2"].state.with_name("p2p_admin-endpoints") / ".nginx-failed").touch()
+        said = self.deploy("till", program_files(AUTO + "relay = 8080"), "--node", "web1", status=7)
+        self.assertRegex(said, "warning: proxies on web2 .*nginx(?s:.*)error: proxies on web2 .*nginx")
+        self.assertIn("relay port 8080 of till is also the fixed port of fixed", said)
+        with self.net["web1"].output_rule(f"ip daddr {self.net['web3'].address} ip protocol tcp counter drop"):
+            said = self.errors("deploy", "rollback", "shop", status=7)
+        self.assertRegex(said, "error: proxies on web2 .*nginx.*\nerror: proxies on web3 .*30 s")
+        self.assertIn("proxies on web2", self.ctl.run("deploy", "ls"))
+        marker.unlink()
+        until(lambda: self.ctl.ran("deploy", "watch", "shop").returncode == 0, lambda: self.ctl.run("deploy", "ls"), 30)
+
+    def last_ready_copy(self):
+        options = ("--same-nodes", "--dry-run")
+        self.assertNotIn("gap", self.deploy("fixed", {"new": ""}, *options))
+        for name in WORKERS[1:]:
+            self.net[name].stop()
+        until(lambda: "a gap" in self.deploy("fixed", {}, *options), self.ctl.text)
+
+
+class LatePackage(NodeCase):
+    def deploy(self, name, *options):
+        folders = self.node.folders
+        (folders.path / name).mkdir(exist_ok=True)
+        write(folders.path / name / "service.toml", 'program = { run = ["sleep", "600"], linger = 0 }')
+        code, out, err = run_program(folders, "deploy", str(folders.path / name), "--healthy-for", "0s", "-o", "json",
+                                     "--coord", f"{LOOP}:{self.node.port}", *options,
+                                     env={"P2P_STATE_DIR": str(folders.state), "REDIS_URL": ""})
+        self.assertEqual(code, 0, out + err)
+        return json.loads(out)
+
+    def rollout(self):
+        return self.node.get("/deployments/late").json["rollout"]
+
+    def test_a_program_whose_package_arrives_after_its_deployment_fails_until_it_is_deployed_again(self):
+        body = {"service": "late", "package": self.deploy("late", "--dry-run")["package"], "healthy_for_ms": 0}
+        self.assertEqual(self.node.post("/deployments", body).status, 200)
+        self.deploy("twin")  # uploads the same package
+        until(lambda: self.rollout()["status"] == "rolled_back", self.rollout, 30)
+        self.assertIn("upload the package first", self.rollout()["error"])
+        self.deploy("late")
+
+
+if __name__ == "__main__":
+    unittest.main()
