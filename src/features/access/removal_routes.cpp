@@ -7,6 +7,7 @@
 #include "access/rule_texts.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/hub_loss.hpp"
+#include "model/value_text.hpp"
 #include "service_layer/api_context.hpp"
 
 namespace p2p {
@@ -22,6 +23,27 @@ std::string leaving_records_text(const std::string& id, bool has_copy) {
       has_copy ? " (the other coordinators keep its recent records in audit-copies/" + id +
                      ".jsonl); so do the finished jobs that it has run or taken over"
                : "");
+}
+
+/// A removed node takes no more orders, and its programs even outlive it. Only a lease ends by itself.
+NodeDone with_program_warning(const Placements& placements, const std::set<std::string>& nodes,
+                              NodeDone done) {
+  std::vector<std::string> folders;
+  for (const Placements::Program& program : placements.programs())
+    if (std::ranges::any_of(nodes,
+                            [&](const std::string& id) { return placements.selects(program.folder, id); }))
+      folders.push_back(program.folder);
+  if (folders.empty()) return done;
+  return [names = names_text(folders), done = std::move(done)](Result<Value> plan) mutable {
+    if (!plan) return done(std::move(plan));
+    Value warnings = std::as_const(*plan)["warnings"];
+    if (!warnings.is_array()) warnings = Value::array();
+    warnings.push_back(names +
+                       ": programs keep running on a removed machine, unless they are exclusive; "
+                       "to stop them, uninstall p2p_admin there, or turn it off");
+    plan->set("warnings", std::move(warnings));
+    done(std::move(plan));
+  };
 }
 
 void plan_removal(const AccessContext& node, AccessControl* control, ApiContext& api, const Request& request,
@@ -58,7 +80,8 @@ void plan_removal(const AccessContext& node, AccessControl* control, ApiContext&
                                                                          table->coordinators().size() > 1)}});
   }
   plan.set("records", std::move(records));
-  assess_impact(node, *node.placements, std::move(question), responder(api, request, exchange),
+  assess_impact(node, *node.placements, std::move(question),
+                with_program_warning(*node.placements, nodes, responder(api, request, exchange)),
                 [plan = std::move(plan)](const ServiceImpact&, NodeDone done) { done(plan); });
 }
 

@@ -377,6 +377,7 @@ NodeProgress Deployments::progress_of(const std::string& node, const std::string
   NodeProgress progress = reported_progress(node, service);
   const ClusterViewPtr machines = node_.peers.machines();
   const ClusterMember* const machine = machines->find(node);
+  progress.is_selected = selects(service, node);
   progress.is_roaming = machine != nullptr && machine->is_roaming();
   if (progress.is_roaming && machine->status != MemberStatus::alive)
     progress.presence = NodeProgress::Presence::gone;

@@ -180,8 +180,7 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
 /// It has ended when no node that can be reached has the version any more.
 bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Instant now) {
   const Rollout& rollout = deployment.rollout;
-  const bool is_late =
-      now - since_ > longest_return + deployment.extra_time() || deployment.package == rollout.package;
+  const bool is_late = now - since_ > longest_return + deployment.extra_time();
   const bool is_waiting = std::ranges::any_of(rollout.nodes, [&](const RolloutNode& node) {
     if (!rollout.has_reached(node.id) || node.step <= rollout.kept_steps || node.outcome == Outcome::skipped)
       return false;
@@ -189,6 +188,8 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
     const auto canary = deployment.canaries.find(node.id);
     const bool keeps_it = canary != deployment.canaries.end() && canary->second == rollout.package;
     if (progress.presence != Presence::alive || !progress.problem.empty() || keeps_it) return false;
+    // If only the selection was changed, only the added nodes have something to undo.
+    if (deployment.package == rollout.package && (progress.is_selected || !node.before.empty())) return false;
     const ServiceState state = progress.report.state;
     return !progress.has_report || progress.report.package == rollout.package ||
            state == ServiceState::fetching || state == ServiceState::starting || progress.report.is_stopping;

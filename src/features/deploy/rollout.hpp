@@ -41,6 +41,7 @@ struct NodeProgress {
   ServiceReport report{};
   std::string problem{};    ///< why it cannot store the current table of deployments
   bool is_roaming = false;  ///< it may vanish at any time, and that says nothing about the version
+  bool is_selected = true;  ///< false once a rollback has restored a selection without it
 };
 
 class RolloutWatch {

@@ -64,6 +64,20 @@ TEST(Rollout, waits_for_a_download_as_long_as_it_advances) {
   EXPECT_EQ(fleet.rollout().count(Outcome::failed), 1U);
 }
 
+TEST(Rollout, a_failed_move_is_rolled_back_when_the_added_node_has_removed_the_service) {
+  Fleet fleet({"added", "holder"}, {2, false});
+  fleet.deployment.before = Deployment::Before{.package = "new", .select = {}, .history = {}};
+  fleet.rollout().nodes[0].before.clear();
+  fleet.runs("holder", "new");
+  fleet.fails("added", "port 6379 is in use");
+  EXPECT_TRUE(fleet.advance());
+  fleet.nodes["added"].is_selected = false;
+  EXPECT_FALSE(fleet.advance());
+  fleet.nodes["added"].report = {};
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_EQ(fleet.rollout().status, RolloutStatus::rolled_back);
+}
+
 TEST(Rollout, roaming_nodes_come_last_and_never_share_the_first_step_with_others) {
   const auto steps = [](const std::vector<NodeToPlan>& nodes) {
     std::string text;

@@ -81,6 +81,8 @@ class ServicesFolder {
 
   /// For a node that is stopping: whether even the programs that could outlive it must stop.
   [[nodiscard]] bool must_end_programs() const;
+  /// Whether a unit that the registry does not know still runs, such as an old version from before the node's start.
+  [[nodiscard]] bool has_stopping_unit(const std::string& folder) const;
 
   /// Scans the whole folder now.
   void rescan();

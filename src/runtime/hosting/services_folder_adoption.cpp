@@ -127,6 +127,10 @@ void ServicesFolder::await_launcher(const std::string& name) {
   });
 }
 
+bool ServicesFolder::has_stopping_unit(const std::string& folder) const {
+  return settings_.hosts.stopping_units->contains(folder);
+}
+
 bool ServicesFolder::must_end_programs() const { return survivors_ && survivors_->must_end(); }
 
 }  // namespace p2p

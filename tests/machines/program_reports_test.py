@@ -1,0 +1,50 @@
+"""What commands say about programs is true on the machine when they return."""
+
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from adoption_test import AUTO, FIXED, ProgramCase
+from machines import wait_for
+
+
+class Reports(ProgramCase):
+    node, where = "p2p-admin@worker", "--node web-1"
+
+    @classmethod
+    def setUpClass(cls):
+        cls.ctl, cls.host = cls.shared().cluster(workers=1)
+
+    def test_a_change_awaits_the_old_version_also_if_the_node_is_killed_meanwhile(self):
+        settings = {"program": AUTO.replace("200ms", "3s"), "top": 'vars = { KEY = "KEY" }', "stop_seconds": 5}
+        self.ctl.run("p2p_admin var set KEY=1 --node web-1 --for shop --yes")
+        self.deploy("shop", **settings)
+        self.write("/root/shop", version=2, **settings)
+        for change in "deploy /root/shop", "var set KEY=2 --for shop":
+            with self.subTest(change), ThreadPoolExecutor() as pool:
+                self.await_units("shop", 1)
+                old = self.serving("shop")
+                command = pool.submit(self.ctl.run, f"p2p_admin {change} --node web-1 --healthy-for 0s --yes", code=None)
+                self.serving("shop", other_than=old)
+                self.kill_node()
+                self.systemctl("start")
+                if (result := command.result()).code == 0:
+                    self.host.run(f"test ! -e /proc/{old['pid']}")
+                else:   # on a slow machine, the node is declared dead first
+                    self.assertRegex(result.out + result.err, "went down|unreachable")
+
+    def test_a_move_to_a_taken_port_is_rolled_back_before_deploy_returns(self):
+        store = self.deploy("store", FIXED)
+        self.ctl.run("systemd-run python3 -m http.server 7000")
+        wait_for("the other server", lambda: self.ctl.succeeds("true </dev/tcp/127.0.0.1/7000"))
+        said = self.ctl.run("p2p_admin deploy /root/store --role coordinator --yes 2>&1", code=7).out
+        self.assertIn("port 7000 is in use", said)
+        self.assertNotIn("not rolled back", said)
+        self.assertEqual(self.serving("store"), store)
+
+    def test_forget_names_the_programs_that_would_keep_running(self):
+        self.deploy("kept")
+        self.assertRegex(self.ctl.run("p2p_admin forget web-1 --remove --dry-run").err, "kept.*: programs keep running")
+
+
+if __name__ == "__main__":
+    unittest.main()
