@@ -119,6 +119,8 @@ def die_with(parent):
 def environment(folders, **more):
     clean = {k: v for k, v in os.environ.items() if k not in NAMED and not k.startswith(OURS)}
     clean.update(HOME=str(folders.home), NO_COLOR="1")
+    if not any("REDIS_URL" in name for name in more):
+        clean["REDIS_URL"] = ""  # the default would reach a Redis that happens to run on this machine
     clean.update(more)
     return clean
 

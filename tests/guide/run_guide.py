@@ -240,6 +240,7 @@ class Guide:
         clean["PATH"] = f"{PROGRAM.parent}:{STAND_INS}:{clean.get('PATH', '/usr/bin:/bin')}"
         clean.update(HOME=str(self.folder), P2P_COORD=f"127.0.0.1:{self.port}", NO_COLOR="1", no_proxy="127.0.0.1")
         clean["ANSIBLE_COLLECTIONS_PATH"] = str(PROGRAM.parent / "share/ansible/collections")
+        clean["REDIS_URL"] = ""  # the default would reach a Redis that happens to run on this machine
         clean["CHECKOUT"] = str(ROOT)
         if "p2p_client" in self.page:  # as if it were installed
             clean.update(PYTHONPATH=str(ROOT / "sdk/client"), PYTHONDONTWRITEBYTECODE="1")
