@@ -10,6 +10,7 @@ GUIDE = (images.ROOT / "docs/guide/endpoints.md").read_text()
 BLOCKS = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", GUIDE))
 FILES = "/var/lib/p2p_admin-endpoints"
 FAILED = "systemctl is-failed p2p-admin-nginx.service"
+REPORTED = "p2p_admin status -o json | grep 'nginx could not be reloaded'"
 
 
 class Endpoints(MachinesTest):
@@ -37,7 +38,10 @@ class Endpoints(MachinesTest):
             ctl.run(f"""p2p_admin config set 'endpoints.expect=["new{number}"]' --role coordinator""")
             wait_for("a reload", lambda: ctl.succeeds(f"grep new{number} {FILES}/.list && test ! -e {FILES}/.reload-nginx"))
         wait_for("a visible failure", lambda: ctl.succeeds(FAILED))
-        ctl.run("rm /etc/nginx/conf.d/broken.conf; touch /root/shop/new; p2p_admin deploy /root/shop --healthy-for 0s")
+        self.assertTrue(ctl.succeeds(REPORTED))
+        ctl.run("rm /etc/nginx/conf.d/broken.conf")
+        wait_for("a reload without another change", lambda: not ctl.succeeds(REPORTED))
+        ctl.run("touch /root/shop/new; p2p_admin deploy /root/shop --healthy-for 0s")
         wait_for("the new version", lambda: ctl.succeeds(both.format("new")))
         self.assertFalse(ctl.succeeds(FAILED))
 

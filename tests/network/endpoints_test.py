@@ -8,6 +8,7 @@ import signal
 import socket
 import sys
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
 from machines import HERE, PROGRAM, NetworkCase, cluster, done, network_of
@@ -42,6 +43,7 @@ class Endpoints(NetworkCase):
             self.update()
         self.move_under(idle)
         self.turn_unhealthy()
+        self.restart_a_copy_while_the_proxys_node_restarts()
         with self.no_failures():
             self.drain()
             self.stop_a_node_while_the_files_cannot_be_written()
@@ -122,6 +124,19 @@ class Endpoints(NetworkCase):
         self.assertRegex(self.ctl.run("endpoints", "shop", "-o", "csv"), "shop,web1,.*,it fails its check")
         request(f"http://{address}/well")
         self.expect("web1", "web2")
+
+    def restart_a_copy_while_the_proxys_node_restarts(self):
+        self.ctl.run("config", "set", "endpoints.write=true", "--node", "ctl")   # here the relay ends with its node
+        web, address = self.net["web1"], self.listed()["web1"]
+        self.ctl.stop()
+        restart = self.enterContext(ThreadPoolExecutor()).submit(web.run, "service", "restart", "shop")
+        until(lambda: address not in web.run("endpoints", "-o", "nginx"), web.text)
+        self.assertEqual(request(f"http://{address}/?sleep=3")["status"], 200)   # longer than linger
+        self.assertEqual(request(f"http://{address}/")["status"], 200)
+        self.ctl.start("coordinator", "--listen", "0.0.0.0")
+        until(lambda: self.listed().get("web1", address) != address and accepts(18080), self.ctl.text)
+        restart.result()
+        until(lambda: request(f"http://{address}/")["status"] != 200, web.text)
 
     def drain(self):
         self.ctl.run("drain", "web1", code=7)   # the copy has nowhere to move

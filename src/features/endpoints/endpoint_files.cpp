@@ -1,6 +1,7 @@
 #include "endpoints/endpoint_files.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/file_io.hpp"
 #include "base/json.hpp"
@@ -14,6 +15,16 @@ namespace {
 
 constexpr const char* saved_list_file = ".list";
 constexpr const char* nginx_flag_file = ".reload-nginx";  // packaging/p2p-admin-nginx.path waits for it
+constexpr std::chrono::seconds reload_retry_pause{5};
+
+/// packaging/reload-nginx leaves this file.
+bool has_reload_failed(const std::filesystem::path& folder) {
+  return ::access((folder / ".nginx-failed").c_str(), F_OK) == 0;
+}
+
+Result<void> request_nginx_reload(const std::filesystem::path& folder) {
+  return write_atomically(folder / nginx_flag_file, "", {.is_durable = false});
+}
 
 Result<void> make_public_folder(const std::filesystem::path& folder) {
   if (::mkdir(folder.c_str(), 0755) == 0 ? ::chmod(folder.c_str(), 0755) == 0 : errno == EEXIST) return {};
@@ -29,8 +40,7 @@ Result<bool> replace_endpoint_files(const std::filesystem::path& folder, const E
     const std::string text = format.text(list);
     if (before && text == format.text(*before) && text == read_text(folder / format.file)) continue;
     Result<void> written = write_atomically(folder / format.file, text, {.mode = 0644});
-    if (written && format.name == "nginx")
-      written = write_atomically(folder / nginx_flag_file, "", {.is_durable = false});
+    if (written && format.name == "nginx") written = request_nginx_reload(folder);
     if (!written) return fail(written.error());
     has_changed = true;
   }
@@ -63,6 +73,18 @@ void EndpointFiles::write(const EndpointList& list, Done done) {
   if (wanted_ != list) wanted_ = list;
   if (done) waiting_.push_back(std::move(done));
   write_next();
+}
+
+void EndpointFiles::retry_reload() {
+  const Instant now = loop_.clock().now();
+  if (now < next_retry_ || is_writing_ || !has_reload_failed(folder_)) return;
+  next_retry_ = now + reload_retry_pause;
+  (void)request_nginx_reload(folder_);  // the problem stays until a reload has worked
+}
+
+std::string EndpointFiles::problem() const {
+  if (!problem_.empty() || !has_reload_failed(folder_)) return problem_;
+  return "nginx could not be reloaded; see `journalctl -u p2p-admin-nginx`";
 }
 
 void EndpointFiles::write_next() {

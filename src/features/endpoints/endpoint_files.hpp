@@ -23,8 +23,10 @@ class EndpointFiles {
   void create_missing(const EndpointList& list);
   /// `done` runs when this list or a later one has been written. After a failure, the next call tries again.
   void write(const EndpointList& list, Done done = {});
-  /// Why the last write has failed; empty if it has not.
-  [[nodiscard]] const std::string& problem() const { return problem_; }
+  /// Asks for another reload of nginx if the last one has failed. Call it once a second.
+  void retry_reload();
+  /// Why proxies lack the latest list; empty if nothing has failed.
+  [[nodiscard]] std::string problem() const;
 
  private:
   void write_next();
@@ -36,6 +38,7 @@ class EndpointFiles {
   std::optional<EndpointList> written_;
   std::vector<Done> waiting_;
   std::string problem_;
+  Instant next_retry_{};
   bool is_writing_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -9,8 +9,8 @@ namespace p2p {
 namespace {
 
 const ReportedCopy* reported_copy(const ProgramReport& report, const std::string& folder) {
-  const auto found = std::ranges::find(report.copies, folder, &ReportedCopy::folder);
-  return found == report.copies.end() || found->port == 0 ? nullptr : &*found;
+  const auto found = std::ranges::lower_bound(report.copies, folder, {}, &ReportedCopy::folder);
+  return found == report.copies.end() || found->folder != folder || found->port == 0 ? nullptr : &*found;
 }
 
 class EndpointJudge {
@@ -72,11 +72,11 @@ class EndpointJudge {
                        const Placements::Program& program) const {
     if (member.status == MemberStatus::dead)
       return is_cut_off_ && (copy.is_listed() || copy.state == unreachable) ? unreachable : node_down;
-    if (member.status == MemberStatus::left) return awaits_restart(copy, program) ? restarting : node_down;
+    if (member.status == MemberStatus::left) return await_restart(copy, program).value_or(node_down);
     const auto found = sources_.reports.find(member.id);
     if (found == sources_.reports.end() || found->second.instance != member.tag("inst")) {
       if (copy.is_listed() && copy.instance == member.tag("inst")) return remembered;
-      return awaits_restart(copy, program) ? restarting : not_ready;
+      return await_restart(copy, program).value_or(not_ready);
     }
     const ProgramReport& report = found->second;
     if (const ReportedCopy* const reported = reported_copy(report, program.folder)) {
@@ -88,14 +88,15 @@ class EndpointJudge {
       return reported->is_drained ? drained : healthy;
     }
     const bool may_adopt = report.is_starting && copy.instance != report.instance;
-    return may_adopt && awaits_restart(copy, program) ? restarting : not_ready;
+    return may_adopt ? await_restart(copy, program).value_or(not_ready) : not_ready;
   }
 
-  bool awaits_restart(CopyEndpoint& copy, const Placements::Program& program) const {
-    if (!copy.is_listed() || !copy.outlives_node) return false;
+  /// Nothing if the copy has ended with its node, or was not listed.
+  std::optional<EndpointState> await_restart(CopyEndpoint& copy, const Placements::Program& program) const {
+    if (!copy.outlives_node || (!copy.is_listed() && copy.state != unreachable)) return std::nullopt;
     const Instant began = copy.restart_began.value_or(now_);
     copy.restart_began = began;
-    return now_ - began < program.replace_after;
+    return now_ - began < program.replace_after ? restarting : unreachable;
   }
 
   /// Another machine must not point a proxy at the proxy's own loopback ports, or at a cloud's link-local services.

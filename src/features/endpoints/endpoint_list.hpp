@@ -19,7 +19,7 @@ enum class EndpointState {
   // The others are not listed.
   drained,
   unhealthy,
-  unreachable,  ///< its node seems dead, but this one may be cut off
+  unreachable,  ///< it may still run: its node stays stopped, or this node may be cut off
   node_down,
   not_ready,
   not_selected,

@@ -89,6 +89,17 @@ TEST_F(ListedEndpoints, a_copy_that_outlives_its_node_stays_through_each_step_of
   EXPECT_EQ(listed(), "");
 }
 
+TEST_F(ListedEndpoints, a_copy_whose_node_stays_stopped_is_listed_only_if_no_other_is) {
+  members["a"].status = MemberStatus::left;
+  EXPECT_EQ(listed(), "ab");
+  now += 31s;
+  EXPECT_EQ(listed(), "b");
+  reports["b"].copies.clear();
+  EXPECT_EQ(listed(), "a");
+  join("a", "192.0.2.1").tags.set("inst", "2");
+  EXPECT_EQ(listed(), "a");
+}
+
 TEST_F(ListedEndpoints, a_node_that_is_cut_off_keeps_its_list) {
   members["a"].status = members["b"].status = members["other"].status = MemberStatus::dead;
   EXPECT_EQ(listed(), "ab");
@@ -167,13 +178,15 @@ TEST_F(ListedEndpoints, random_histories_list_every_good_copy_and_none_that_is_g
         ASSERT_TRUE(report.copies[0].is_healthy ? ids.contains(id) : !ids.empty()) << step;
         ASSERT_EQ(copies.at(id).at.port, report.copies[0].port) << step;
       } else if (ids.contains(id)) {
-        ASSERT_TRUE(copies.at(id).outlives_node && now - last_reported[id] <= 30s) << step;
+        ASSERT_TRUE(copies.at(id).outlives_node) << step;
+        ASSERT_TRUE(now - last_reported[id] <= 30s || copies.at(id).state == EndpointState::last_resort)
+            << step;
       }
     }
   }
   using enum EndpointState;
-  EXPECT_EQ(seen,
-            (std::set{healthy, restarting, last_resort, unhealthy, node_down, not_ready, not_selected}));
+  EXPECT_EQ(seen, (std::set{healthy, restarting, last_resort, unhealthy, unreachable, node_down, not_ready,
+                            not_selected}));
 }
 
 }  // namespace

@@ -36,14 +36,16 @@ class EndpointsFeature final : public Feature {
       node_.placements->report_stale_proxies([this] { return stale_proxies(); });
     }
     update();
+    if (writes()) files_.retry_reload();
   }
   void cluster_changed(const ClusterViewPtr&, std::span<const std::string_view>) override {
     if (writes()) schedule_update();
   }
   void config_changed() override { schedule_update(); }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
-    if (files_.problem().empty() || !writes()) return {};
-    return {make_problem(ProblemCode::endpoints_not_saved, {files_.problem()})};
+    const std::string problem = writes() ? files_.problem() : "";
+    if (problem.empty()) return {};
+    return {make_problem(ProblemCode::endpoints_not_saved, {problem})};
   }
 
   void schedule_update() {
@@ -78,8 +80,9 @@ class EndpointsFeature final : public Feature {
   void apply(NodeDone done) {
     list_ = next_list(false);
     if (!writes()) return done(Value::object());
-    files_.write(list_, [done = std::move(done)](const Result<void>& written) mutable {
-      done(written ? Result<Value>(Value::object()) : fail(written.error()));
+    files_.write(list_, [this, done = std::move(done)](const Result<void>&) mutable {
+      const std::string problem = files_.problem();
+      done(problem.empty() ? Result<Value>(Value::object()) : fail(Errc::unavailable, problem));
     });
   }
 

@@ -23,7 +23,7 @@ struct ProgramReport {
   std::uint64_t sequence = 0;  ///< orders the reports of one instance
   bool is_starting = false;    ///< it may still adopt programs
   bool writes_files = false;
-  std::vector<ReportedCopy> copies{};
+  std::vector<ReportedCopy> copies{};  ///< sorted by folder
 
   bool operator==(const ProgramReport&) const = default;
   static const DocumentType document;

@@ -21,6 +21,7 @@ ReportExchange::ReportExchange(NodeContext& node, Apply apply) : node_(node), ap
 bool ReportExchange::set_own(ProgramReport report) {
   report.instance = node_.facts.instance;
   report.sequence = own_.sequence;
+  std::ranges::sort(report.copies, {}, &ReportedCopy::folder);
   if (report == own_) return false;
   ++report.sequence;
   if (report.copies != own_.copies) last_change_ = report.sequence;
@@ -36,6 +37,7 @@ Result<void> ReportExchange::accept(const std::string& id, const Value& document
   const ClusterMember* const member = members->find(id);
   if (member == nullptr || member->is_self || member->tag("inst") != report->instance)
     return fail(Errc::conflict, "gossip does not know this start of " + id + " yet");
+  std::ranges::sort(report->copies, {}, &ReportedCopy::folder);
   ProgramReport& known = reports_[id];
   if (known.instance != report->instance || known.sequence < report->sequence) known = *std::move(report);
   return {};
@@ -66,14 +68,25 @@ std::vector<std::string> ReportExchange::writers() {
   const ClusterViewPtr members = node_.peers.members();
   std::vector<std::string> ids{node_.peers.self()};
   for (const ClusterMember& member : members->members()) {
-    if (member.is_self || !member.is_living() || member.level() < programs_level) continue;
+    if (member.is_self || member.level() < programs_level) continue;
     const auto report = known.find(member.id);
+    if (!member.is_living()) {
+      if (report != known.end() && report->second.writes_files && may_be_restarting(member))
+        ids.push_back(member.id);
+      continue;
+    }
     const CatalogueView::Node* const node = catalogue_->node(member.id);
     const bool is_unknown = node == nullptr || node->document == nullptr;
     if (report == known.end() ? is_unknown : report->second.writes_files || report->second.is_starting)
       ids.push_back(member.id);
   }
   return ids;
+}
+
+/// Its proxy serves the old list meanwhile. A node that stops does not wait, since the whole cluster may be stopping.
+bool ReportExchange::may_be_restarting(const ClusterMember& member) const {
+  return member.status == MemberStatus::left && !node_.is_stopping &&
+         node_.clock.now() - member.status_since < longest_confirmation;
 }
 
 void ReportExchange::confirm(Job done) {

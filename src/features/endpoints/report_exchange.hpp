@@ -49,6 +49,7 @@ class ReportExchange {
 
   Result<void> accept(const std::string& id, const Value& document);
   [[nodiscard]] std::vector<std::string> writers();
+  [[nodiscard]] bool may_be_restarting(const ClusterMember& member) const;
   void send(const std::string& id);
   [[nodiscard]] bool is_over(const Waiter& waiter, const std::vector<std::string>& ids);
 
