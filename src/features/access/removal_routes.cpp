@@ -5,6 +5,7 @@
 
 #include "access/access.hpp"
 #include "access/rule_texts.hpp"
+#include "feature/placements.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/hub_loss.hpp"
 #include "model/value_text.hpp"
