@@ -74,7 +74,7 @@ class Running(ProgramCase):
         self.assertNotIn("problem", entry, "Main.py is not a misspelt main.py")
         self.assertEqual(self.node.get("/cluster/services/broken").json["kind"], "program")
         at = f"127.0.0.1:{self.node.port}"
-        until(lambda: "|   no database\n" in self.cli("services", "broken", "--coord", at)[1], "its last line")
+        until(lambda: "| no database\n" in self.cli("services", "broken", "--coord", at)[1], "its last line")
 
     def test_a_command_without_hello_is_pointed_to_programs(self):
         self.assertIn("[program]", self.node.wait_service("mute", lambda entry: entry["reason"])["reason"]["message"])
