@@ -5,7 +5,6 @@ import unittest
 
 from machines import MachinesTest, wait_for
 from programs import program_files
-from upgrades import package
 
 AUTO = 'port = "auto"\ncheck = "/health"\nlinger = "200ms"\n'
 FIXED = AUTO.replace('"auto"', "7000")
@@ -75,20 +74,20 @@ class ProgramCase(MachinesTest):
 
 
 class Adoption(ProgramCase):
-    def test_it_keeps_its_pid_through_a_restart_a_kill_and_an_upgrade_until_it_is_removed(self):
-        self.ctl.run("p2p_admin var set COLOUR=red --node '*' --for shop --yes")
-        shop = self.deploy("shop", top='vars = { COLOUR = "COLOUR" }')
+    def test_it_keeps_its_pid_through_a_restart_and_a_kill_until_it_is_removed(self):
+        self.ctl.run("p2p_admin var set KEY --node '*' --for shop --yes", "correct-horse")
+        shop = self.deploy("shop", top='vars = { KEY = "KEY" }')
         files = min(65536, int(self.ctl.run("prlimit --pid 1 --nofile --noheadings -o HARD").out))
         self.assertRegex(self.ctl.read(f"/proc/{shop['pid']}/limits"), f"open files +{files} ")
         self.systemctl("restart")
         self.assertEqual(self.serving("shop"), shop)
         self.kill_node()
         self.assertEqual(self.get("{host}:{port}".format(**shop)), shop)
+        self.ctl.run(f"echo meanwhile: correct-horse >/proc/{shop['pid']}/fd/1")
         self.systemctl("start")
         self.assertEqual(self.serving("shop"), shop)
-        self.ctl.put("/root/new.deb", package("9.0.0"))
-        self.ctl.run("dpkg -i /root/new.deb")
-        self.assertEqual(self.serving("shop"), shop)
+        log = wait_for("the buffered line", lambda: self.ctl.run(f"journalctl -u {self.node} | grep 'meanwhile:'").out)
+        self.assertNotIn("correct-horse", log)
         self.ctl.run("p2p_admin deploy rm shop --yes")
         self.await_units("shop", 0)
         self.assertEqual(self.events(shop), ["started 1", "stopping 1", "stopped 1"])

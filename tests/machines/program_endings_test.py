@@ -5,10 +5,11 @@ import unittest
 
 from adoption_test import AUTO, ProgramCase
 from machines import wait_for
+from proxied import UPSTREAMS, Requests, start_nginx
+from upgrades import package
 
 LONG = "--long" in sys.argv
 ENDED = ["started 1", "stopping 1", "stopped 1"]
-ENDPOINTS = "/var/lib/p2p_admin-endpoints/nginx.conf"
 
 
 class Endings(ProgramCase):
@@ -19,10 +20,24 @@ class Endings(ProgramCase):
     @classmethod
     def setUpClass(cls):
         cls.ctl, cls.host = cls.shared().cluster(workers=1)
-        cls.ctl.run("p2p_admin config set endpoints.write=true --role coordinator --yes")
+        start_nginx(cls.ctl, cls.ctl, "shop", "pair")
 
     def is_listed(self, about):
-        return "{host}:{port}".format(**about) in self.ctl.read(ENDPOINTS)
+        return "{host}:{port}".format(**about) in self.ctl.read(UPSTREAMS)
+
+    def test_0_through_an_upgrade_and_a_crash_a_healthy_copy_stays_listed_and_a_sick_one_unlisted(self):
+        shop, sick = self.deploy("shop"), self.deploy("pair", flags="--node coordinator-8001")
+        self.get("{host}:{port}".format(**sick), "/sick")
+        wait_for("the unlisting", lambda: not self.is_listed(sick))
+        for name in "shop", "pair":
+            wait_for("nginx", lambda: self.ctl.run(f"curl -f --fail-early 'http://127.0.0.1/{name}/[1-20]'"))
+        self.host.put("/root/new.deb", package("9.0.0"))
+        with Requests(self.ctl, "http://127.0.0.1/shop/") as alone, Requests(self.ctl, "http://127.0.0.1/pair/") as paired:
+            for command in "dpkg --force-unsafe-io -i /root/new.deb", f"systemctl kill --kill-who=main -s KILL {self.node}":
+                self.host.run(command)
+                self.assertEqual(self.serving("shop"), shop)
+                alone.next(60)
+        self.assertEqual((alone.failures, paired.failures, alone.seen("pid")), ([], [], [shop["pid"]]))
 
     def test_1_a_worker_adopts_without_its_coordinator_and_learns_of_changes_later(self):
         self.ctl.run("p2p_admin var set KEY --node '*' --for kept --yes", "correct-horse")
