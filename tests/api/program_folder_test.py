@@ -119,6 +119,7 @@ class Lint(ProgramCase):
             (1, "byte order mark", ["./start"], "", {"start": "\ufeff#!/bin/sh\n"}),
             (1, "program.check: ./ping", ["true"], 'check = ["./ping"]'),
             (0, "install it on the machines", ["no-such-program"]),
+            (0, "&& is passed as an argument", ["true", "&&", "true"]),
             (0, "separate item", ["sleep 5"]),
             (0, 'write "./start"', ["start"], "", {"start": "#!/bin/sh\n"}),
             (0, "KEY becomes an argument", ["true", "--key=${KEY}"]),

@@ -169,6 +169,11 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
   parts.push_back(fmt::format("{} of {} {} {}", present, wanted, wanted == 1 ? "copy" : "copies",
                               deployment.is_rolling() ? "placed" : "running"));
   if (std::min(able, placed) < copies.count) parts.emplace_back("too few matching machines are available");
+  const auto shares_folder = [&](const FleetNode& node) {
+    return !node.neighbours.empty() && copies.among.matches(node.row);
+  };
+  if (placed < copies.count && std::ranges::any_of(fleet, shares_folder))
+    parts.emplace_back("nodes that share a services folder count once, so give each its own --services-dir");
   if (!silent.empty()) parts.push_back(fmt::format("no response from {}", fmt::join(silent, ", ")));
   if (!disabled.empty()) parts.push_back(fmt::format("it is disabled on {}", fmt::join(disabled, ", ")));
   if (!older.empty()) parts.push_back(fmt::format("p2p_admin is too old on {}", fmt::join(older, ", ")));

@@ -105,6 +105,11 @@ void ReportExchange::deliver() {
   if (last_change_ == 0 && waiters_.empty()) return;
   const std::vector<std::string> ids = writers();
   for (const std::string& id : ids) send(id);
+  // Coordinators answer `endpoints`, and the catalogue can be 30 s late. Nothing waits for them.
+  const ClusterViewPtr members = node_.peers.members();
+  for (const ClusterMember& member : members->members())
+    if (member.role() == "coordinator" && member.is_living() && member.level() >= programs_level)
+      send(member.id);
   for (Waiter& waiter : std::exchange(waiters_, {})) {
     if (is_over(waiter, ids))
       node_.loop.post(std::move(waiter.done));

@@ -16,7 +16,7 @@ bool is_down(const ClusterMember* member) {
   return member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left;
 }
 
-constexpr json::Limits problem_limits{.depth = 8, .values = 200, .string = 2000};
+constexpr json::Limits problem_limits{.depth = 8, .values = 200, .string = 16'384};
 constexpr std::size_t max_reason_length = 500;  // bytes of `detail`, and of `hint`
 
 /// The text if it is a single line of acceptable length; else empty.
@@ -27,6 +27,14 @@ std::string single_line(const Value& value) {
   return std::ranges::any_of(text, unfit) ? std::string() : text;
 }
 
+/// A failed program's last output follows the cause.
+std::string first_line_of_detail(const Value& detail) {
+  if (!detail.is_string() || !detail.as_string().contains('\n')) return single_line(detail);
+  const std::string& text = detail.as_string();
+  const std::string line = single_line(Value(text.substr(0, text.find('\n'))));
+  return line.empty() ? line : line + "; see that node's log for more";
+}
+
 /// The error of the other node, if the response contains valid problem details that match its status.
 Error response_error(const std::string& node, const HttpFetchResponse& response) {
   const Result<Value> document = json::parse(response.body, problem_limits);
@@ -35,7 +43,7 @@ Error response_error(const std::string& node, const HttpFetchResponse& response)
   if (code && error_entry(*code).http_status != response.status) code.reset();
   // `overloaded` is reserved for the limits of this client.
   if (code == Errc::overloaded) code = Errc::unavailable;
-  const std::string text = single_line(problem["detail"]), hint = single_line(problem["hint"]);
+  const std::string text = first_line_of_detail(problem["detail"]), hint = single_line(problem["hint"]);
   if (!code && response.status == 409) code = Errc::conflict;
   if (!code || text.empty())
     return {code.value_or(Errc::unavailable),
@@ -68,7 +76,10 @@ Result<std::string> response_body(const std::string& node, Result<HttpFetchRespo
       return fail(Errc::unauthenticated,
                   node + " rejected this node's token: compare the clocks and JWT_SECRET_KEY of both nodes");
     case 403: return fail(refusal(node, *response));
-    case 404: return fail(Errc::not_found, node + " does not have the requested document");
+    case 404:
+      if (const Error why = response_error(node, *response); why.code() == Errc::service_not_found)
+        return fail(Error(Errc::not_found, why.message(), why.detail()));
+      return fail(Errc::not_found, node + " does not have the requested document");
     default: return fail(response_error(node, *response));
   }
 }

@@ -11,6 +11,7 @@
 #include "base/process_limits.hpp"
 #include "base/signal_text.hpp"
 #include "host/process_fence.hpp"
+#include "host/stated_level.hpp"
 
 namespace p2p {
 namespace {
@@ -125,6 +126,7 @@ void HostProcess::count_dropped(std::int64_t lines) {
 
 void HostProcess::on_output(LogLevel level, std::string_view line) {
   if (level == LogLevel::warn) remember_line(line);
+  if (uses_stated_levels_) level = stated_level(line).value_or(level);
   if (log_.enabled(level) && may_log()) log_.write_unfiltered(level, logger_, line);
 }
 

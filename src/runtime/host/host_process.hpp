@@ -55,6 +55,8 @@ class HostProcess {
   void kill(std::string why);
   void terminate_gracefully(std::string why);
 
+  /// Logs each line at the level that it states, if any, whichever stream it is on.
+  void use_stated_levels() noexcept { uses_stated_levels_ = true; }
   /// Whether another log line of this service may be written: 1,000 per second, up to 5,000 in a burst.
   /// Further lines are counted as dropped.
   [[nodiscard]] bool may_log();
@@ -88,7 +90,7 @@ class HostProcess {
   std::unique_ptr<ChildProcess> child_;  // either this or `unit_`
   std::unique_ptr<AccountProcess> unit_;
   Executor::TimerId timer_ = 0;
-  bool is_measuring_ = false;
+  bool is_measuring_ = false, uses_stated_levels_ = false;
   std::size_t memory_used_ = 0;
   double lines_left_;
   std::uint64_t lines_dropped_ = 0;

@@ -104,6 +104,7 @@ void ServiceHost::start(Declared declared) {
                          [this](std::string why, const std::string& line) { on_exit(std::move(why), line); });
   if (!process) return fail_start(std::move(process.error()));
   process_ = *std::move(process);
+  if (launch_.program) process_->use_stated_levels();
   if (process_->unit() != nullptr) account_ = process_->unit()->confinement().account;
 }
 

@@ -56,6 +56,10 @@ class ProgramLinter {
     for (const std::string variable : {"HOST", "PORT", "DATA_DIR"})
       if (!has_shell && line.contains('$' + variable))
         warn(key, fmt::format("${0} is passed as it is, because no shell runs; write ${{{0}}}", variable));
+    for (const std::string_view sign : {"&&", "||", "|", ">", ">>", "2>&1", "&"})
+      if (std::ranges::count(command, sign) > 0)
+        warn(key,
+             fmt::format(R"({} is passed as an argument; for a shell, write ["sh", "-c", "..."])", sign));
   }
 
   void check_own_file(std::string_view key, const std::string& name) {

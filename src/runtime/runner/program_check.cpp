@@ -18,6 +18,14 @@ namespace {
 constexpr int max_check_redirects = 5;
 constexpr std::size_t max_check_body = 4 * 1024 * 1024, max_check_output = 1024;
 
+std::string_view location_in(std::string_view headers) {
+  constexpr std::string_view name = "location:";
+  for (const auto header : std::views::split(headers, '\n'))
+    if (const std::string_view line(header); lower_case(std::string(line.substr(0, name.size()))) == name)
+      return trimmed(line.substr(name.size()), " \t\r");
+  return {};
+}
+
 }  // namespace
 
 Result<Endpoint> free_program_address(const ProgramOrder& order) {
@@ -43,18 +51,12 @@ Result<Endpoint> free_program_address(const ProgramOrder& order) {
 }
 
 std::string redirected_path(std::string_view headers, const Endpoint& server) {
-  constexpr std::string_view name = "location:";
-  for (const auto header : std::views::split(headers, '\n')) {
-    const std::string_view line(header);
-    if (lower_case(std::string(line.substr(0, name.size()))) != name) continue;
-    std::string_view path = trimmed(line.substr(name.size()), " \t\r");
-    if (const std::string origin = "http://" + server.text(); path.starts_with(origin))
-      path.remove_prefix(origin.size());
-    if (path.starts_with('/') && !path.starts_with("//") &&
-        std::ranges::all_of(path, [](char byte) { return byte > ' ' && byte <= '~'; }))
-      return std::string(path.substr(0, path.find('#')));
-  }
-  return {};
+  std::string_view path = location_in(headers);
+  if (const std::string origin = "http://" + server.text(); path.starts_with(origin))
+    path.remove_prefix(origin.size());
+  const bool is_local = path.starts_with('/') && !path.starts_with("//") &&
+                        std::ranges::all_of(path, [](char byte) { return byte > ' ' && byte <= '~'; });
+  return is_local ? std::string(path.substr(0, path.find('#'))) : "";
 }
 
 // A check ends shortly before the node's own timeout, so that the node learns the reason.
@@ -104,19 +106,27 @@ void ProgramCheck::get(const std::string& path, int redirects_left, Instant dead
       return finish(
           fail(response.error().code(), "GET " + path_ + ": " + masked(response.error().message())));
     const int status = response->status;
+    // Frameworks redirect to HTTPS before the application runs, which says nothing about its health.
+    if (status / 100 == 3 && location_in(response->fields).starts_with("https://") &&
+        !std::exchange(wants_https_, true))
+      return get(path, redirects_left, deadline);
     const std::string next = status / 100 == 3 ? redirected_path(response->fields, address_) : "";
     if (!next.empty() && redirects_left > 0) return get(next, redirects_left - 1, deadline);
     if (next.empty() && status >= 200 && status < 400) return finish({});
     std::string why = fmt::format("GET {} returned status {}", path_, status);
     if (!next.empty()) why += " after too many redirects";
-    if (status == 400) why += "; the program must accept plain HTTP with the Host header " + address_.text();
+    if (status == 400 || status == 403)
+      why += "; the program must accept plain HTTP with the Host header " + address_.text() +
+             " (docs/reference/service-toml.md#web-frameworks)";
     finish(fail(Errc::unavailable, why));
   };
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - loop_.clock().now());
-  http_fetch(
-      loop_, address_,
-      {.target = path, .body_limit = max_check_body, .timeout = std::max(left, std::chrono::milliseconds(1))},
-      judge);
+  http_fetch(loop_, address_,
+             {.target = path,
+              .headers = wants_https_ ? "X-Forwarded-Proto: https\r\n" : "",
+              .body_limit = max_check_body,
+              .timeout = std::max(left, std::chrono::milliseconds(1))},
+             judge);
 }
 
 void ProgramCheck::finish(const Result<void>& result) {

@@ -50,6 +50,7 @@ class ProgramCheck {
   SecretMask mask_;
   std::unique_ptr<ChildProcess> child_;
   std::vector<Done> waiting_;
+  bool wants_https_ = false;
 };
 
 }  // namespace p2p
