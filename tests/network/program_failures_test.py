@@ -24,7 +24,7 @@ class ProgramFailures(NetworkCase):
     def test_gaps_are_avoided_or_reported(self):
         self.net = self.enterContext(cluster("ctl", *WORKERS))
         self.ctl = self.net["ctl"]
-        for story in (self.undone_variable, self.stale_proxies, self.last_ready_copy):
+        for story in (self.undone_variable, self.stale_proxies, self.last_ready_copy, self.stopped_proxies):
             with self.subTest(story.__name__):
                 story()
 
@@ -76,6 +76,12 @@ class ProgramFailures(NetworkCase):
         for name in WORKERS[1:]:
             self.net[name].stop()
         until(lambda: "a gap" in self.deploy("fixed", {}, *options), self.ctl.text)
+
+    def stopped_proxies(self):
+        """They count only once they have missed a change."""
+        self.assertNotIn("proxies on", self.ctl.run("deploy", "ls"))
+        said = self.deploy("late", program_files(AUTO), "--node", "web1", status=7)
+        self.assertRegex(said, "error: proxies on web2 .*the node is stopped")
 
 
 class LatePackage(NodeCase):

@@ -65,6 +65,8 @@ class EndpointsFeature final : public Feature {
     Placements::StaleProxies all;
     for (const std::string& id : exchange_.overdue_writers())
       all[id] = "the node has not confirmed a change within 30 s; see the log of " + node_.peers.self();
+    for (const std::string& id : exchange_.stopped_writers())
+      all[id] = "the node is stopped; start it, or ignore this if its machine is off";
     if (std::string problem = writes() ? files_.problem() : ""; !problem.empty())
       all[node_.peers.self()] = std::move(problem);
     return all;

@@ -101,6 +101,17 @@ std::vector<std::string> ReportExchange::overdue_writers() {
   return ids;
 }
 
+std::vector<std::string> ReportExchange::stopped_writers() {
+  std::vector<std::string> ids;
+  const ClusterViewPtr members = node_.peers.members();
+  for (const auto& [id, report] : reports()) {
+    const ClusterMember* const member = report.writes_files ? members->find(id) : nullptr;
+    if (member != nullptr && member->status == MemberStatus::left && deliveries_[id].confirmed < last_change_)
+      ids.push_back(id);
+  }
+  return ids;
+}
+
 void ReportExchange::deliver() {
   if (last_change_ == 0 && waiters_.empty()) return;
   const std::vector<std::string> ids = writers();

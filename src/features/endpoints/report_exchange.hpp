@@ -32,6 +32,8 @@ class ReportExchange {
   void confirm(Job done);
   /// The writers for which `confirm` has given up, and which have not confirmed since.
   [[nodiscard]] std::vector<std::string> overdue_writers();
+  /// The writers that were stopped before they had this node's last change. Their proxies may still be serving.
+  [[nodiscard]] std::vector<std::string> stopped_writers();
 
  private:
   struct Delivery {
