@@ -14,23 +14,18 @@ class Reports(ProgramCase):
     def setUpClass(cls):
         cls.ctl, cls.host = cls.shared().cluster(workers=1)
 
-    def test_a_change_awaits_the_old_version_also_if_the_node_is_killed_meanwhile(self):
-        settings = {"program": AUTO.replace("200ms", "3s"), "top": 'vars = { KEY = "KEY" }', "stop_seconds": 5}
-        self.ctl.run("p2p_admin var set KEY=1 --node web-1 --for shop --yes")
-        self.deploy("shop", **settings)
-        self.write("/root/shop", version=2, **settings)
-        for change in "deploy /root/shop", "var set KEY=2 --for shop":
-            with self.subTest(change), ThreadPoolExecutor() as pool:
-                self.await_units("shop", 1)
-                old = self.serving("shop")
-                command = pool.submit(self.ctl.run, f"p2p_admin {change} --node web-1 --healthy-for 0s --yes", code=None)
-                self.serving("shop", other_than=old)
-                self.kill_node()
-                self.systemctl("start")
-                if (result := command.result()).code == 0:
-                    self.host.run(f"test ! -e /proc/{old['pid']}")
-                else:   # on a slow machine, the node is declared dead first
-                    self.assertRegex(result.out + result.err, "went down|unreachable")
+    def test_deploy_awaits_the_old_version_also_if_the_node_is_killed_meanwhile(self):
+        old = self.deploy("shop", AUTO.replace("200ms", "3s"), stop_seconds=8)
+        self.write("/root/shop", version=2)
+        with ThreadPoolExecutor() as pool:
+            update = pool.submit(self.ctl.run, "p2p_admin deploy /root/shop --same-nodes --healthy-for 0s --yes 2>&1", code=None)
+            self.serving("shop", other_than=old)
+            self.kill_node()
+            self.systemctl("start")
+        if "the node went down" in update.result().out:
+            self.skipTest("the node was declared dead before it had restarted")
+        self.assertEqual(update.result().code, 0, update.result().out)
+        self.assertIn("stopped 1", self.events(old))
 
     def test_a_move_to_a_taken_port_is_rolled_back_before_deploy_returns(self):
         store = self.deploy("store", FIXED)

@@ -201,7 +201,7 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
   for (const VarEntry& entry : entries_)
     if (entry.version == change_) awaited.insert(awaited.end(), entry.services.begin(), entry.services.end());
   for (const std::string& folder : awaited)
-    if (is_busy(folder) || node_.services_folder.has_stopping_unit(folder))
+    if (is_busy(folder))
       return done({.note = folder + " is loading or applying the value",
                    .extra_time = readers_.contains(folder) ? readers_.at(folder).extra_time
                                                            : std::chrono::milliseconds()});
