@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <utility>
 
 #include <fmt/format.h>
 #include <string.h>  // NOLINT: sigabbrev_np is the system's
@@ -101,6 +102,14 @@ HostProcess::~HostProcess() {
 }
 
 /// The pool starts the process, so its id is known a moment later.
+ProcessSettings::Limits HostProcess::granted(ProcessSettings::Limits wanted) const {
+  rlimit files{};
+  if (pid() > 0 && ::prlimit(pid(), RLIMIT_NOFILE, nullptr, &files) == 0 &&
+      std::cmp_less(files.rlim_max, wanted.open_files))
+    wanted.open_files = static_cast<std::int64_t>(files.rlim_max);
+  return wanted;
+}
+
 void HostProcess::tell_fence() {
   if (!fence_) return;
   pid() > 0 ? fence_->set_group(this, pid()) : after(std::chrono::milliseconds(1), &HostProcess::tell_fence);

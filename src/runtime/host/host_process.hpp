@@ -62,6 +62,8 @@ class HostProcess {
   [[nodiscard]] bool may_log();
   /// Adds lines that the process itself has dropped (more than 0) to the count of dropped lines.
   void count_dropped(std::int64_t lines);
+  /// For a child process. It gets fewer open files than `wanted` if the node may not raise its own limit.
+  [[nodiscard]] ProcessSettings::Limits granted(ProcessSettings::Limits wanted) const;
 
  private:
   HostProcess(Loop& loop, Log& log, std::string logger, const ProcessSettings::Limits& limits, Ended ended);

@@ -111,7 +111,7 @@ void ServiceHost::start(Declared declared) {
 Confinement ServiceHost::confinement() const {
   if (process_ == nullptr) return {.account = account_, .why_shared = launch_.why_shared};
   if (process_->unit() != nullptr) return process_->unit()->confinement();
-  return {.why_shared = launch_.why_shared, .limits = limits_without_unit(launch_.limits)};
+  return {.why_shared = launch_.why_shared, .limits = limits_without_unit(process_->granted(launch_.limits))};
 }
 
 std::optional<std::string> ServiceHost::own_data_dir() const {
