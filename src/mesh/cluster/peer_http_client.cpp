@@ -31,7 +31,9 @@ std::string single_line(const Value& value) {
 std::string first_line_of_detail(const Value& detail) {
   if (!detail.is_string() || !detail.as_string().contains('\n')) return single_line(detail);
   const std::string& text = detail.as_string();
-  const std::string line = single_line(Value(text.substr(0, text.find('\n'))));
+  std::size_t end = text.find('\n');
+  if (end > max_reason_length) end = text.rfind(' ', max_reason_length);
+  const std::string line = single_line(Value(text.substr(0, end)));
   return line.empty() ? line : line + "; see that node's log for more";
 }
 

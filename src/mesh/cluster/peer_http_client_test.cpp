@@ -222,6 +222,13 @@ TEST_F(PeerHttpClientTest, returns_the_reason_given_by_the_other_node) {
   EXPECT_TRUE(kept.error().detail()["pid"].is_null());
 }
 
+TEST_F(PeerHttpClientTest, a_long_cause_with_output_is_shortened_and_says_so) {
+  peer_.error_json =
+      R"({"code":"unavailable","detail":"check failed )" + std::string(501, 'x') + R"(\noutput"})";
+  EXPECT_TRUE(
+      response_of("web-1", "/x").error().message().ends_with("check failed; see that node's log for more"));
+}
+
 TEST_F(PeerHttpClientTest, an_invalid_reason_is_replaced_by_the_status) {
   for (const std::string& error_json :
        {std::string("no"), std::string("[]"), std::string(R"({"code":"ok","detail":"x"})"),
