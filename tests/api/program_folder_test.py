@@ -48,6 +48,8 @@ class Running(ProgramCase):
         self.assertEqual(pathlib.Path(f"/proc/{pid}/comm").read_text(), "sleep\n")
         possible = min(65536, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
         self.assertIn(resource.prlimit(pid, resource.RLIMIT_NOFILE)[0], (possible, 65536))
+        shown = {each["name"]: each["value"] for each in self.node.service("alone")["confinement"]["limits"]}
+        self.assertEqual(shown["open_files"], resource.prlimit(pid, resource.RLIMIT_NOFILE)[0])
         self.assertEqual(resource.prlimit(pid, resource.RLIMIT_DATA), resource.getrlimit(resource.RLIMIT_DATA))
 
     def test_what_a_program_writes_does_not_reload_it(self):
@@ -86,7 +88,7 @@ class Running(ProgramCase):
         process = self.process("shop")
         self.assertEqual(self.fetch(process, ""), "Hello from shop\n")
         self.assertRegex(self.cli("services", *at)[1], r"(?m)^shop +running .* program$")
-        self.assertRegex(self.cli("services", "shop", *at)[1], f"ADDRESS.*\n.* {process['address']} ")
+        self.assertRegex(self.cli("services", "shop", *at)[1], f"ADDRESS.*\n.* {process['address']}\n")
 
         def tool(which, **arguments):
             call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": which, "arguments": arguments}}

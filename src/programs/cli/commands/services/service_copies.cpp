@@ -22,8 +22,8 @@ constexpr Column service_totals_columns[] = {
     {.title = "METHODS", .member = "methods", .cell = Cell::count, .drop_order = 4},
     {.title = "CALLS", .member = "calls", .cell = Cell::count, .drop_order = 3},
     {.title = "ERRORS", .member = "errors", .cell = Cell::count, .drop_order = 2},
-    {.title = "KIND", .member = "kind", .hides_if_empty = true},
     {.title = "ON", .member = "nodes", .wide = true},
+    {.title = "KIND", .member = "kind", .hides_if_empty = true},
 };
 
 constexpr Column service_copy_columns[] = {
@@ -31,7 +31,6 @@ constexpr Column service_copy_columns[] = {
     {.title = "STATE", .member = "status", .cell = Cell::state},
     {.title = "HEALTH", .member = "health_text", .cell = Cell::state},
     {.title = "VERSION", .member = "version"},
-    {.title = "ADDRESS", .member = "process.address", .hides_if_empty = true},
     {.title = "PROGRAM", .member = "program", .drop_order = 4, .hides_if_empty = true},
     {.title = "CALLS", .member = "calls", .cell = Cell::count},
     {.title = "ERRORS", .member = "errors", .cell = Cell::count},
@@ -39,6 +38,7 @@ constexpr Column service_copy_columns[] = {
     {.title = "P95", .member = "p95_ms", .cell = Cell::milliseconds},
     {.title = "MEMORY", .member = "memory_bytes", .cell = Cell::bytes},
     {.title = "RESTARTS", .member = "restarts", .cell = Cell::count},
+    {.title = "ADDRESS", .member = "process.address", .hides_if_empty = true},
 };
 
 std::span<const Value> listed_items(const Value& list) {
