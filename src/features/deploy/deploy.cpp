@@ -49,7 +49,7 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
 void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
   loaded.is_program = true;
   loaded.is_stopping =
-      slot.leaving > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
+      slot.ending_versions > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
   if (const auto& reason = slot.running != nullptr ? slot.update_reason : slot.reason)
     loaded.output = lines_after_cause(reason->message);
   // Unlike a disabled copy, it has to be replaced if its machine does not return.

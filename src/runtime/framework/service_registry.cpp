@@ -293,7 +293,7 @@ void ServiceRegistry::stop_service(Slot& at) {
     return start_queued_change(at);  // ends the candidate first, then comes back here
   }
   if (at.activity == Activity::stopping) return;
-  if (at.running == nullptr && at.leaving == 0) return finish_stop(at);
+  if (at.running == nullptr && at.ending_versions == 0) return finish_stop(at);
   at.activity = Activity::stopping;
   publish(at, ServiceStatus::stopping);
   if (at.order == Order::remove)
@@ -306,7 +306,7 @@ void ServiceRegistry::on_stopped(const std::string& folder) {
   const auto found = slots_.find(folder);
   if (found == slots_.end()) return;
   Slot& stopped = *found->second;  // not erased while it is stopping
-  const auto have_all_ended = [&stopped] { return stopped.leaving == 0; };
+  const auto have_all_ended = [&stopped] { return stopped.ending_versions == 0; };
   wait_until(have_all_ended, [this, &stopped] {
     stopped.activity = Activity::idle;
     if (stopped.order != Order::run)

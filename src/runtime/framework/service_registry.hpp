@@ -225,7 +225,7 @@ class ServiceRegistry {
   void stop_next();
   void on_stopped(const std::string& folder);
   void unlist(LiveService& live);
-  [[nodiscard]] bool keeps_program(Slot& at, const ServiceOffer& offer);
+  [[nodiscard]] bool discard_if_running(Slot& at, const ServiceOffer& offer);
   void start_program(Slot& at);
   void on_prechecked(Slot& at, std::optional<FailureReason> failure);
   void retire_program(Slot& at, std::unique_ptr<LiveService> before);

@@ -64,7 +64,7 @@ void ServiceRegistry::signal_endpoints_changed() {
 // ---------------------------------------------------------------- updates
 
 /// After a failed update, the folder has the running version again. Restarting that could mean a gap.
-bool ServiceRegistry::keeps_program(Slot& at, const ServiceOffer& offer) {
+bool ServiceRegistry::discard_if_running(Slot& at, const ServiceOffer& offer) {
   if (offer.origin != Origin::folder) return false;
   const bool is_same = at.is_program && at.running != nullptr && at.running->settings() == offer.settings &&
                        at.running->instance().content_hash() == offer.instance->content_hash();
@@ -96,7 +96,7 @@ void ServiceRegistry::start_program(Slot& at) {
   const auto pausing = [this, folder = at.folder, number = next.number()] {
     return pausing_slot(folder, number);
   };
-  const auto is_alone = [pausing] { return pausing() == nullptr || pausing()->leaving == 0; };
+  const auto is_alone = [pausing] { return pausing() == nullptr || pausing()->ending_versions == 0; };
   const auto checked = [this, pausing](std::optional<FailureReason> failure) {
     if (Slot* const slot = pausing()) on_prechecked(*slot, std::move(failure));
   };
@@ -117,9 +117,9 @@ void ServiceRegistry::on_prechecked(Slot& at, std::optional<FailureReason> failu
 
 /// `before` ends in the background, so that a crash or another update need not wait for it.
 void ServiceRegistry::retire_program(Slot& at, std::unique_ptr<LiveService> before) {
-  ++at.leaving;
+  ++at.ending_versions;
   retire(std::move(before), true, [this, &at] {  // `on_stopped` keeps the slot until then
-    --at.leaving;
+    --at.ending_versions;
     notify_changed(at);
   });
 }

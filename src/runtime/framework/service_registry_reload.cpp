@@ -101,7 +101,7 @@ void ServiceRegistry::make_candidate(Slot& at, ServiceOffer offer) {
     if (offer.origin == Origin::folder) at.folder_differs = true;
     return reject(at, *std::move(missing));
   }
-  if (keeps_program(at, offer)) return;
+  if (discard_if_running(at, offer)) return;
   at.candidate = make_live(std::move(offer));
   if (auto failure = at.candidate->prepare()) {
     retire(std::move(at.candidate), false, {});

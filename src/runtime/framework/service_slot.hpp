@@ -133,7 +133,7 @@ struct ServiceSlot {
   bool is_program = false;                                     ///< the last candidate
   bool folder_differs = false;                                 ///< from the running version
   std::function<void(const FailureReason&)> on_refusal;  ///< of the changed variables that the candidate has
-  std::size_t leaving = 0;                               ///< replaced versions that linger or are stopping
+  std::size_t ending_versions = 0;                       ///< replaced versions that linger or are stopping
   std::optional<ProgramListing> detached;                ///< it keeps running, while the node stops
 
   /// Whether some version of the service exists, running or not.
@@ -144,7 +144,7 @@ struct ServiceSlot {
   [[nodiscard]] bool is_called_by_folder() const noexcept;
   /// Whether nothing is in progress, so that the reported state is final until something happens.
   [[nodiscard]] bool is_idle() const noexcept {
-    return activity == Activity::idle && queued == nullptr && !applying && leaving == 0;
+    return activity == Activity::idle && queued == nullptr && !applying && ending_versions == 0;
   }
   /// Whether the previous version is being stopped to make room for another one.
   [[nodiscard]] bool is_halting() const noexcept {
