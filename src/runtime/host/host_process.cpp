@@ -101,7 +101,6 @@ HostProcess::~HostProcess() {
   if (fence_) fence_->remove(this);
 }
 
-/// The pool starts the process, so its id is known a moment later.
 ProcessSettings::Limits HostProcess::granted(ProcessSettings::Limits wanted) const {
   rlimit files{};
   if (pid() > 0 && ::prlimit(pid(), RLIMIT_NOFILE, nullptr, &files) == 0 &&
@@ -110,6 +109,7 @@ ProcessSettings::Limits HostProcess::granted(ProcessSettings::Limits wanted) con
   return wanted;
 }
 
+/// The pool starts the process, so its id is known a moment later.
 void HostProcess::tell_fence() {
   if (!fence_) return;
   pid() > 0 ? fence_->set_group(this, pid()) : after(std::chrono::milliseconds(1), &HostProcess::tell_fence);
