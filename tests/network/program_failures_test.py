@@ -104,6 +104,8 @@ class LatePackage(NodeCase):
         self.deploy("twin")  # uploads the same package
         until(lambda: self.rollout()["status"] == "rolled_back", self.rollout, 30)
         self.assertIn("upload the package first", self.rollout()["error"])
+        # Until it is unloaded, a service whose folder was removed counts as manually installed.
+        until(lambda: self.node.get("/local/services/late").status == 404, self.node.log)
         self.deploy("late")
 
 
