@@ -25,7 +25,8 @@ OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/acces
                 ("POST", "/peer/facts/report"), ("POST", "/peer/facts/query"), ("POST", "/peer/facts/refresh"),
                 ("POST", "/peer/history"), ("POST", "/peer/vars/own"), ("GET", "/peer/coordinators"),
                 ("POST", "/peer/config/probe"), ("POST", "/peer/leases"), ("POST", "/peer/stores/ticket"),
-                ("POST", "/peer/stores/requests"), ("POST", "/peer/leases/batch"), ("POST", "/peer/reservations")}
+                ("POST", "/peer/stores/requests"), ("POST", "/peer/leases/batch"), ("POST", "/peer/reservations"),
+                ("POST", "/peer/endpoints")}
 
 
 class Access(NetworkCase):
