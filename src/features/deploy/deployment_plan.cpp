@@ -258,7 +258,7 @@ Result<Chosen> choose_holders(const Deployment* current, Deployment& next, const
   std::vector<std::string> ids;
   const bool must_be_direct = next.has_number() && needs_direct_nodes(next, fleet);
   for (const FleetNode& node : fleet) {
-    if (!node.is_expected() || !can_run(node, next) || !next.copies->among.matches(node.row)) continue;
+    if (!node.is_expected() || !can_run(node, next) || !next.candidates().matches(node.row)) continue;
     if (must_be_direct && node.row.dials_out) continue;
     ids.push_back(node.id);
     const bool holds = current != nullptr && current->is_placed_on(node.row);

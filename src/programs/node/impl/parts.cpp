@@ -117,6 +117,7 @@ std::shared_ptr<ProgramPorts> P2PAdminSystem::Parts::make_program_ports() {
     if (const auto saved = write_atomically(state->path() / file, text, {.is_durable = false}); !saved)
       log.warn("Hosting", "{}; programs may get other ports when the node restarts", saved.error().message());
   };
+  // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the state directory is opened first
   const Result<Secret> saved = state->read(file);
   return std::make_shared<ProgramPorts>(clock, saved ? std::string(saved->reveal()) : "", random.next(),
                                         std::move(hooks));
@@ -169,6 +170,7 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   settings.sdk_library = config.sdk_library;
   settings.hosts.python_sdk = config.sdk_python;
   settings.hosts.program = config.host_program;
+  // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the state directory is opened first
   settings.hosts.endpoints_dir = endpoints_folder(config, *state);
   settings.hosts.variables = config.variables;
   settings.hosts.environments = (state->path() / "venv").string();

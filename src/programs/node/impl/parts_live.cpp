@@ -245,9 +245,11 @@ void P2PAdminSystem::Parts::tick() {
   update_deployed_names();
   prepare_links();
   services->explain_waits(*node->catalogue());
+  // NOLINTBEGIN(bugprone-unchecked-optional-access): a running node has all its parts
   if (!stopping && services->has_programs() && listen.is_unspecified() &&
       is_local_address(cluster->advertised()))
     services->follow_address(cluster->advertised());
+  // NOLINTEND(bugprone-unchecked-optional-access)
   notify_systemd(live.current().notify_socket, "WATCHDOG=1");
   if (services->is_stopping()) allow_time_for_cleanup();  // afterwards, since it extends that time limit too
   tell_systemd_when_ready();

@@ -14,6 +14,7 @@ constexpr std::chrono::seconds table_fetch_time{2};
 
 }  // namespace
 
+// NOLINTBEGIN(bugprone-unchecked-optional-access): a running node has all its parts
 void P2PAdminSystem::Parts::stop() {
   if (std::exchange(stopping, true)) return;
   watchdog->begin_stopping();
@@ -29,6 +30,7 @@ void P2PAdminSystem::Parts::allow_time_for_programs() {
   allow_time_for_cleanup();
   loop.post_at(clock.now() + std::chrono::seconds(1), [this] { allow_time_for_programs(); });
 }
+// NOLINTEND(bugprone-unchecked-optional-access)
 
 void P2PAdminSystem::Parts::stop_serving() {
   node->set_stopping();
