@@ -113,7 +113,11 @@ void ServiceKeeper::remove(const std::string& name, Service& service) {
   versions_.remove(name, [this, alive = alive_, name](const Result<void>& done) {
     if (!*alive) return;
     end_work(name, "remove", done);
-    if (done) services_.at(name).installed = services_.at(name).loaded = "";
+    if (!done) return;
+    constexpr std::chrono::seconds time_to_notice{5};
+    Service& removed = services_.at(name);
+    removed.installed = removed.loaded = "";
+    removed.unloading_until = loop_.clock().now() + time_to_notice;
   });
 }
 
@@ -195,6 +199,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   if (found == services_.end()) return report;
   const Service& service = found->second;
   const Instant now = loop_.clock().now();
+  if (loaded.is_program && (loaded.is_stopping || now < service.unloading_until)) report.is_by_hand = false;
   report.package = service.installed;
   if (service.wanted.kind == Kind::package) report.wanted = service.wanted.package;
   report.error = service.error;

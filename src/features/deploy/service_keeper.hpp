@@ -94,7 +94,8 @@ class ServiceKeeper {
     int tries = 0;          // that have failed, of the wanted package
     bool is_final = false;  // only an administrator can mend it
     Instant next_try{}, loaded_at{};
-    std::string error;  // of the last one
+    Instant unloading_until{};  // after a removal
+    std::string error;          // of the last one
     // its health_check
     bool is_checking = false, has_passed = false;
     Instant next_check{};
