@@ -80,8 +80,15 @@ class ProgramFailures(NetworkCase):
     def stopped_proxies(self):
         """They count only once they have missed a change."""
         self.assertNotIn("proxies on", self.ctl.run("deploy", "ls"))
-        said = self.deploy("late", program_files(AUTO), "--node", "web1", status=7)
+        for_late = ("--for", "late", "--node", "web1", "--healthy-for", "0s")
+        self.ctl.run("var", "set", "COLOUR=red", *for_late)
+        said = self.deploy("late", program_files(AUTO, top='vars.COLOUR = "COLOUR"'), "--node", "web1", status=7)
         self.assertRegex(said, "error: proxies on web2 .*the node is stopped")
+        for fails, *words in ((True, "service", "restart", "late", "--node", "web1"),
+                              (False, "var", "set", "COLOUR=blue", *for_late), (False, "drain", "web1")):
+            ran = self.ctl.ran(*words)
+            self.assertIn("proxies on web2 and 1 more have outdated endpoints", ran.stdout + ran.stderr, words)
+            self.assertEqual(ran.returncode != 0, fails, ran)
 
 
 class LatePackage(NodeCase):
@@ -104,8 +111,6 @@ class LatePackage(NodeCase):
         self.deploy("twin")  # uploads the same package
         until(lambda: self.rollout()["status"] == "rolled_back", self.rollout, 30)
         self.assertIn("upload the package first", self.rollout()["error"])
-        # Until it is unloaded, a service whose folder was removed counts as manually installed.
-        until(lambda: self.node.get("/local/services/late").status == 404, self.node.log)
         self.deploy("late")
 
 

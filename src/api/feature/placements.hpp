@@ -52,10 +52,6 @@ class Placements {
   }
   /// `changed` runs after each change of the table. There is one listener.
   virtual void on_change(const std::function<void()>& /*changed*/) {}
-  /// By node: why its proxies may lack the current endpoints.
-  using StaleProxies = std::map<std::string, std::string>;
-  /// `find` is called for each report about this node's deployments.
-  virtual void report_stale_proxies(const std::function<StaleProxies()>& /*find*/) {}
 
   /// Why the copy on this node is cut off from its store; empty when it reaches it again.
   virtual void set_store_problem(const std::string& /*folder*/, const std::string& /*why*/) {}

@@ -76,7 +76,6 @@ class Deployments final : public Placements {
   [[nodiscard]] std::vector<Program> programs() const override;
   [[nodiscard]] bool may_be_stopping(std::string_view folder, std::string_view node) const override;
   void on_change(const std::function<void()>& changed) override { changed_ = changed; }
-  void report_stale_proxies(const std::function<StaleProxies()>& find) override { stale_proxies_ = find; }
   void set_store_problem(const std::string& folder, const std::string& why) override {
     keeper_.set_store_problem(folder, why);
   }
@@ -182,7 +181,6 @@ class Deployments final : public Placements {
   std::weak_ptr<Drain> unlisting_drain_;  // for which the proxies were asked
   std::function<void(bool)> refuse_calls_;
   std::function<void()> changed_ = [] {};
-  std::function<StaleProxies()> stale_proxies_ = [] { return StaleProxies(); };
   bool is_asking_ = false, is_following_ = false, has_raised_format_ = false, was_shared_ = false;
   std::string problem_;  // of the table's file, already logged
   std::string stalled_;  // why the last `save` failed

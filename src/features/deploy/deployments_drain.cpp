@@ -1,6 +1,7 @@
 // Deployments: planned work. The survey of all copies, the writer's reservations, and the drain of this node.
 #include "base/disk_wait.hpp"
 #include "deploy/deployments.hpp"
+#include "framework/service_registry.hpp"
 
 namespace p2p {
 namespace {
@@ -156,6 +157,8 @@ Placements::DrainStatus Deployments::drain_status() const {
     status.is_lingering = true;
     status.waits_for = name + " may still be finishing requests";
   }
+  if (std::string stale = node_.services.stale_proxies_text(); !stale.empty())
+    status.warnings.push_back(std::move(stale));
   return status;
 }
 

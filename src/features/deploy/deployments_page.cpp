@@ -7,6 +7,7 @@
 #include "deploy/deployment_plan.hpp"
 #include "deploy/deployments.hpp"
 #include "fleet/broadcast.hpp"
+#include "framework/service_registry.hpp"
 
 namespace p2p {
 namespace {
@@ -50,7 +51,7 @@ FleetNodes Deployments::fleet(const ServiceReport* own) const {
       node.heard_at = node_.clock.now();
       node.drain = drain_stage();
       node.problem = unstored_problem();
-      node.stale_proxies = stale_proxies_();
+      node.stale_proxies = node_.services.stale_proxies();
       for (const std::string& service : table_.snapshot().services())
         node.reports[service] = keeper_.report(service);
       if (own != nullptr) node.reports[own->service] = *own;

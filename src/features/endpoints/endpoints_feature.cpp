@@ -33,7 +33,7 @@ class EndpointsFeature final : public Feature {
   void tick() override {
     if (!std::exchange(has_ticked_, true)) {
       node_.placements->on_change([this] { schedule_update(); });
-      node_.placements->report_stale_proxies([this] { return stale_proxies(); });
+      node_.services.stale_proxies = [this] { return stale_proxies(); };
     }
     update();
     if (writes()) files_.retry_reload();
@@ -61,8 +61,8 @@ class EndpointsFeature final : public Feature {
     return node_.config.endpoints.write || node_.services.needs_endpoints();
   }
 
-  [[nodiscard]] Placements::StaleProxies stale_proxies() {
-    Placements::StaleProxies all;
+  [[nodiscard]] ServiceRegistry::StaleProxies stale_proxies() {
+    ServiceRegistry::StaleProxies all;
     for (const std::string& id : exchange_.overdue_writers())
       all[id] = "the node has not confirmed a change within 30 s; see the log of " + node_.peers.self();
     for (const std::string& id : exchange_.stopped_writers())

@@ -171,9 +171,10 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   if (slot.running == nullptr && !slot.is_idle())
     return done(Value(folder + " has not started: it must " + slot.step));
   auto conclude = [this, folder, was_working = reader.was_working,
+                   stale = node_.services.proxy_problem(slot.service),
                    is_excused = is_trial_ || reader.lacks_value,
                    done = std::move(done)](const Result<void>& works) mutable {
-    if (works) return done(Value());
+    if (works) return done(stale.empty() ? Value() : Value(folder + " works, but " + stale));
     const std::string text = folder + (was_working ? " no longer works: " : " still does not work: ") +
                              first_line(node_.log.masked(works.error().message()));
     done(was_working || !is_excused ? fail(Errc::conflict, text) : Result<Value>(text));

@@ -116,6 +116,13 @@ class ServiceRegistry {
   [[nodiscard]] std::map<std::string, ProgramListing> listings() const;
   /// Runs `done` once proxies know the current `listings`, or after a time limit. Unset: there are none to wait for.
   std::function<void(Job done)> confirm_listings;
+  /// By node: why its proxies may lack the current `listings`.
+  using StaleProxies = std::map<std::string, std::string>;
+  std::function<StaleProxies()> stale_proxies = [] { return StaleProxies(); };
+  /// Empty if there are none.
+  [[nodiscard]] std::string stale_proxies_text() const;
+  /// The same, but also empty unless `service` is a listed program.
+  [[nodiscard]] std::string proxy_problem(std::string_view service) const;
   /// Sends each program its `endpoints_signal`. One that is starting gets it when it is ready.
   void signal_endpoints_changed();
   /// Whether a program with an `endpoints_signal` is loaded.
@@ -206,7 +213,7 @@ class ServiceRegistry {
   [[nodiscard]] std::string final_failure_text(const Slot& slot) const;
   void update_slow_retry(Slot& slot);
   [[nodiscard]] std::vector<LiveService*> live_versions() const;
-  void try_again(Slot& slot, std::chrono::milliseconds pause);
+  void try_again(Slot& at, std::chrono::milliseconds pause);
   void on_process_exit(const std::string& folder, std::uint64_t number, std::string why);
   void retire(std::unique_ptr<LiveService> live, bool cleanup, Job then);
   void start_queued_change(Slot& slot);

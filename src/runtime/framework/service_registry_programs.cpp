@@ -51,6 +51,19 @@ void ServiceRegistry::unlist(LiveService& live) {
   confirm_listings(std::move(confirmed));
 }
 
+std::string ServiceRegistry::proxy_problem(std::string_view service) const {
+  const Slot* const at = find(service);
+  return at == nullptr || !at->listing() ? "" : stale_proxies_text();
+}
+
+std::string ServiceRegistry::stale_proxies_text() const {
+  const StaleProxies stale = stale_proxies();
+  if (stale.empty()) return {};
+  const auto& [node, cause] = *stale.begin();
+  const std::string others = stale.size() == 1 ? "" : " and " + std::to_string(stale.size() - 1) + " more";
+  return "proxies on " + node + others + " have outdated endpoints: " + cause;
+}
+
 bool ServiceRegistry::needs_endpoints() const {
   return std::ranges::any_of(live_versions(), reads_endpoints);
 }

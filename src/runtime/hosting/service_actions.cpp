@@ -67,9 +67,21 @@ void ServiceActions::run(ServiceAction action, std::string_view service, std::ch
   check_finished(folder);  // it may have finished already
 }
 
+/// The program may have a new port, so it is not enough that it runs.
+static ServiceActions::Done unless_proxies_are_stale(const ServiceRegistry& registry, std::string service,
+                                                     ServiceActions::Done done) {
+  return [&registry, service = std::move(service), done = std::move(done)](Result<Value> result) mutable {
+    if (const std::string problem = registry.proxy_problem(service); result && !problem.empty())
+      result = fail(Errc::conflict, service + " is running, but " + problem);
+    done(std::move(result));
+  };
+}
+
 void ServiceActions::run_as(Role role, ServiceAction action, std::string_view service,
                             std::chrono::milliseconds limit, Done done) {
   const ServiceSlot* slot = registry_.find(service);
+  if (slot != nullptr && slot->is_program)
+    done = unless_proxies_are_stale(registry_, slot->service, std::move(done));
   const bool ends_commands = slot != nullptr && slot->folder == "system" &&
                              (action == ServiceAction::reload || action == ServiceAction::restart);
   if (role == Role::admin || !ends_commands) return run(action, service, limit, std::move(done));
