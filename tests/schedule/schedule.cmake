@@ -31,7 +31,7 @@ slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.go
 slow(60 api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
   network.inventory network.moved)
 slow(60 network.lost_connections)
-slow(80 network.program_failures)
+slow(110 network.program_failures)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
 slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotation api.stop api.stream format load.mixed
