@@ -34,6 +34,11 @@ class StoreFiles {
   /// still the writer.
   void commit(const std::string& name, std::optional<std::string> text, std::span<const std::string> keys,
               ControlStore::Written done);
+  /// Whether the store's document is the marker of a database: in etcd if that has the document, otherwise in this node's file.
+  [[nodiscard]] bool is_converted(const std::string& name) const;
+  [[nodiscard]] std::vector<std::string> converted() const;
+  /// Call it once this node has the store's database on disk. Until then it keeps its last document, which may be its only copy.
+  void mark_converted(const std::string& name);
   [[nodiscard]] bool is_committing() const { return commit_.has_value(); }
   /// For some seconds after a restore, until the standby has handed over its newer copies.
   [[nodiscard]] bool awaits_standby() const {

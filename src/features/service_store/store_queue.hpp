@@ -1,9 +1,11 @@
-// StoreQueue: requests that wait for their turn, bounded in number, size and time.
+// StoreQueue: requests that wait for their turn, bounded in number, size and time. Those of one store keep their order, and the
+// stores take turns.
 //
 // Threads: the main loop.
 #pragma once
 
-#include <utility>
+#include <deque>
+#include <map>
 #include <vector>
 
 #include "fleet/peers.hpp"
@@ -18,37 +20,36 @@ struct QueuedStoreRequest {
 };
 using StoreBatch = std::vector<QueuedStoreRequest>;
 
-struct StoreQueue {
+class StoreQueue {
+ public:
   /// For each service, so that one cannot use up the room of the others.
   static constexpr std::size_t max_requests = 1024, max_bytes = std::size_t{8} << 20;
+  using Wanted = std::function<bool(const QueuedStoreRequest&)>;
 
-  StoreBatch waiting;
+  /// Beyond the limits, the request fails with `overloaded`.
+  void push(QueuedStoreRequest added);
+  /// Returns requests that were taken, ahead of those that came later. The limits do not apply.
+  void put_back(StoreBatch taken);
+  /// Asks about each store's requests, oldest first, until one is not wanted. The first store that gives any is asked last next time.
+  [[nodiscard]] StoreBatch take(const Wanted& is_wanted);
+  /// Costs nothing until a deadline may have passed.
+  void expire(Instant now, const Error& error);
 
-  void push(QueuedStoreRequest added) {
-    std::size_t count = 1, bytes = added.request.value.size();
-    for (const QueuedStoreRequest& each : waiting) {
-      if (each.request.store != added.request.store) continue;
-      ++count;
-      bytes += each.request.value.size();
-    }
-    if (count <= max_requests && bytes <= max_bytes) return waiting.push_back(std::move(added));
-    added.done(fail(Errc::overloaded,
-                    "store: at most 1024 requests with 8 MiB may wait for one service; send fewer at a time",
-                    Value{{"sent", false}}));
-  }
+  [[nodiscard]] bool empty() const { return lines_.empty(); }
+  /// Those with waiting requests.
+  [[nodiscard]] std::vector<std::string> stores() const;
 
-  /// Asks about each request once, in their order.
-  [[nodiscard]] StoreBatch take(const std::function<bool(const QueuedStoreRequest&)>& is_wanted) {
-    StoreBatch taken;
-    for (QueuedStoreRequest& each : std::exchange(waiting, {}))
-      (is_wanted(each) ? taken : waiting).push_back(std::move(each));
-    return taken;
-  }
+ private:
+  struct Line {
+    std::deque<QueuedStoreRequest> requests;
+    std::size_t bytes = 0;
+  };
 
-  void expire(Instant now, const Error& error) {
-    for (QueuedStoreRequest& late : take([now](const auto& each) { return each.deadline <= now; }))
-      late.done(fail(error));
-  }
+  Line& account_for(const QueuedStoreRequest& added);
+
+  std::map<std::string, Line> lines_;  // none is empty
+  std::string last_served_;
+  Instant first_deadline_ = Instant::max();  // or earlier
 };
 
 }  // namespace p2p
