@@ -51,7 +51,10 @@ Value saved_descent(const StateDir& state, const std::string& name, const std::s
 StoreCopy::StoreCopy() : StoreCopy(empty_store) { origin.clear(); }
 
 StoreCopy::StoreCopy(std::string_view content)
-    : text(content), hash(store_hash(content)), keys(count_store_keys(content)), origin(hash) {}
+    : text(content),
+      hash(store_hash(content)),
+      keys(is_marker() ? 0 : count_store_keys(content)),
+      origin(hash) {}
 
 StoreCopy StoreCopy::with_text(std::string_view content) const {
   StoreCopy next(content);
@@ -68,7 +71,7 @@ Value StoreCopy::message() const { return to_response(StoreDescent{origin, linea
 
 Result<StoreCopy> StoreCopy::read_message(const Value& message) {
   if (const auto sent = from_response<StoreDescent>(message); sent && sent->text.size() <= max_store_bytes)
-    if (StoreCopy copy(sent->text); copy.keys && take_descent(copy, *sent)) return copy;
+    if (StoreCopy copy(sent->text); copy.keys && !copy.is_marker() && take_descent(copy, *sent)) return copy;
   return fail(Errc::invalid_request, "store: the other coordinator's copy is malformed");
 }
 

@@ -10,6 +10,9 @@
 
 namespace p2p {
 
+/// Takes the place of the document once a store is a database. Earlier releases take it for damaged, and leave it alone.
+inline constexpr std::string_view converted_store = R"({"format":2})";
+
 struct StoreCopy {
   std::string text, hash;
   std::optional<std::size_t> keys;  ///< none: it is damaged
@@ -22,6 +25,7 @@ struct StoreCopy {
   /// A text of unknown descent: from etcd, an earlier release or an administrator.
   explicit StoreCopy(std::string_view content);
   [[nodiscard]] StoreCopy with_text(std::string_view content) const;
+  [[nodiscard]] bool is_marker() const { return text == converted_store; }
   /// If it has no lineage, a standby's copy is then presumed to be newer.
   void mark_as_restored();
 

@@ -61,6 +61,12 @@ enum class ProblemCode : std::uint8_t {
   store_needs_upgrade,
   store_unreachable,
   store_failing,
+  store_nearly_full,
+  store_full,
+  stores_nearly_full,
+  stores_full,
+  store_etcd_full,
+  store_from_snapshot,
   // Variables
   variable_change_waiting,
   variables_not_saved,
