@@ -6,7 +6,9 @@
 
 namespace p2p {
 
-inline constexpr int protocol_level = 13;
+inline constexpr int protocol_level = 14;
+inline constexpr int databases_level =
+    14;  ///< of nodes that know state format 5: large stores and short leases
 inline constexpr int programs_level = 13;  ///< of nodes that know [program] and endpoints
 
 /// The level of the node with this row of /cluster/nodes. Nodes that announce none have level 1.

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t key_bytes = 32, id_bytes = 16, max_gossip_keys = 3;
 // packaging/Debian.cmake reads the last number of the next line.
-constexpr std::int64_t format = 1, standby_format = 2, etcd_format = 3, newest_format = 4;
+constexpr std::int64_t format = 1, standby_format = 2, etcd_format = 3, newest_format = 5;
 constexpr std::string_view id_file = "cluster.json", cluster_key_file = "cluster.key",
                            gossip_file = "gossip.keys", seed_file = "jwt/ed25519.seed";
 
@@ -110,17 +110,32 @@ Result<std::string> cluster_id_of(const StateDir& state, const Result<Secret>& t
   const Value &id = (*document)["cluster_id"], &version = (*document)["format"];
   if (!id.is_string() || !is_cluster_id(id.as_string()))
     return damaged_file(state, id_file, "no cluster_id of 32 hexadecimal digits");
-  if (version != Value(format) && version != Value(standby_format) && version != Value(etcd_format) &&
-      version != Value(newest_format)) {
+  if (version.kind() != Value::Kind::integer || version.as_int() < format ||
+      version.as_int() > newest_format) {
     return fail(Errc::unavailable,
                 (state.path() / id_file).native() +
-                    ": has a format other than 1, 2, 3 or 4; run the newer p2p_admin that wrote it");
+                    ": has a format other than 1 to 5; run the newer p2p_admin that wrote it");
   }
   return id.as_string();
 }
 
-bool names_newest_format(const Secret& text) {
-  return json::parse(text.reveal()).value_or(Value())["format"] == Value(newest_format);
+std::int64_t format_in(std::string_view text) {
+  const Value document = json::parse(text).value_or(Value());
+  return document["format"].kind() == Value::Kind::integer ? document["format"].as_int() : 0;
+}
+
+/// Formats 2 and 3 follow the number of coordinators. Higher ones stay, even if another thread or process has just set them.
+Result<void> set_state_format(const StateDir& state, std::int64_t wanted) {
+  const auto stays = [wanted](std::int64_t current) {
+    return current == wanted || current >= std::max(wanted, copies_format);
+  };
+  if (stays(state_format(state))) return {};
+  return state.update(id_file, [&](std::string_view text) -> Result<Secret> {
+    const Result<std::string> id = cluster_id_of(state, Secret(std::string(text)));
+    if (!id) return fail(id.error());
+    const std::int64_t current = format_in(text);
+    return id_file_of(*id, stays(current) ? current : wanted);
+  });
 }
 
 }  // namespace
@@ -133,36 +148,36 @@ Result<std::string> read_cluster_id(const StateDir& state) {
   return cluster_id_of(state, text);
 }
 
+std::int64_t state_format(const StateDir& state) {
+  return format_in(state.read(id_file).value_or(Secret()).reveal());
+}
+
+FileChange format_file(const std::string& cluster_id, std::int64_t version) {
+  return {std::string(id_file), id_file_of(cluster_id, version)};
+}
+
 FileChange format_with_several_coordinators(const std::string& cluster_id, bool uses_etcd) {
-  return {std::string(id_file), id_file_of(cluster_id, uses_etcd ? etcd_format : standby_format)};
+  return format_file(cluster_id, uses_etcd ? etcd_format : standby_format);
 }
 
-Result<FileChange> format_with_several_coordinators(const StateDir& state, bool uses_etcd) {
-  const Result<Secret> text = state.read(id_file);
-  const Result<std::string> id = cluster_id_of(state, text);
-  if (!id) return fail(id.error());
-  if (names_newest_format(*text)) return FileChange{std::string(id_file), text->clone()};
-  return format_with_several_coordinators(*id, uses_etcd);
+Result<void> set_format_for_coordinators(const StateDir& state, bool uses_etcd) {
+  return set_state_format(state, uses_etcd ? etcd_format : standby_format);
 }
 
-Result<void> raise_format_for_copies(const StateDir& state) {
-  const Result<Secret> text = state.read(id_file);
-  const Result<std::string> id = cluster_id_of(state, text);
-  if (!id) return fail(id.error());
-  if (names_newest_format(*text)) return {};
-  return state.write(id_file, id_file_of(*id, newest_format).reveal());
-}
-
-bool has_newest_format(const StateDir& state) {
-  return names_newest_format(state.read(id_file).value_or(Secret()));
-}
+Result<void> raise_format_for_copies(const StateDir& state) { return set_state_format(state, copies_format); }
 
 bool allow_journals(const StateDir& state) {
-  return has_newest_format(state) || (state.read(format_permit_file) && raise_format_for_copies(state));
+  if (state_format(state) >= copies_format) return true;
+  return (state.read(format_permit_file) || state.read(databases_permit_file)) &&
+         raise_format_for_copies(state);
 }
 
-FileChange newest_format_file(const std::string& cluster_id) {
-  return {std::string(id_file), id_file_of(cluster_id, newest_format)};
+bool permits_databases(const StateDir& state) {
+  return state.read(databases_permit_file) || state_format(state) >= databases_format;
+}
+
+Result<void> raise_format_for_databases(const StateDir& state) {
+  return set_state_format(state, databases_format);
 }
 
 Result<std::vector<FileChange>> files_of_keys(const ClusterKeys& keys) {
@@ -223,7 +238,8 @@ Result<ClusterKeys> load_cluster_keys(const StateDir& state, Random& random) {
   auto gossip = load_gossip_keys(state, random);
   if (!gossip) return fail(std::move(gossip.error()));
   if (start == Start::first) {
-    if (auto written = state.write(format_permit_file, ""); !written) return fail(std::move(written.error()));
+    for (const std::string_view permit : {format_permit_file, databases_permit_file})
+      if (auto written = state.write(permit, ""); !written) return fail(std::move(written.error()));
     id = cluster_id_of(state, state.read_or_create(
                                   id_file, [&] { return id_file_of(hex(random_bytes(random, id_bytes))); }));
   }

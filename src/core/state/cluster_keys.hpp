@@ -1,7 +1,7 @@
 // The id and keys of a cluster, created at the first start and never replaced.
 //
 //   cluster.json       {"cluster_id": 32 hexadecimal digits, "format": 1, 2 on a coordinator that has had a second one,
-//                       or 3 on one of three or more}
+//                       3 on one of three or more, or 4 or 5 as described below}
 //   cluster.key        32 bytes; the keys for links between nodes are derived from it
 //   gossip.keys        1 to 3 keys of 32 bytes: AES-256, the first one encrypts
 //   jwt/ed25519.seed   32 bytes; signs tokens
@@ -34,21 +34,31 @@ struct ClusterKeys {
 /// The id in cluster.json; empty when there is no such file.
 [[nodiscard]] Result<std::string> read_cluster_id(const StateDir& state);
 
+inline constexpr std::int64_t copies_format = 4, databases_format = 5;
+/// The format in cluster.json; 0 if that cannot be read.
+[[nodiscard]] std::int64_t state_format(const StateDir& state);
+[[nodiscard]] FileChange format_file(const std::string& cluster_id, std::int64_t version);
+
 /// cluster.json with format 2 or 3. Earlier releases refuse it, because they would change the cluster's tables alone.
 [[nodiscard]] FileChange format_with_several_coordinators(const std::string& cluster_id, bool uses_etcd);
-[[nodiscard]] Result<FileChange> format_with_several_coordinators(const StateDir& state, bool uses_etcd);
+/// Writes it, unless the format is 4 or higher.
+[[nodiscard]] Result<void> set_format_for_coordinators(const StateDir& state, bool uses_etcd);
 /// Raises the format to 4 for good. Earlier releases refuse it, because they would forget numbers of copies and stores.
 [[nodiscard]] Result<void> raise_format_for_copies(const StateDir& state);
 
 /// Exists if no rollback to release 1.2.0 has to remain possible: a later release has created the directory, or
 /// `upgrade finish` has run.
 inline constexpr std::string_view format_permit_file = "format-4.allowed";
-[[nodiscard]] bool has_newest_format(const StateDir& state);
 /// Whether files may be written that release 1.2.0 cannot read. If so, it raises the format to 4 for good, so ask only when
 /// that pays.
 [[nodiscard]] bool allow_journals(const StateDir& state);
-/// cluster.json with format 4.
-[[nodiscard]] FileChange newest_format_file(const std::string& cluster_id);
+
+/// The same as `format_permit_file`, for releases that cannot read format 5.
+inline constexpr std::string_view databases_permit_file = "format-5.allowed";
+/// Whether this machine has that file, or that format. `check_format_5` answers for the cluster.
+[[nodiscard]] bool permits_databases(const StateDir& state);
+/// Raises the format to 5 for good. Call it, on any thread, before saving a converted store or a short lease.
+[[nodiscard]] Result<void> raise_format_for_databases(const StateDir& state);
 
 /// The files that hold `keys`, for StateDir::write_together. invalid_params when `load_cluster_keys` would not
 /// accept them.

@@ -124,8 +124,8 @@ Result<void> adopt_cluster(const StateDir& state, ClusterFiles declared, const J
   auto own = files_of_own_cluster(state, declared);
   if (!own) return fail(std::move(own.error()));
   if (own_id->empty()) files->push_back({std::string(format_permit_file), Secret()});
-  if (has_newest_format(state))  // its journals stay
-    *std::ranges::find(*files, "cluster.json", &FileChange::name) = newest_format_file(joined.cluster_id);
+  if (const std::int64_t format = state_format(state); format >= copies_format)  // its journals stay
+    *std::ranges::find(*files, "cluster.json", &FileChange::name) = format_file(joined.cluster_id, format);
 
   const bool again = *own_id == joined.cluster_id;
   if (again && find_file(*own, ca_key_file) != nullptr)

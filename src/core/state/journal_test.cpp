@@ -43,9 +43,9 @@ TEST_F(StateJournal, is_allowed_in_a_new_directory_but_not_by_an_upgrade_alone) 
   ASSERT_TRUE(load_cluster_keys(state, random));
   ASSERT_TRUE(std::filesystem::remove(folder.path() / format_permit_file));
   ASSERT_TRUE(load_cluster_keys(state, random));
-  EXPECT_FALSE(allow_journals(state) || has_newest_format(state));
+  EXPECT_FALSE(allow_journals(state) || state_format(state) == 4);
   ASSERT_TRUE(state.write(format_permit_file, ""));
-  EXPECT_TRUE(allow_journals(state) && has_newest_format(state));
+  EXPECT_TRUE(allow_journals(state) && state_format(state) == 4);
 }
 
 }  // namespace

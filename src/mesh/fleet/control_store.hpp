@@ -59,6 +59,8 @@ class ControlStore {
 
   /// Whether all coordinators have state format 4, so that what they share need not be readable by release 1.2.0.
   std::function<bool()> all_read_journals = [] { return false; };
+  /// Whether another coordinator has reported that it permits state format 5. `check_format_5` has the whole answer.
+  std::function<bool(const std::string& node)> permits_databases = [](const std::string&) { return false; };
 
   /// Differs each time that the cluster grows to three coordinators; empty while the store is not shared.
   [[nodiscard]] virtual std::string_view group() const { return {}; }

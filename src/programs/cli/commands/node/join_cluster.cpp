@@ -300,7 +300,9 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
     request.set("role", "coordinator")
         .set("port", *order.coordinator_port)
         .set("etcd", order.etcd_version.has_value());
-  request.set("reads_journals", read_cluster_id(state).value_or("").empty() || has_newest_format(state) ||
+  const bool permits_all = read_cluster_id(state).value_or("").empty() || permits_databases(state);
+  request.set("permits_databases", permits_all);
+  request.set("reads_journals", permits_all || state_format(state) >= copies_format ||
                                     state.read(format_permit_file).has_value());
   if (order.etcd_version) request.set("etcd_version", *order.etcd_version);
   const Result<JoinResponse> response =
