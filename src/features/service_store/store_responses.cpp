@@ -19,8 +19,9 @@ constexpr std::array store_key_fields{
     field<&StoreKeyRow::value>("value", "Any JSON; not in lists of keys").omit_empty()};
 constinit const DocumentType StoreKeyRow::document = document_type<StoreKeyRow>(store_key_fields);
 
-constexpr std::array store_key_list_fields{field<&StoreKeyList::service>("service"),
-                                           field<&StoreKeyList::entries>("entries")};
+constexpr std::array store_key_list_fields{
+    field<&StoreKeyList::service>("service"), field<&StoreKeyList::entries>("entries"),
+    field<&StoreKeyList::next>("next", "The `after` of the next page; absent on the last one").omit_empty()};
 constinit const DocumentType StoreKeyList::document =
     document_type<StoreKeyList>(store_key_list_fields, {.response_name = "StoreEntries"});
 

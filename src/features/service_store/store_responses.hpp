@@ -31,6 +31,7 @@ struct StoreKeyRow {
 struct StoreKeyList {
   std::string service{};
   std::vector<StoreKeyRow> entries{};
+  std::optional<std::string> next{};
   static const DocumentType document;
 };
 

@@ -1,0 +1,71 @@
+// StoreDatabases: runs work on the stores' databases, in order, on a thread that starts with the first work.
+//
+//   databases.run("shop", [](StoreDatabase& store) { return store.find("a"); }, [](Result<StoreRow> row) { ... });
+//
+// Threads:  the main loop, where `done` runs too, never inside the call. `work` must own what it uses.
+// Lifetime: the destructor waits for the running work, and drops the rest. No `done` runs afterwards.
+#pragma once
+
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <thread>
+
+#include "base/executor.hpp"
+#include "database/store_folder.hpp"
+
+namespace p2p {
+
+class StoreDatabases {
+ public:
+  StoreDatabases(Executor& loop, const StateDir& state)
+      : loop_(loop), state_(state), folder_(state, loop.clock()) {}
+
+  /// Fills `states`. It blocks, and must precede all work. Without databases it does not load SQLite.
+  [[nodiscard]] Result<void> load();
+  /// Each store that has a file, as of the last work that used it. Current when that work's `done` runs.
+  [[nodiscard]] const StoreStates& states() const { return states_; }
+  [[nodiscard]] StoreSize size_of_others(std::string_view name) const;
+  [[nodiscard]] bool is_idle() const { return unfinished_ == 0; }
+
+  /// `work(StoreDatabase&)` returns a Result. `done` gets that, or the error of opening the store.
+  template <class Work, class Done>
+  void run(std::string name, Work work, Done done, IfMissing missing = IfMissing::fail) {
+    run_on_folder(
+        [name = std::move(name), work = std::move(work),
+         missing](StoreFolder& folder) mutable -> std::invoke_result_t<Work&, StoreDatabase&> {
+          const Result<StoreDatabase*> database = folder.open(name, missing);
+          if (!database) return fail(database.error());
+          return work(**database);
+        },
+        std::move(done));
+  }
+
+  /// `done` gets what `work(StoreFolder&)` returns.
+  template <class Work, class Done>
+  void run_on_folder(Work work, Done done) {
+    push([work = std::move(work), done = std::move(done)](StoreFolder& folder) mutable -> Job {
+      return [result = work(folder), done = std::move(done)]() mutable { done(std::move(result)); };
+    });
+  }
+
+ private:
+  using Step = std::move_only_function<Job(StoreFolder&)>;
+
+  void push(Step step);
+  void serve(const std::stop_token& stop);
+  void remember(StoreStates states);
+
+  Executor& loop_;
+  const StateDir& state_;
+  StoreFolder folder_;  // belongs to the thread
+  StoreStates states_;
+  std::size_t unfinished_ = 0;
+  std::mutex mutex_;  // for steps_
+  std::condition_variable_any has_steps_;
+  std::deque<Step> steps_;
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+  std::jthread thread_;
+};
+
+}  // namespace p2p
