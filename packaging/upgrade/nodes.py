@@ -137,9 +137,10 @@ def as_owner() -> Iterator[None]:
 
 
 def allow_new_format() -> None:
-    """Creates `format_permit_file` of state/cluster_keys.hpp."""
+    """Creates `format_permit_file` and `databases_permit_file` of state/cluster_keys.hpp."""
     with as_owner():
         (STATE / "format-4.allowed").touch(0o600)
+        (STATE / "format-5.allowed").touch(0o600)
     run("sync", STATE)
 
 

@@ -168,8 +168,7 @@ Result<void> raise_format_for_copies(const StateDir& state) { return set_state_f
 
 bool allow_journals(const StateDir& state) {
   if (state_format(state) >= copies_format) return true;
-  return (state.read(format_permit_file) || state.read(databases_permit_file)) &&
-         raise_format_for_copies(state);
+  return state.read(format_permit_file) && raise_format_for_copies(state);
 }
 
 bool permits_databases(const StateDir& state) {

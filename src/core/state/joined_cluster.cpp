@@ -87,17 +87,42 @@ bool is_stored(const Files& own, const FileChange& file) {
   return stored != nullptr && stored->bytes->reveal() == file.bytes->reveal();
 }
 
-/// They may be too large for `write_together`. A standby would offer the stores to its new writer.
-Result<void> move_large_folders(const StateDir& state, const std::string& folder) {
-  for (const std::string_view name :
-       std::initializer_list<std::string_view>{"stores", "store-lineage", superseded_folder}) {
-    std::error_code error;
-    std::filesystem::rename(state.path() / name, state.path() / folder / name, error);
-    if (error && error != std::errc::no_such_file_or_directory)
-      return fail(Errc::unavailable,
+/// Makes the changes after moving these folders, which may be too large for `write_together`, into `folder`. In that order, no
+/// crash leaves a coordinator with stores that it would offer to its new writer.
+Result<void> set_aside_and_write(const StateDir& state, std::vector<std::string_view> names,
+                                 const std::string& folder, const Files& changes) {
+  std::error_code error;
+  std::erase_if(names,
+                [&](std::string_view name) { return !std::filesystem::exists(state.path() / name, error); });
+  if (names.empty()) return state.write_together(changes);
+  const Result<std::filesystem::path> aside = state.directory(folder);
+  if (!aside) return fail(aside.error());
+  Result<void> done;
+  for (const std::string_view name : names) {
+    std::filesystem::rename(state.path() / name, *aside / name, error);
+    if (error)
+      done = fail(Errc::unavailable,
                   (state.path() / name).native() + ": cannot be moved to " + folder + ": " + error.message());
   }
-  return {};
+  if (done) done = state.write_together(changes);
+  // With that file, the next start finishes the changes.
+  if (!done && !std::filesystem::exists(state.path() / "unfinished.json", error))
+    for (const std::string_view name : names)
+      std::filesystem::rename(*aside / name, state.path() / name, error);
+  return done;
+}
+
+/// Journals stay with the machine, and so does format 4. Whatever needs format 5 belongs to one cluster.
+void carry_over_format(const StateDir& state, const std::string& own_id, const JoinedCluster& joined,
+                       Files& files) {
+  const bool again = own_id == joined.cluster_id;
+  if (const std::int64_t own = state_format(state); own >= copies_format)
+    *std::ranges::find(files, "cluster.json", &FileChange::name) =
+        format_file(joined.cluster_id, again ? own : copies_format);
+  if (again) return;
+  if (own_id.empty()) files.push_back({std::string(format_permit_file), Secret()});
+  files.push_back({std::string(databases_permit_file), std::nullopt});
+  if (joined.permits_databases && (own_id.empty() || permits_databases(state))) files.back().bytes = Secret();
 }
 
 /// Keys that were set aside are never overwritten: a machine may leave the same cluster twice.
@@ -123,9 +148,7 @@ Result<void> adopt_cluster(const StateDir& state, ClusterFiles declared, const J
   if (!own_id) return fail(own_id.error());
   auto own = files_of_own_cluster(state, declared);
   if (!own) return fail(std::move(own.error()));
-  if (own_id->empty()) files->push_back({std::string(format_permit_file), Secret()});
-  if (const std::int64_t format = state_format(state); format >= copies_format)  // its journals stay
-    *std::ranges::find(*files, "cluster.json", &FileChange::name) = format_file(joined.cluster_id, format);
+  carry_over_format(state, *own_id, joined, *files);
 
   const bool again = *own_id == joined.cluster_id;
   if (again && find_file(*own, ca_key_file) != nullptr)
@@ -155,8 +178,9 @@ Result<void> adopt_cluster(const StateDir& state, ClusterFiles declared, const J
     }
   }
   std::ranges::move(*files, std::back_inserter(changes));
-  if (auto written = state.write_together(changes); !written || !leaves) return written;
-  return move_large_folders(state, folder);
+  std::vector<std::string_view> large{"stores", "store-lineage"};
+  if (leaves) large.push_back(superseded_folder);
+  return set_aside_and_write(state, std::move(large), folder, changes);
 }
 
 Result<void> give_up_ca(const StateDir& state, ClusterFiles declared, Random& random) {

@@ -26,6 +26,8 @@ struct JoinedCluster {
   Secret access_table;     ///< as the coordinator has signed it
   Secret ca_key{};         ///< empty unless the machine joins as a coordinator
   bool uses_etcd = false;  ///< it is one of three or more
+  bool permits_databases =
+      false;  ///< false: the cluster may still be rolled back, so this machine must allow that too
 };
 
 /// Replaces the directory's own cluster by `joined`: all of it or, when it is interrupted early, nothing
@@ -33,7 +35,7 @@ struct JoinedCluster {
 /// hand. The seed that signs tokens is made anew, so it signs for this machine only.
 ///
 /// The same cluster again: what has changed is refreshed, and the certificates of nodes stay. Then nodes may run: they
-/// get new keys by themselves.
+/// get new keys by themselves. The stores of a removed coordinator go to earlier/ too.
 ///
 /// conflict, with port and process, when a node is running here, since its keys must not change; also on the
 /// machine of the cluster's coordinator. invalid_params when a key has a wrong length.

@@ -46,6 +46,7 @@ void AccessFeature::add_shared_documents() {
              {.read = [] { return std::string(); },
               .apply = [this](std::string_view) { return inventory_->adopt_changes(); }});
   etcd_->all_read_journals = [this] { return inventory_->all_read_journals(); };
+  etcd_->permits_databases = [this](const std::string& id) { return inventory_->has_reported_permit(id); };
   etcd_->add(std::string(shared_seed_name),
              {.read = [this] { return std::string(read_jwt_seed(node_.state).value_or(Secret()).reveal()); },
               .apply = std::bind_front(&AccessFeature::adopt_signing_key, this)});

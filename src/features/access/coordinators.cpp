@@ -157,6 +157,8 @@ void Coordinators::retire(const std::string& other, const std::vector<std::strin
             " could not be handed over, so any changes that only it had are lost. ";
   if (const auto kept = parts_.node.state.names_in(superseded_folder); kept && !kept->empty())
     notes += "Its folder 'superseded' stays, and may hold secrets; check it, and then delete it. ";
+  if (const auto kept = parts_.node.state.names_in("stores"); kept && !kept->empty())
+    notes += "Its folder 'stores' stays, but is never used again; delete it unless you need its data. ";
   parts_.exit(fmt::format(
       "{} is no longer a coordinator of this cluster: it was removed, or replaced by 'coordinators recover', "
       "so it exits. {} now has all of its changes to users and revocations. {}{} To use this machine again, "

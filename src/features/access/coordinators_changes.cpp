@@ -38,8 +38,10 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Join
   if (const std::string old = earlier_nodes(parts_.node, standby_level); !old.empty())
     return fail(Errc::conflict,
                 "nodes of an earlier release cannot tell a standby from the writer; first upgrade " + old);
-  if (request != nullptr && !request->reads_journals &&
-      (trial.has_series() || parts_.etcd->all_read_journals()))
+  const bool has_journals = trial.has_series() || parts_.etcd->all_read_journals();
+  const bool has_databases = state_format(parts_.node.state) >= databases_format;
+  if (request != nullptr &&
+      ((has_journals && !request->reads_journals) || (has_databases && !request->permits_databases)))
     return fail(Errc::conflict,
                 node_id +
                     " runs or may return to an earlier release, which cannot read this cluster's state; "

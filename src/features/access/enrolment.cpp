@@ -447,7 +447,8 @@ Result<GrantedJoin> Enrolment::admit(Admission admission, const JoinRequest& req
                        .certificate = *certificate,
                        .ca_certificate = ca_.certificate(),
                        .cluster_key = base64url(keys->cluster_key.reveal()),
-                       .access_table = std::string(parts_.access_document())};
+                       .access_table = std::string(parts_.access_document()),
+                       .permits_databases = permits_databases(parts_.state)};
   if (const AccessTablePtr table = parts_.access_table(); table->authority.is_rotating())
     response.ca_certificates = table->authority.certificates;
   if (admission.is_coordinator) response.ca_key = ca_.private_key().reveal();

@@ -272,6 +272,12 @@ void Inventory::set_reads_journals(std::string_view name, bool reads) {
     revise(known->second);
 }
 
+void Inventory::set_permits_databases(std::string_view name, bool permits) {
+  const auto known = machines_.find(name);
+  if (known != machines_.end() && std::exchange(known->second.permits_databases, permits) != permits)
+    revise(known->second);
+}
+
 void Inventory::seed(Machine machine) {
   if (find(machine.name) == nullptr && !is_full()) store(std::move(machine));
 }
@@ -281,7 +287,7 @@ void Inventory::recover(Machine machine) {
   machine.labels = machine.suspended_labels = {};
   machine.joined_with.clear();  // it is not signed, and could prevent a revocation
   machine.token_use = {};
-  machine.reads_journals = false;
+  machine.reads_journals = machine.permits_databases = false;
   const Machine* const known = find(machine.name);
   if (known == nullptr) return seed(std::move(machine));
   if (machine.is_expected() && is_first_start(*known, machine.tags["inst"])) {

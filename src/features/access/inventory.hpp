@@ -57,7 +57,8 @@ struct Machine {
   WallTime dropped_at{}, replaced_at{};
   /// The mark of its join in AccessTable::SpentToken::series, and its place there; the first is empty if it has its own row.
   std::pair<std::string, int> token_use{};
-  bool reads_journals = false;  ///< of a coordinator: its state has format 4
+  bool reads_journals = false;     ///< of a coordinator: its state has format 4
+  bool permits_databases = false;  ///< of a coordinator: it permits format 5
 
   [[nodiscard]] bool is_dropped() const noexcept {
     return state == State::forgotten || state == State::removed;
@@ -137,6 +138,7 @@ class Inventory {
   void set_hostname(std::string_view name, const std::string& hostname);
   void set_issuer(std::string_view name, const std::string& issuer);
   void set_reads_journals(std::string_view name, bool reads);
+  void set_permits_databases(std::string_view name, bool permits);
   /// Enters a machine from the time before the inventory, unless there is an entry of this name.
   void seed(Machine machine);
   /// Takes back an entry that this coordinator has lost by a restore. If gossip has shown the machine first, only the

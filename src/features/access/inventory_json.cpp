@@ -67,6 +67,7 @@ Value Machine::document() const {
   if (replaced_at != WallTime()) row.set("replaced_at", inventory_seconds(replaced_at));
   if (!token_use.first.empty()) row.set("series", token_use.first).set("use", token_use.second);
   if (reads_journals) row.set("reads_journals", true);
+  if (permits_databases) row.set("permits_databases", true);
   return row;
 }
 
@@ -111,7 +112,8 @@ Result<Machine> Machine::read(const Value& document) {
                         ? document["series"].as_string().substr(0, Inventory::max_text)
                         : "",
                     is_count(document["use"], INT32_MAX) ? static_cast<int>(document["use"].as_int()) : 0},
-      .reads_journals = document["reads_journals"] == Value(true)};
+      .reads_journals = document["reads_journals"] == Value(true),
+      .permits_databases = document["permits_databases"] == Value(true)};
 }
 
 Array Inventory::retired() const {

@@ -237,6 +237,18 @@ void InventorySync::begin_journal_when_due() {
   if (uses_journal_) poll_at_ = {};  // tells the writer
 }
 
+void InventorySync::check_own_permit() {
+  const AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
+  const bool permits = table != nullptr && table->coordinators().size() > 1 &&
+                       table->is_coordinator(parts_.node_id) && permits_databases(parts_.state);
+  if (std::exchange(reports_permit_, permits) != permits) poll_at_ = {};  // tells the writer
+}
+
+bool InventorySync::has_reported_permit(std::string_view coordinator) const {
+  const Machine* const machine = inventory_.find(coordinator);
+  return machine != nullptr && machine->permits_databases;
+}
+
 bool InventorySync::all_read_journals() const {
   const AccessTablePtr table = parts_.access_table ? parts_.access_table() : nullptr;
   return uses_journal_ && table != nullptr &&
@@ -375,6 +387,7 @@ void InventorySync::cluster_changed(bool was_announced) {
 }
 
 void InventorySync::tick() {
+  check_own_permit();
   begin_journal_when_due();
   const ClusterViewPtr members = parts_.peers.members();
   if (parts_.is_coordinator) {
@@ -408,6 +421,7 @@ void InventorySync::observe() {
   inventory_.set_hostname(parts_.node_id, parts_.hostname);
   inventory_.set_issuer(parts_.node_id, issuer_);
   inventory_.set_reads_journals(parts_.node_id, uses_journal_);
+  inventory_.set_permits_databases(parts_.node_id, reports_permit_);
   if (inventory_.revision() != before) changed();
   if (has_entered) save_later();  // at once: a machine that was listed must not be lost by a crash
 }
@@ -465,6 +479,7 @@ Result<Value> InventorySync::exchange(const std::string& worker, const Value& re
   }
   inventory_.set_hostname(worker, hostname.as_string());
   inventory_.set_reads_journals(worker, request["reads_journals"] == Value(true));
+  inventory_.set_permits_databases(worker, request["permits_databases"] == Value(true));
   if (const Value& issuer = request["issuer"]; issuer.is_string())
     inventory_.set_issuer(worker, issuer.as_string());
   if (inventory_.revision() != before) changed();
@@ -591,12 +606,14 @@ void InventorySync::request_when_due() {
   Value lost = Value::array();
   const std::size_t returned = is_synced ? std::min(lost_.size(), max_returned) : 0;
   for (const Machine& machine : std::span(lost_).last(returned)) lost.push_back(machine.document());
+  check_own_permit();
   Value request{{"since", static_cast<std::int64_t>(is_synced ? inventory_.revision() : 0)},
                 {"hostname", parts_.hostname},
                 {"lost", std::move(lost)}};
   if (!issuer_.empty()) request.set("issuer", issuer_);
   if (uses_journal_ && table != nullptr && table->is_coordinator(parts_.node_id))
     request.set("reads_journals", true);
+  if (reports_permit_) request.set("permits_databases", true);
   is_requesting_ = true;
   requested_at_ = now;
   // Changes come in series. The regular polls are further apart than a connection is kept.

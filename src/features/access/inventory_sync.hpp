@@ -117,6 +117,8 @@ class InventorySync {
   [[nodiscard]] Result<void> adopt_changes();
   /// As in ControlStore.
   [[nodiscard]] bool all_read_journals() const;
+  /// For ControlStore::permits_databases.
+  [[nodiscard]] bool has_reported_permit(std::string_view coordinator) const;
   /// For `merge_tables`.
   [[nodiscard]] std::vector<AccessTable::SpentToken> series_uses() const;
 
@@ -150,6 +152,7 @@ class InventorySync {
   [[nodiscard]] Result<void> share(const Inventory& inventory, const std::string& change);
   [[nodiscard]] std::string_view shared_changes() const;
   void begin_journal_when_due();
+  void check_own_permit();
   [[nodiscard]] Result<void> commit(Inventory changed);
   void observe();
   void changed();
@@ -167,6 +170,7 @@ class InventorySync {
   Inventory inventory_;
   Journal journal_{parts_.state, parts_.file};
   bool uses_journal_ = false;
+  bool reports_permit_ = false;  // this is one of several coordinators, and permits state format 5
   std::string shared_term_;      // in which this node has last committed the whole inventory
   std::string adopted_changes_;  // the `shared_changes` that it has merged
   mutable ClusterViewPtr view_,

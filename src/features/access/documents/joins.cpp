@@ -77,6 +77,7 @@ constexpr std::array join_request_fields{
     coded_field<PortOrZero, &JoinRequest::port>("port", "Of a coordinator"),
     field<&JoinRequest::has_etcd>("etcd").lenient(),
     field<&JoinRequest::reads_journals>("reads_journals").lenient(),
+    field<&JoinRequest::permits_databases>("permits_databases").lenient(),
     field<&JoinRequest::etcd_version>("etcd_version").lenient().omit_empty()};
 
 constexpr std::array granted_join_fields{
@@ -88,7 +89,9 @@ constexpr std::array granted_join_fields{
     field<&GrantedJoin::ca_certificates>("ca_certificates",
                                          "While the CA is being replaced: all that are trusted.")
         .omit_empty(),
-    field<&GrantedJoin::ca_key>("ca_key", "Only for a coordinator").omit_empty()};
+    field<&GrantedJoin::ca_key>("ca_key", "Only for a coordinator").omit_empty(),
+    field<&GrantedJoin::permits_databases>("permits_databases", "The coordinator permits state format 5")
+        .omit_empty()};
 
 }  // namespace
 

@@ -57,7 +57,7 @@ struct JoinRequest {
   std::optional<bool> dials_out{};
   std::string role{};
   std::uint16_t port = 8001;  ///< 0: invalid
-  bool has_etcd = false, reads_journals = false;
+  bool has_etcd = false, reads_journals = false, permits_databases = false;
   std::optional<std::string> etcd_version{};  ///< release 1.2.0 does not send it
 
   [[nodiscard]] bool is_of_coordinator() const { return role == "coordinator"; }
@@ -68,6 +68,7 @@ struct JoinRequest {
 struct GrantedJoin {
   std::string cluster_id{}, certificate{}, ca_certificate{}, cluster_key{}, access_table{}, ca_certificates{},
       ca_key{};
+  bool permits_databases = false;
   static const DocumentType document;
 };
 

@@ -75,6 +75,7 @@ Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& 
   };
   JoinedCluster joined;
   joined.cluster_id = string_or_empty(response["cluster_id"]);
+  joined.permits_databases = response["permits_databases"] == Value(true);
   joined.cluster_key = Secret(bytes_of(response["cluster_key"]));
   joined.ca_certificate = string_or_empty(
       response[response["ca_certificates"].is_string() ? "ca_certificates" : "ca_certificate"]);
