@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/protocol_level.hpp"
+#include "state/ownership.hpp"
 
 namespace p2p {
 namespace {
