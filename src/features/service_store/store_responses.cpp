@@ -1,12 +1,29 @@
 #include "service_store/store_responses.hpp"
 
+#include <algorithm>
+
 #include "model/documents/fields.hpp"
+#include "service_store/store_document.hpp"
 
 namespace p2p {
 
+std::size_t StoreSummary::max_bytes() const {
+  return is_converted ? store_size_limit.bytes : max_store_bytes;
+}
+
+std::optional<std::size_t> StoreSummary::used_percent() const {
+  if (!keys) return std::nullopt;
+  return std::max(100 * bytes / max_bytes(), 100 * *keys / store_size_limit.keys);
+}
+
 constexpr std::array store_summary_fields{
-    field<&StoreSummary::service>("service"), field<&StoreSummary::keys>("keys"),
-    field<&StoreSummary::bytes>("bytes"), computed<&StoreSummary::status>("status").one_of("ok|damaged")};
+    field<&StoreSummary::service>("service"),
+    field<&StoreSummary::keys>("keys"),
+    field<&StoreSummary::bytes>("bytes"),
+    computed<&StoreSummary::status>("status").one_of("ok|damaged"),
+    computed<&StoreSummary::max_bytes>("max_bytes", "The limit of `bytes`"),
+    computed<&StoreSummary::used_percent>("used_percent",
+                                          "Of the limit on bytes or on keys, whichever is nearer")};
 constinit const DocumentType StoreSummary::document = document_type<StoreSummary>(store_summary_fields);
 
 constexpr std::array store_list_fields{field<&StoreList::stores>("stores")};

@@ -11,7 +11,10 @@ struct StoreSummary {
   std::string service{};
   std::optional<std::size_t> keys{};  ///< none: it is damaged
   std::size_t bytes = 0;
+  bool is_converted = false;
 
+  [[nodiscard]] std::size_t max_bytes() const;
+  [[nodiscard]] std::optional<std::size_t> used_percent() const;
   [[nodiscard]] const char* status() const { return keys ? "ok" : "damaged"; }
   static const DocumentType document;
 };

@@ -23,21 +23,35 @@ Result<void> check_store_and_key(const Request& request, const Query& query) {
 
 std::string audited_store_key(const Request& request, const Query& query) {
   const std::string store(request.path_params[0]);
+  if (!query.get("after").empty()) return store + " (keys after " + std::string(query.get("after")) + ')';
   return query.has("key") ? store + ' ' + std::string(query.get("key")) : store;
+}
+
+Result<StoreRequest> read_store_query(StoreRequest::Verb verb, const Request& request, const Query& query) {
+  if (auto valid = check_store_and_key(request, query); !valid) return fail(valid.error());
+  const std::string_view after = query.get("after");
+  if (!after.empty() && !is_store_key(after))
+    return fail(Errc::invalid_params, "after: expected a key, such as `next` of the previous page");
+  if (query.has("key") && (query.has("after") || query.has("limit")))
+    return fail(Errc::invalid_params, "key: cannot be combined with after or limit");
+  const Result<std::size_t> limit =
+      query.count("limit", query.has("after") ? store_commit_limit.keys : 0, store_commit_limit.keys);
+  if (!limit) return fail(limit.error());
+  return StoreRequest{.verb = verb,
+                      .store = std::string(request.path_params[0]),
+                      .key = std::string(query.get(verb == StoreRequest::Verb::list ? "prefix" : "key")),
+                      .after = std::string(after),
+                      .limit = *limit};
 }
 
 template <StoreRequest::Verb verb>
 void ask_store(StoreWriter& writer, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
-  if (auto valid = check_store_and_key(request, *query); !valid)
-    return respond_error(api, request, exchange, valid.error());
-  const bool is_listing = verb == StoreRequest::Verb::list;
-  const StoreRequest asked{.verb = verb,
-                           .store = std::string(request.path_params[0]),
-                           .key = std::string(query->get(is_listing ? "prefix" : "key"))};
-  if (is_listing) return writer.submit(asked, responder(api, request, exchange));
-  writer.submit(asked,
+  const Result<StoreRequest> asked = read_store_query(verb, request, *query);
+  if (!asked) return respond_error(api, request, exchange, asked.error());
+  if (verb == StoreRequest::Verb::list) return writer.submit(*asked, responder(api, request, exchange));
+  writer.submit(*asked,
                 [&api, event = make_audit_event(request, "store.read", audited_store_key(request, *query)),
                  respond = responder(api, request, exchange)](Result<Value> result) {
                   api.node.audit().record_outcome(event, std::move(result), respond);
@@ -68,13 +82,14 @@ std::vector<Route> store_routes(StoreWriter& writer) {
       {.verb = "GET", .pattern = "/stores", .handler = bound(&list_stores, writer), .policy = manage_stores, .needs_writer = true,
        .doc = {.id = "listStores", .tag = "Administration", .summary = "List the stores of services", .response_type = &StoreList::document}},
       {.verb = "GET", .pattern = "/stores/{store_name}", .handler = bound(&ask_store<list>, writer), .policy = manage_stores,
-       .query = {"prefix"}, .needs_writer = true,
+       .query = {"prefix", "after", "limit"}, .needs_writer = true,
        .doc = {.id = "listStoreKeys", .tag = "Administration", .summary = "List the keys of a service's store",
-               .parameters = {{"prefix", "store_prefix"}}, .response_type = &StoreKeyList::document, .errors = {Errc::invalid_params, Errc::not_found}}},
+               .parameters = {{"prefix", "store_prefix"}, {"after", "store_after"}, {"limit", "store_limit"}},
+               .response_type = &StoreKeyList::document, .errors = {Errc::invalid_params, Errc::not_found}}},
       {.verb = "GET", .pattern = "/stores/{store_name}/values", .handler = bound(&ask_store<show>, writer), .policy = manage_stores,
-       .query = {"key"}, .needs_writer = true,
+       .query = {"key", "after", "limit"}, .needs_writer = true,
        .doc = {.id = "getStoreValues", .tag = "Administration", .summary = "Read a key of a service's store, or all keys",
-               .parameters = {{"key", "store_key"}}, .response_type = &StoreKeyList::document,
+               .parameters = {{"key", "store_key"}, {"after", "store_after"}, {"limit", "store_limit"}}, .response_type = &StoreKeyList::document,
                .errors = {Errc::invalid_params, Errc::not_found, Errc::audit_unavailable}}},
       change_route<NoBody, StoreRemoval>(
           {.verb = "DELETE", .pattern = "/stores/{store_name}", .policy = manage_stores, .query = {"key"}, .needs_writer = true,

@@ -9,7 +9,9 @@ namespace {
 constexpr Column store_columns[] = {{"SERVICE", "service"},
                                     {"KEYS", "keys"},
                                     {"SIZE", "bytes", Cell::bytes},
-                                    {"STATUS", "status", Cell::state}};
+                                    {"STATUS", "status", Cell::state},
+                                    {"LIMIT", "max_bytes", Cell::bytes},
+                                    {"USED", "used_percent", Cell::percent}};
 constexpr Column store_key_columns[] = {
     {"KEY", "key"}, {"VERSION", "version"}, {"SIZE", "bytes", Cell::bytes}};
 constexpr ListLayout store_list{
@@ -21,21 +23,48 @@ constexpr ListLayout store_key_list{
     store_key_columns, [](const Value& all) { return quantity(all["entries"].size(), "key"); },
     nullptr,           false};
 
-std::string store_target(const Invocation& args, const std::string& suffix, std::string_view parameter) {
+QueryBuilder store_target(const Invocation& args, const std::string& suffix, std::string_view parameter) {
   QueryBuilder target(args.has("SERVICE") ? "/stores/" + percent_encoded(args.text("SERVICE")) + suffix
                                           : "/stores");
-  return (args.has("KEY") ? target.add(parameter, args.text("KEY")) : target).text();
+  if (args.has("KEY")) target.add(parameter, args.text("KEY"));
+  return target;
+}
+
+Result<Value> fetch_store_pages(P2PClient& client, const QueryBuilder& target) {
+  Array entries;
+  std::string after;
+  while (true) {
+    Result<Value> page = client.get(QueryBuilder(target).add("after", after).text());
+    if (!page) return page;
+    const Value& rows = (*page)["entries"];
+    for (std::size_t i = 0; i < rows.size(); ++i) entries.push_back(rows[i]);
+    const std::string next = string_or_empty((*page)["next"]);
+    if (next.empty()) {
+      page->set("entries", std::move(entries));
+      return page;
+    }
+    if (next <= after)
+      return fail(Errc::node_unreachable, client.address() + ": the pages of the store do not advance");
+    after = next;
+  }
+}
+
+/// Asks for everything first, which shows a small store at one moment, and is all that earlier releases understand.
+Result<Value> fetch_store(P2PClient& client, const QueryBuilder& target) {
+  Result<Value> all = client.get(target.text());
+  if (all || all.error().detail()["reason"] != Value("needs_paging")) return all;
+  return fetch_store_pages(client, target);
 }
 
 Result<int> list_store(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Value> document = session.client().get(store_target(args, "", "prefix"));
+  const Result<Value> document = fetch_store(session.client(), store_target(args, "", "prefix"));
   if (!document) return fail(document.error());
   print_list(cli, args.has("SERVICE") ? store_key_list : store_list, *document);
   return 0;
 }
 
 Result<int> read_store(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Value> document = session.client().get(store_target(args, "/values", "key"));
+  const Result<Value> document = fetch_store(session.client(), store_target(args, "/values", "key"));
   if (!document) return fail(document.error());
   const Value& entries = (*document)["entries"];
   Object values;
@@ -51,7 +80,7 @@ Result<int> remove_from_store(const Invocation& args, CliContext& cli, NodeSessi
     if (auto agreed = confirm_risk(args, cli, "all keys will be removed from " + store); !agreed)
       return fail(agreed.error());
   session.client().set_timeout(session.timeout());
-  const Result<Value> removed = session.client().remove(store_target(args, "", "key"));
+  const Result<Value> removed = session.client().remove(store_target(args, "", "key").text());
   if (!removed) return fail(removed.error());
   if (cli.output == OutputFormat::table)
     cli.terminal.out("keys removed from " + store + ": " + cell_text((*removed)["removed"]) + '\n');
