@@ -14,7 +14,7 @@ may have been applied. Threads: only the service's event loop, not `run_blocking
 
 from __future__ import annotations
 
-from typing import Any, Iterable, NamedTuple
+from typing import Any, Iterable, NamedTuple, Optional
 
 from .base_service import BaseService
 from .call_context import current
@@ -31,11 +31,43 @@ class Entry(NamedTuple):
         return self._asdict()
 
 
+class PageEntry(NamedTuple):
+    key: str
+    value: Any
+    version: str
+
+    def _sent_members(self) -> dict[str, Any]:
+        return self._asdict()
+
+
+class Page(NamedTuple):
+    entries: list[PageEntry]
+    next: Optional[str]  # `after` for the next page; None: this is the last
+
+    def _sent_members(self) -> dict[str, Any]:
+        return self._asdict()
+
+
+class Put(NamedTuple):
+    """A change for `store_write`, with the parameters of `store_put`."""
+
+    key: str
+    value: Any
+    version: Optional[str] = None
+
+
+class Delete(NamedTuple):
+    """A change for `store_write`, with the parameters of `store_delete`."""
+
+    key: str
+    version: Optional[str] = None
+
+
 class Delivery(NamedTuple):
     """The outcome of an event for one subscriber."""
 
     service: str
-    error: RpcError | None  # None: the handler has succeeded
+    error: Optional[RpcError]  # None: the handler has succeeded
     node: str = ""  # of the copy that was called; "" if unknown
 
     def _sent_members(self) -> dict[str, Any]:
@@ -59,8 +91,28 @@ async def store_delete(service: BaseService, key: str, version: str | None = Non
 
 
 async def store_keys(service: BaseService, prefix: str = "") -> list[str]:
-    """The keys that begin with `prefix`, sorted."""
+    """The keys that begin with `prefix`, sorted. Raises `invalid_params` beyond 1 MiB; `store_scan` has no such limit."""
     return list(await _call(service, "store_keys", prefix=prefix))
+
+
+async def store_scan(service: BaseService, prefix: str = "", after: str = "", limit: int = 100) -> Page:
+    """Up to `limit` entries whose keys begin with `prefix` and follow `after`, sorted. A short page need not be the last."""
+    page = await _call(service, "store_scan", prefix=prefix, after=after, limit=limit)
+    return Page([PageEntry(row["key"], row["value"], row["version"]) for row in page["entries"]], page["next"])
+
+
+async def store_write(service: BaseService, changes: Iterable[Put | Delete]) -> list[str]:
+    """Applies all changes or none, and returns each key's new version, which is "" after a Delete.
+
+    A `conflict` names its key in `data["key"]`.
+    """
+    rows = []
+    for change in changes:
+        if not isinstance(change, (Put, Delete)):
+            raise TypeError(f"store_write(): expected a list of cluster.Put and cluster.Delete, found {type(change).__name__}")
+        rows.append({"op": "put" if isinstance(change, Put) else "delete", **change._asdict()})
+    written = await _call(service, "store_write", changes=rows)
+    return [version or "" for version in written["versions"]]
 
 
 async def epoch(service: BaseService) -> int:

@@ -17,6 +17,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <p2p/service.hpp>
@@ -51,6 +52,29 @@ struct Entry {
   std::string version;  ///< empty if the key is absent
 };
 
+struct PageEntry {
+  std::string key;
+  Value value;
+  std::string version;
+};
+
+struct Page {
+  std::vector<PageEntry> entries;
+  std::optional<std::string> next;  ///< `after` for the next page; none: this is the last
+};
+
+/// The changes of `store_write`. Their members are the parameters of `store_put` and `store_delete`.
+struct Put {
+  std::string key;
+  Value value;
+  std::optional<std::string> version = std::nullopt;
+};
+struct Delete {
+  std::string key;
+  std::optional<std::string> version = std::nullopt;
+};
+using Change = std::variant<Put, Delete>;
+
 /// The outcome of an event for one subscriber.
 struct Delivery {
   std::string service;
@@ -80,10 +104,44 @@ inline Task<> store_delete(BaseService& service, std::string key,
                                  "version"_a = std::move(version));
 }
 
-/// The keys that begin with `prefix`, sorted.
+/// The keys that begin with `prefix`, sorted. Throws `invalid_params` beyond 1 MiB; `store_scan` has no such limit.
 inline Task<std::vector<std::string>> store_keys(BaseService& service, std::string prefix = {}) {
   const Value keys = co_await detail::call_own_node(service, "store_keys", "prefix"_a = std::move(prefix));
   co_return keys.get<std::vector<std::string>>();
+}
+
+/// Up to `limit` entries whose keys begin with `prefix` and follow `after`, sorted. A short page need not be the last.
+inline Task<Page> store_scan(BaseService& service, std::string prefix = {}, std::string after = {},
+                             int limit = 100) {
+  const Value found = co_await detail::call_own_node(service, "store_scan", "prefix"_a = std::move(prefix),
+                                                     "after"_a = std::move(after), "limit"_a = limit);
+  Page page{{}, found["next"].get<std::optional<std::string>>()};
+  for (const Value& row : found["entries"].as_array())
+    page.entries.push_back({row["key"].as_string(), row["value"], row["version"].as_string()});
+  co_return page;
+}
+
+/// Applies all changes or none, and returns each key's new version, which is empty after a Delete. The detail of a
+/// `conflict` names its `key`.
+inline Task<std::vector<std::string>> store_write(BaseService& service, std::vector<Change> changes) {
+  Value rows = Value::array();
+  for (Change& change : changes) {
+    Put* const put = std::get_if<Put>(&change);
+    Value row{{"op", put != nullptr ? "put" : "delete"}};
+    if (put != nullptr) row.set("value", std::move(put->value));
+    std::visit(
+        [&row](const auto& each) {
+          row.set("key", each.key);
+          if (each.version) row.set("version", *each.version);
+        },
+        change);
+    rows.push_back(std::move(row));
+  }
+  const Value written = co_await detail::call_own_node(service, "store_write", "changes"_a = std::move(rows));
+  std::vector<std::string> versions;
+  for (const Value& version : written["versions"].as_array())
+    versions.push_back(version.is_null() ? "" : version.as_string());
+  co_return versions;
 }
 
 /// A number that is higher for the copy that replaces this one; 0 unless deployed with a number of copies.
