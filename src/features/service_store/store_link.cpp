@@ -26,6 +26,10 @@ constexpr PeerRoute relayed_store_route = relayed_route(store_batch_route, "/pee
 /// Short, because a writer that has just died must not use up the time in which requests wait for the election.
 constexpr std::chrono::milliseconds relayed_ticket_timeout{1500};
 constexpr std::chrono::seconds direct_probe_pause{10};
+/// After a longer pause the writer may have died. Asking for a ticket finds that out without risking a write.
+constexpr std::chrono::milliseconds next_ticket_lifetime{100};
+/// A writer that has handed over in good order responds within this time.
+constexpr std::chrono::seconds time_for_former_writer{2};
 
 Value store_result_row(Result<Value> result) {
   if (result) return {{"result", *std::move(result)}};
@@ -33,11 +37,19 @@ Value store_result_row(Result<Value> result) {
   return {{"code", error_entry(error.code()).name}, {"message", error.message()}, {"detail", error.detail()}};
 }
 
-Result<Value> read_store_result(const Value& row, bool is_write) {
+Result<Value> read_store_result(const Value& response, std::size_t index, const StoreRequest& request) {
+  const Value& row = response["results"][index];
   if (const Value* const result = row.find("result")) return *result;
   const std::optional<Errc> code = errc_of_name(plain_text(row["code"]));
+  const bool is_newer_verb =
+      request.verb == StoreRequest::Verb::scan || request.verb == StoreRequest::Verb::write;
+  if (is_newer_verb && response["writer"].is_null())
+    return fail(
+        Errc::unavailable,
+        "store: the writer runs a release without store_scan and store_write; upgrade the coordinators",
+        Value{{"sent", false}});
   return fail(code ? Error(*code, plain_text(row["message"]), row["detail"])
-                   : store_response_lost(is_write, "the writer's response is invalid"));
+                   : store_response_lost(request.is_write(), "the writer's response is invalid"));
 }
 
 }  // namespace
@@ -58,6 +70,7 @@ StoreLink::StoreLink(ServiceStoreContext& node, StoreWriter& writer) : node_(nod
 
 void StoreLink::tick() {
   expire();
+  give_up_on_former_writer();
   if (is_busy_ || unserved_.empty()) return;
   if (node_.leadership.check_may_write()) return on_writer_reached();
   ask_for_ticket();
@@ -66,7 +79,12 @@ void StoreLink::tick() {
 void StoreLink::submit(QueuedStoreRequest request) {
   unserved_.insert(request.request.store);
   queue_.push(std::move(request));
-  if (!is_busy_) resume_after({});
+  if (!is_busy_) resume_soon();
+}
+
+void StoreLink::resume_soon() {
+  is_busy_ = true;
+  node_.loop.post([this] { resume(); });
 }
 
 void StoreLink::resume_after(std::chrono::milliseconds pause) {
@@ -75,20 +93,26 @@ void StoreLink::resume_after(std::chrono::milliseconds pause) {
 }
 
 void StoreLink::resume() {
+  queue_.put_back(std::exchange(refused_, {}));
   expire();
-  if (!queue_.waiting.empty() && !node_.leadership.check_may_write()) return ask_for_ticket();
+  if (!queue_.empty() && node_.clock.now() < next_ticket_until_)
+    return send(next_ticket_.writer, next_ticket_.text);
+  if (!queue_.empty() && !node_.leadership.check_may_write()) return ask_for_ticket();
   is_busy_ = false;
-  for (QueuedStoreRequest& each : std::exchange(queue_.waiting, {})) {
+  for (QueuedStoreRequest& each : queue_.take([](const QueuedStoreRequest&) { return true; })) {
     const auto kept = std::make_shared<QueuedStoreRequest>(std::move(each));
     auto done = [this, kept](Result<Value> result) {
-      if (!settle(std::move(*kept), std::move(result)) && !is_busy_) resume_after(store_retry_pause);
+      if (settle(*kept, std::move(result))) return;
+      refused_.push_back(std::move(*kept));
+      if (!is_busy_) resume_after(store_retry_pause);
     };
     writer_.submit(kept->request, std::move(done), kept->deadline);
   }
 }
 
 void StoreLink::ask_for_ticket() {
-  for (const QueuedStoreRequest& each : queue_.waiting) unserved_.insert(each.request.store);
+  for (const std::string& store : queue_.stores()) unserved_.insert(store);
+  next_ticket_until_ = {};
   is_busy_ = true;
   const Instant now = node_.clock.now();
   if (auto paths = paths_to_writer(node_.peers, node_.leadership); paths != paths_) {
@@ -98,13 +122,32 @@ void StoreLink::ask_for_ticket() {
   if (paths_.empty())
     return on_writer_missed(Error(Errc::node_unreachable, "the coordinator is off or unreachable"), now);
   const std::string& id = paths_[candidate_ % paths_.size()];
-  node_.peers.request(store_ticket_route, {.node = id, .body = Value::object()},
-                      [this, id, now](const Result<Value>& response) {
-                        if (!response) return on_writer_missed(response.error(), now);
-                        on_writer_reached();
-                        if ((*response)["writer"] == Value(paths_.front())) probe_direct_path();
-                        send(id, (*response)["ticket"]);
+  exchange(store_ticket_route, {.node = id, .body = Value::object()},
+           [this, id, now](const Result<Value>& response) {
+             if (!response) return on_writer_missed(response.error(), now);
+             on_writer_reached();
+             if ((*response)["writer"] == Value(paths_.front())) probe_direct_path();
+             send(id, (*response)["ticket"]);
+           });
+}
+
+void StoreLink::exchange(const PeerRoute& route, PeerMessage message, NodeDone done) {
+  awaited_ = std::make_shared<Exchange>(Exchange{message.node, node_.clock.now(), std::move(done)});
+  node_.peers.request(route, std::move(message),
+                      [this, weak = std::weak_ptr(awaited_)](Result<Value> response) {
+                        if (!weak.expired()) std::exchange(awaited_, {})->done(std::move(response));
                       });
+}
+
+/// A machine without power closes no connection, and the timeout is longer than an election.
+void StoreLink::give_up_on_former_writer() {
+  if (awaited_ == nullptr || node_.clock.now() < awaited_->sent_at + time_for_former_writer) return;
+  const std::vector<std::string> paths = paths_to_writer(node_.peers, node_.leadership);
+  const bool has_successor =
+      !paths.empty() && paths.front() != paths_.front() && paths.front() != awaited_->node;
+  if (!has_successor && !node_.leadership.check_may_write()) return;
+  const std::shared_ptr<Exchange> lost = std::exchange(awaited_, {});
+  lost->done(fail(Errc::node_unreachable, lost->node + " has not responded, and the writer has changed"));
 }
 
 void StoreLink::on_writer_reached() {
@@ -144,42 +187,52 @@ void StoreLink::probe_direct_path() {
 
 void StoreLink::send(const std::string& to, const Value& ticket) {
   expire();
+  next_ticket_until_ = {};
   last_error_ = store_not_reached("the writer " + to + " does not respond in time");
   Array messages;
   std::size_t bytes = 0;
   StoreBatch batch = queue_.take([&](const QueuedStoreRequest& each) {
-    bytes += each.request.value.size();
     if (messages.size() == max_store_batch || bytes > max_store_batch_bytes) return false;
-    messages.push_back(each.request.message());
-    messages.back().set("wait_ms", (each.deadline - node_.clock.now()) / std::chrono::milliseconds(1));
+    Value message = each.request.message();
+    bytes += message["params"].as_string().size();
+    if (bytes > max_store_batch_bytes && !messages.empty()) return false;
+    message.set("wait_ms", (each.deadline - node_.clock.now()) / std::chrono::milliseconds(1));
+    messages.push_back(std::move(message));
     return true;
   });
   if (batch.empty()) return resume();
-  node_.peers.request(
-      store_batch_route, {.node = to, .body = {{"ticket", ticket}, {"requests", std::move(messages)}}},
-      [this, batch = std::move(batch)](const Result<Value>& response) mutable {
-        StoreBatch later = std::exchange(queue_.waiting, {});  // those that are sent again keep their place
-        bool has_progress = false;
-        for (std::size_t i = 0; i < batch.size(); ++i) {
-          const bool is_write = batch[i].request.is_write();
-          if (!response) unserved_.insert(batch[i].request.store);
-          has_progress |= settle(std::move(batch[i]),
-                                 response ? read_store_result((*response)["results"][i], is_write)
-                                          : fail(store_response_lost(is_write, response.error().message())));
-        }
-        std::ranges::move(later, std::back_inserter(queue_.waiting));
-        resume_after(has_progress ? std::chrono::milliseconds() : store_retry_pause);
-      });
+  exchange(store_batch_route, {.node = to, .body = {{"ticket", ticket}, {"requests", std::move(messages)}}},
+           [this, to, batch = std::move(batch)](const Result<Value>& response) mutable {
+             on_batch_ended(to, std::move(batch), response);
+           });
 }
 
-bool StoreLink::settle(QueuedStoreRequest request, Result<Value> result) {
-  if (result || !may_resend_to_store(result.error())) {
-    request.done(std::move(result));
-    return true;
+void StoreLink::on_batch_ended(const std::string& to, StoreBatch batch, const Result<Value>& response) {
+  for (std::size_t i = 0; i < batch.size(); ++i) {
+    const StoreRequest& request = batch[i].request;
+    if (!response) unserved_.insert(request.store);
+    Result<Value> result = response
+                               ? read_store_result(*response, i, request)
+                               : fail(store_response_lost(request.is_write(), response.error().message()));
+    if (!settle(batch[i], std::move(result))) refused_.push_back(std::move(batch[i]));
   }
-  last_error_ = result.error();
-  queue_.waiting.push_back(std::move(request));
-  return false;
+  // A coordinator that has passed the batch on does not know the next ticket.
+  if (response && refused_.empty() && (*response)["writer"] == Value(to) &&
+      (*response)["ticket"].is_string()) {
+    on_writer_reached();
+    next_ticket_ = {(*response)["ticket"].as_string(), to};
+    next_ticket_until_ = node_.clock.now() + next_ticket_lifetime;
+  }
+  refused_.size() < batch.size() ? resume_soon() : resume_after(store_retry_pause);
+}
+
+bool StoreLink::settle(QueuedStoreRequest& request, Result<Value> result) {
+  if (!result && may_resend_to_store(result.error())) {
+    last_error_ = result.error();
+    return false;
+  }
+  request.done(std::move(result));
+  return true;
 }
 
 // ---------------------------------------------------------------- requests of other nodes
@@ -215,14 +268,22 @@ void StoreLink::serve(const std::string& from, const Value& body, NodeDone reply
   if (ticket == tickets_.end() || body["ticket"] != Value(ticket->second.text))
     return reply(fail(Errc::conflict, "the request has arrived before, or too late"));
   const std::string writer = tickets_.extract(ticket).mapped().writer;
-  if (writer == node_.facts.node_id) return run_batch(from, messages, std::move(reply));
-  relay_request(node_.peers, relayed_store_route, from, {.node = writer, .body = body}, std::move(reply));
+  if (writer != node_.facts.node_id)
+    return relay_request(node_.peers, relayed_store_route, from, {.node = writer, .body = body},
+                         std::move(reply));
+  // Issued before the batch runs, so that a slow batch cannot replace a ticket that the node has asked for since.
+  Value response = issue_ticket(from).value_or(Value::object());
+  response.set("writer", writer);
+  run_batch(from, messages, [response = std::move(response), reply = std::move(reply)](Array rows) mutable {
+    response.set("results", std::move(rows));
+    reply(std::move(response));
+  });
 }
 
-void StoreLink::run_batch(const std::string& from, const Value& messages, NodeDone reply) {
+void StoreLink::run_batch(const std::string& from, const Value& messages, RowsDone reply) {
   struct Gathered {
     Array rows;
-    NodeDone reply;
+    RowsDone reply;
     std::size_t count = 0, bytes = 0;
   };
   const auto all = std::make_shared<Gathered>(Gathered{Array(messages.size()), std::move(reply)});
@@ -233,7 +294,7 @@ void StoreLink::run_batch(const std::string& from, const Value& messages, NodeDo
         result = fail(store_not_reached("too many large values are read at a time"));
       if (result) all->bytes += json::dump(*result).size();
       all->rows[i] = store_result_row(std::move(result));
-      if (++all->count == all->rows.size()) all->reply(Value{{"results", std::move(all->rows)}});
+      if (++all->count == all->rows.size()) all->reply(std::move(all->rows));
     };
     if (request) request->node = from;
     std::chrono::milliseconds wait = StoreWriter::time_in_queue;
