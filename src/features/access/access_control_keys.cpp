@@ -109,7 +109,10 @@ void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done
     return done(fail(std::move(possible.error())));
   removed_nodes_.insert(node_id);
   rotate_gossip_key(
-      [node_id, is_forgotten, now = parts_.clock.wall()](AccessTable& table) {
+      [this, node_id, is_forgotten, now = parts_.clock.wall(),
+       has_waited = !gossip_key_changes_.empty()](AccessTable& table) {
+        // The check pauses the stores of services only for a moment.
+        if (auto still = has_waited ? parts_.check_removal(node_id) : Result<void>(); !still) return still;
         if (table.uses_etcd() && table.is_coordinator(node_id)) retire_signing_key(table, now);
         Result<void> removed = table.remove_node(node_id, now);
         if (removed) table.removed_nodes.back().is_forgotten = is_forgotten;

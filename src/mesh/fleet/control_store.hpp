@@ -127,6 +127,23 @@ class ControlStore {
   /// Each feature that keeps records here adds its part of `give_up_records`.
   std::vector<std::function<Result<void>(const std::string& node)>> record_owners;
 
+  // ---------------------------------------------------------------- entries, which are not mirrored
+
+  /// Sends a transaction of etcd with the further condition that this node is the writer or, during `prepare_entries`, that
+  /// there is none yet. `bytes`: the size of its changes; none if it only reads. Changes wait for their turn.
+  ///
+  /// It may arrive twice, and late after an error for which `is_outcome_unknown`, so a change needs a condition that it makes
+  /// false. This node remains the writer after such an error. `done` runs once, possibly inside the call.
+  virtual void transact(Value /*transaction*/, std::optional<std::size_t> /*bytes*/,
+                        std::move_only_function<void(Result<Value>)> done) {
+    done(fail(refusal()));
+  }
+  /// Half of etcd's quota is reserved for documents and records.
+  [[nodiscard]] virtual bool has_room_for_entries() const { return true; }
+  /// Called several times per second on the node whose files count, once a new group runs. When it returns true, the store
+  /// becomes shared in the same turn of the loop.
+  std::function<bool(const std::string& group)> prepare_entries = [](const std::string&) { return true; };
+
  protected:
   [[nodiscard]] const std::map<std::string, Document, std::less<>>& owners() const noexcept {
     return owners_;

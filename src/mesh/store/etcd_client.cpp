@@ -7,6 +7,7 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t max_etcd_response = std::size_t{128} << 20;  // far more than a page
+constexpr std::size_t max_kept_etcd_connections = 24;              // the largest change and its padding
 constexpr json::Limits etcd_limits{.depth = 16, .values = 2'000'000, .string = std::size_t{4} << 20};
 
 HttpFetchRequest gateway_request(std::string_view path, const Value& body,
@@ -38,6 +39,25 @@ void EtcdClient::request(std::string_view path, const Value& body, std::chrono::
               done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
                if (!alive.expired()) done(gateway_result(response));
              });
+}
+
+void EtcdClient::request_repeatable(std::string_view path, const Value& body,
+                                    std::chrono::milliseconds timeout, NodeDone done) {
+  HttpFetchRequest request = gateway_request(path, body, timeout);
+  request.keeps_connection = true;
+  StreamSocket socket;
+  if (!kept_.empty()) {
+    socket = std::move(kept_.back());
+    kept_.pop_back();
+  }
+  auto ended = [this, alive = std::weak_ptr(alive_),
+                done = std::move(done)](Result<HttpFetchResponse> response) mutable {
+    if (alive.expired()) return;
+    if (response && response->socket && kept_.size() < max_kept_etcd_connections)
+      kept_.push_back(std::move(response->socket));
+    done(gateway_result(response));
+  };
+  http_fetch(loop_, server_, std::move(request), std::move(ended), std::move(socket));
 }
 
 Result<Value> EtcdClient::request_now(std::string_view path, const Value& body,

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "fleet/peers.hpp"
 #include "net/loop.hpp"
@@ -27,13 +28,17 @@ class EtcdClient {
 
   /// `path` follows /v3/. `done` runs in a later turn of the loop.
   void request(std::string_view path, const Value& body, std::chrono::milliseconds timeout, NodeDone done);
-  /// The same, but it blocks, and nothing else happens on the loop meanwhile.
+  /// The same on a connection that is kept. If that breaks, the request may arrive twice.
+  void request_repeatable(std::string_view path, const Value& body, std::chrono::milliseconds timeout,
+                          NodeDone done);
+  /// As `request`, but it blocks, and nothing else happens on the loop meanwhile.
   [[nodiscard]] Result<Value> request_now(std::string_view path, const Value& body,
                                           std::chrono::milliseconds timeout) const;
 
  private:
   Loop& loop_;
   const ServerAddress server_;
+  std::vector<StreamSocket> kept_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

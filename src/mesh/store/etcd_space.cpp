@@ -32,8 +32,8 @@ void EtcdSpace::reclaim(const EtcdStatus& status, Instant now) {
 void EtcdSpace::pad_log(std::size_t bytes_of_change) {
   constexpr std::size_t average_bytes = std::size_t{24} << 10;
   for (std::size_t i = 0; i < bytes_of_change / average_bytes; ++i)
-    client_.request("kv/deleterange", Value{{"key", detail::to_base64("padding")}}, EtcdClient::write_timeout,
-                    [](const Result<Value>&) {});
+    client_.request_repeatable("kv/deleterange", Value{{"key", detail::to_base64("padding")}},
+                               EtcdClient::write_timeout, [](const Result<Value>&) {});
 }
 
 /// Also those of other members, which may be off. One that is still full raises its alarm again with the next change.

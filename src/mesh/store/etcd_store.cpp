@@ -118,7 +118,10 @@ void EtcdStore::form() {
   if (!member_->is_leader() || voters().size() < group_.members.size()) return;
   if (group_.members.front() != self()) {
     member_->hand_over(group_.members.front());
-  } else if (auto activated = parts_.activate(); !activated) {
+    return;
+  }
+  if (!prepare_entries(group_.id)) return;
+  if (auto activated = parts_.activate(); !activated) {
     problem_ = "the coordinators cannot begin to use etcd: " + activated.error().message();
     problem_code_ = ProblemCode::etcd_failing;
   } else if (is_shared()) {
@@ -129,16 +132,26 @@ void EtcdStore::form() {
 
 /// etcd answers a read only after a majority has confirmed its leader.
 void EtcdStore::read_writer() {
+  member_->client().request("kv/range", writer_and_objections_query(), EtcdClient::read_timeout,
+                            [this](const Result<Value>& response) {
+                              if (!response) return lose_majority();
+                              member_->mark_working();
+                              stored_term_ = term_in(*response);
+                              objectors_ = objectors_in(*response);
+                              std::erase_if(objectors_, [this](const auto& node) {
+                                return std::ranges::count(group_.members, node) == 0;
+                              });
+                              if (etcd_number((*response)["header"]["revision"]) <= mirror_.revision())
+                                return settle();
+                              read_changes();
+                            });
+}
+
+void EtcdStore::read_changes() {
   member_->client().request(
-      "kv/range", writer_and_objections_query(), EtcdClient::read_timeout,
-      [this](const Result<Value>& response) {
+      "kv/range", mirror_.changes_query(), EtcdClient::read_timeout, [this](const Result<Value>& response) {
         if (!response) return lose_majority();
-        member_->mark_working();
-        stored_term_ = term_in(*response);
-        objectors_ = objectors_in(*response);
-        std::erase_if(objectors_,
-                      [this](const auto& node) { return std::ranges::count(group_.members, node) == 0; });
-        if (etcd_number((*response)["header"]["revision"]) <= mirror_.revision()) return settle();
+        if (mirror_.advance_if_unchanged(*response)) return settle();
         read([this](const Result<Value>& result) { result ? settle() : lose_majority(); });
       });
 }

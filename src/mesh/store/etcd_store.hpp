@@ -7,6 +7,7 @@
 // Threads: the main loop. Lifetime: what `Parts` refers to outlives it.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -79,6 +80,10 @@ class EtcdStore final : public ControlStore {
   [[nodiscard]] std::string_view term() const override {
     return is_writer_ ? std::string_view(own_term_) : std::string_view();
   }
+  void transact(Value transaction, std::optional<std::size_t> bytes, NodeDone done) override;
+  [[nodiscard]] bool has_room_for_entries() const override {
+    return member_ == nullptr || member_->status().has_room_for_entries();
+  }
 
  private:
   using Texts = std::map<std::string, std::string, std::less<>>;
@@ -90,11 +95,18 @@ class EtcdStore final : public ControlStore {
     int failures = 0;
     Instant next_at{};
   };
+  struct EntryChange {
+    Value transaction;
+    std::size_t bytes;
+    std::string group, term;
+    NodeDone done;
+  };
 
   void poll_after(std::chrono::milliseconds pause);
   void poll();
   void form();
   void read_writer();
+  void read_changes();
   void settle();
   void lose_majority();
   void claim();
@@ -113,6 +125,11 @@ class EtcdStore final : public ControlStore {
   [[nodiscard]] Result<void> commit_all(const Texts& texts, Array operations, Value condition,
                                         std::chrono::milliseconds timeout);
   void write_records(RecordChanges changes, Written done);
+  [[nodiscard]] bool may_use_entries() const { return member_ != nullptr && may_write() && !is_stopping_; }
+  void begin_entry_change();
+  void send_entry_change();
+  void end_entry_change(Result<Value> response);
+  [[nodiscard]] static Error unconfirmed_change(const Error& cause);
   /// Wraps a callback for the member so that it also runs, with an error, if this node leaves the group first.
   [[nodiscard]] NodeDone outlasting_member(NodeDone done);
   [[nodiscard]] std::string new_term() const;
@@ -130,6 +147,9 @@ class EtcdStore final : public ControlStore {
   std::string own_term_, stored_term_;         // values of the key `writer`: "NODE RANDOM"
   bool has_majority_ = false, is_writer_ = false, is_stopping_ = false;
   std::vector<NodeDone> readers_, next_readers_;  // of the reading that is under way, and of the next
+  std::deque<EntryChange> entry_changes_;         // the first is under way
+  EntryPace entry_pace_;
+  Instant confirmed_at_{};  // when a majority last confirmed this node's term
   WriterCheck check_;
   std::vector<std::string> objectors_;  // against `stored_term_`
   Instant writer_seen_at_{}, yield_at_{};

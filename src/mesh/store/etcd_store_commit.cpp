@@ -18,12 +18,12 @@ Error unknown_outcome(const std::string& message) {
              "when 'p2p_admin coordinators' shows a majority, check whether the change has taken effect"}}};
 }
 
-Error unconfirmed_change(const Error& cause) {
+}  // namespace
+
+Error EtcdStore::unconfirmed_change(const Error& cause) {
   return unknown_outcome("outcome unknown: a majority of the coordinators has not confirmed the change (" +
                          cause.message() + ')');
 }
-
-}  // namespace
 
 Error EtcdStore::refusal() const {
   const std::size_t members = group_.members.size();
@@ -139,10 +139,11 @@ void EtcdStore::replace_as_writer(RecordChanges changes, Written done) {
                     done = std::move(done)](const Result<Value>& response) mutable {
     if (response && term() == begun_in && term_in(*response) != begun_in) step_down();
     if (!response || term() != begun_in) return done(fail(refusal()));
+    confirmed_at_ = now();
     changes.empty() ? done({}) : write_records(std::move(changes), std::move(done));
   };
-  member_->client().request("kv/range", writer_query(), EtcdClient::read_timeout,
-                            outlasting_member(std::move(confirmed)));
+  member_->client().request_repeatable("kv/range", writer_query(), EtcdClient::read_timeout,
+                                       outlasting_member(std::move(confirmed)));
 }
 
 void EtcdStore::write_records(RecordChanges changes, Written done) {

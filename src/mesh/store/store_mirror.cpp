@@ -1,5 +1,6 @@
 #include "store/store_mirror.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <set>
@@ -33,10 +34,6 @@ std::string chunk_hash(std::string_view chunk) {
 std::string manifest_key(std::string_view name) { return std::string("d/").append(name); }
 std::string chunk_key(std::string_view name, std::string_view hash) {
   return std::string("c/").append(name).append("/").append(hash);
-}
-
-Value etcd_delete(std::string_view key) {
-  return {{"request_delete_range", Value{{"key", detail::to_base64(key)}}}};
 }
 
 /// Revision 0 is the newest.
@@ -84,6 +81,10 @@ std::string etcd_bytes(const Value& text) {
   return text.is_string() && detail::append_from_base64(text.as_string(), bytes) ? bytes : std::string();
 }
 
+Value etcd_delete(std::string_view key) {
+  return {{"request_delete_range", Value{{"key", detail::to_base64(key)}}}};
+}
+
 Value etcd_put(std::string_view key, std::string_view value) {
   return {{"request_put", Value{{"key", detail::to_base64(key)}, {"value", detail::to_base64(value)}}}};
 }
@@ -124,6 +125,23 @@ StoreMirror::Chunks StoreMirror::chunks_of(std::string_view name) const {
   for (const auto& [begin, size, hash] : cuts_of(name))
     chunks.emplace(chunk_key(name, hash), documents_.find(name)->second.text.substr(begin, size));
   return chunks;
+}
+
+Value StoreMirror::changes_query() const {
+  return {{"key", detail::to_base64(manifest_key(""))},
+          {"range_end", detail::to_base64("d0")},
+          {"min_mod_revision", std::to_string(revision_ + 1)},
+          {"keys_only", true},
+          {"limit", "1"}};
+}
+
+/// The count ignores the filter and the limit, and so reveals removals, unless one by this node hides them.
+bool StoreMirror::advance_if_unchanged(const Value& response) {
+  if (response["kvs"].size() > 0 || etcd_number(response["count"]) != documents_.size() ||
+      !removed_at_.empty())
+    return false;
+  revision_ = std::max(revision_, etcd_number(response["header"]["revision"]));
+  return true;
 }
 
 Array StoreMirror::first_page() {

@@ -25,6 +25,7 @@ namespace p2p {
 [[nodiscard]] std::uint64_t etcd_number(const Value& number);
 /// Empty unless it is base64.
 [[nodiscard]] std::string etcd_bytes(const Value& text);
+[[nodiscard]] Value etcd_delete(std::string_view key);
 [[nodiscard]] Value etcd_put(std::string_view key, std::string_view value);
 
 /// Between 1 and 32 KiB each, except for the last one.
@@ -38,6 +39,11 @@ class StoreMirror {
 
   /// A page of chunks has at most 4 MiB. A manifest has less than a thirtieth of its document's size.
   static constexpr std::size_t manifests_per_page = 512, chunks_per_page = 128;
+
+  /// The body of kv/range that asks whether a document has changed. Other keys raise the store's revision too.
+  [[nodiscard]] Value changes_query() const;
+  /// Takes its response, and returns whether the mirror is current without a reading.
+  [[nodiscard]] bool advance_if_unchanged(const Value& response);
 
   /// Begins to read one revision of the store: its manifests, and then the chunks that are not here. It abandons an earlier
   /// reading, whose response must not be taken any more.

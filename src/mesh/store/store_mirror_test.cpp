@@ -94,6 +94,24 @@ TEST(StoreChunks, an_edited_document_is_cut_as_a_new_one_would_be) {
   }
 }
 
+TEST(StoreMirror, only_a_changed_or_removed_document_needs_a_reading) {
+  KeySpace etcd;
+  StoreMirror mirror;
+  write(mirror, etcd, "a", "1");
+  write(mirror, etcd, "b", "2");
+  ASSERT_TRUE(read_all(mirror, etcd));
+  const auto counted = [](const char* count) {
+    return Value{{"header", Value{{"revision", "90"}}}, {"count", count}};
+  };
+  EXPECT_FALSE(mirror.advance_if_unchanged(counted("1")));
+  EXPECT_FALSE(mirror.advance_if_unchanged(counted("2").set("kvs", Array(1, Value::object()))));
+  write(mirror, etcd, "b", std::nullopt);
+  EXPECT_FALSE(mirror.advance_if_unchanged(counted("1")));
+  ASSERT_TRUE(read_all(mirror, etcd));
+  EXPECT_TRUE(mirror.advance_if_unchanged(counted("1")));
+  EXPECT_EQ(mirror.revision(), 90U);
+}
+
 TEST(StoreMirror, all_pages_of_a_large_store_are_of_one_revision) {
   KeySpace etcd;
   StoreMirror writer, reader;

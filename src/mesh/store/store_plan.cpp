@@ -31,6 +31,7 @@ EtcdStatus read_etcd_status(const Value& response) {
     for (const std::string_view alarm : {no_space_alarm, corruption_alarm})
       if (const Value& error = response["errors"][i]; error.is_string() && error.as_string().contains(alarm))
         status.alarms.emplace(alarm);
+  if (const std::uint64_t quota = etcd_number(response["dbSizeQuota"]); quota > 0) status.quota_bytes = quota;
   return status;
 }
 
@@ -41,6 +42,10 @@ bool CompactionSchedule::begin(const EtcdStatus& status) {
   revision_ = status.revision;
   least_bytes_ = status.used_bytes;
   return true;
+}
+
+void EntryPace::count(std::size_t bytes, Instant now) {
+  next_at_ = now + std::chrono::microseconds(bytes * std::micro::den / bytes_per_second);
 }
 
 std::size_t majority_of(const std::vector<ListedMember>& members) {

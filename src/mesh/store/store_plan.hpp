@@ -13,6 +13,8 @@
 
 #include <p2p/value.hpp>
 
+#include "base/clock.hpp"
+
 namespace p2p {
 
 /// What a coordinator knows after a read that a majority has confirmed.
@@ -47,6 +49,9 @@ struct EtcdStatus {
   std::string version{};
   std::uint64_t revision = 0, used_bytes = 0;
   std::set<std::string, std::less<>> alarms{};  ///< of all members; etcd refuses changes while there is one
+  std::uint64_t quota_bytes = std::uint64_t{2} << 30;  ///< etcd's default; it reports its quota from 3.6 on
+
+  [[nodiscard]] bool has_room_for_entries() const { return used_bytes < quota_bytes / 2; }
 };
 
 /// From the response of maintenance/status.
@@ -55,12 +60,23 @@ struct EtcdStatus {
 /// Old revisions are dropped after many commits, or after a few large ones.
 class CompactionSchedule {
  public:
-  static constexpr std::uint64_t max_commits = 100, max_growth = std::uint64_t{8} << 20;
+  static constexpr std::uint64_t max_commits = 10'000, max_growth = std::uint64_t{8} << 20;
   /// Whether to compact now.
   [[nodiscard]] bool begin(const EtcdStatus& status);
 
  private:
   std::uint64_t revision_ = 0, least_bytes_ = 0;  // at and since the last compaction
+};
+
+/// Limits the bytes that the stores of services write, so that the members' disks and links have time for administration.
+class EntryPace {
+ public:
+  static constexpr std::size_t bytes_per_second = std::size_t{5} << 20;
+  [[nodiscard]] Instant next_at() const { return next_at_; }
+  void count(std::size_t bytes, Instant now);
+
+ private:
+  Instant next_at_{};
 };
 
 /// A member as etcd lists it.

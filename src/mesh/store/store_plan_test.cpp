@@ -56,12 +56,26 @@ TEST_F(WriterPlan, a_writer_yields_only_when_more_reject_it_than_accept_it) {
 
 TEST(CompactionSchedule, a_few_large_commits_count_like_many_small_ones) {
   CompactionSchedule schedule;
-  EXPECT_FALSE(schedule.begin({.revision = 99}));
-  EXPECT_TRUE(schedule.begin({.revision = 100}));
-  EXPECT_TRUE(schedule.begin({.revision = 101, .used_bytes = 30'000'000}));
-  EXPECT_FALSE(schedule.begin({.revision = 102, .used_bytes = 31'000'000}));
-  EXPECT_FALSE(schedule.begin({.revision = 103, .used_bytes = 1'000'000}));
-  EXPECT_TRUE(schedule.begin({.revision = 104, .used_bytes = 10'000'000}));
+  EXPECT_FALSE(schedule.begin({.revision = 9'999}));
+  EXPECT_TRUE(schedule.begin({.revision = 10'000}));
+  EXPECT_TRUE(schedule.begin({.revision = 10'001, .used_bytes = 30'000'000}));
+  EXPECT_FALSE(schedule.begin({.revision = 10'002, .used_bytes = 31'000'000}));
+  EXPECT_FALSE(schedule.begin({.revision = 10'003, .used_bytes = 1'000'000}));
+  EXPECT_TRUE(schedule.begin({.revision = 10'004, .used_bytes = 10'000'000}));
+}
+
+TEST(EntryPace, a_change_delays_the_next_by_its_share_of_a_second) {
+  EntryPace pace;
+  const Instant now = Instant() + std::chrono::hours(1);
+  EXPECT_LE(pace.next_at(), now);
+  pace.count(std::size_t{512} << 10, now);
+  EXPECT_EQ(pace.next_at(), now + std::chrono::milliseconds(100));
+}
+
+TEST(EtcdQuota, entries_may_use_half_of_it) {
+  EXPECT_TRUE(read_etcd_status(Value{{"dbSizeInUse", "1073741823"}}).has_room_for_entries());
+  EXPECT_FALSE(read_etcd_status(Value{{"dbSizeInUse", "1073741824"}}).has_room_for_entries());
+  EXPECT_FALSE(read_etcd_status(Value{{"dbSizeInUse", "50"}, {"dbSizeQuota", "100"}}).has_room_for_entries());
 }
 
 struct MemberPlan : testing::Test {
