@@ -12,7 +12,6 @@
 namespace p2p {
 namespace {
 
-constexpr std::string_view restored_origin = "restored ";
 constexpr const char* store_lineage_folder = "store-lineage";
 
 std::string store_lineage_file(const std::string& name) {

@@ -13,6 +13,9 @@ namespace p2p {
 /// Takes the place of the document once a store is a database. Earlier releases take it for damaged, and leave it alone.
 inline constexpr std::string_view converted_store = R"({"format":2})";
 
+/// Precedes the origin after `mark_as_restored`.
+inline constexpr std::string_view restored_origin = "restored ";
+
 struct StoreCopy {
   std::string text, hash;
   std::optional<std::size_t> keys;  ///< none: it is damaged

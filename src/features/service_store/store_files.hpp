@@ -44,6 +44,11 @@ class StoreFiles {
   [[nodiscard]] bool awaits_standby() const {
     return node_.clock.now() < awaits_standby_until_ && has_standby();
   }
+  /// For StoreFollower on the writer: a merge is under way; the standby's databases have nothing newer.
+  void await_standby_longer();
+  void note_databases_merged() { are_databases_merged_ = true; }
+  /// On a standby, which may not have any yet.
+  [[nodiscard]] bool writer_has_databases() const { return writer_has_databases_; }
   [[nodiscard]] bool is_saved() const { return unsaved_.empty() && !is_saving_; }
   [[nodiscard]] const std::string& problem() const { return save_error_.empty() ? copy_error_ : save_error_; }
 
@@ -93,6 +98,7 @@ class StoreFiles {
   std::optional<Commit> commit_;                  // to a file
   std::optional<Offer> offer_;                    // waits for that commit
   Instant awaits_standby_until_{};
+  bool are_databases_merged_ = false, writer_has_databases_ = false;
   std::string followed_term_, last_saved_, save_error_, copy_error_;
   bool is_saving_ = false, is_copying_ = false, has_gone_back_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

@@ -1,6 +1,6 @@
 // StoreFiles: the exchange between a writer and its standby. The standby sends the marks of its copies, and gets those that differ.
 // If such a copy lacks changes that its own has, it offers its own, and gets the merged one. With release 1.3.0 on either side, only
-// hashes and texts are exchanged, and the writer's text wins.
+// hashes and texts are exchanged, and the writer's text wins. A store that either side has converted is left to StoreFollower.
 #include "feature/placements.hpp"
 #include "model/method_path.hpp"
 #include "service_store/store_files.hpp"
@@ -9,6 +9,8 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t stores_per_copy = 8;
+constexpr const char* has_databases_member = "/databases";  // not the name of a service
+constexpr std::chrono::seconds time_after_merge{10};
 constexpr PeerRoute store_copy_route{.verb = "POST",
                                      .pattern = "/peer/stores/copy",
                                      .scope = "admin:nodes",
@@ -46,8 +48,11 @@ void StoreFiles::follow_writer() {
 }
 
 void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
+  writer_has_databases_ = changes.contains(has_databases_member);
+  std::size_t taken = 0;
   for (const auto& [name, change] : changes.as_object()) {
-    if (!is_service_name(name)) continue;
+    if (!is_service_name(name) || is_converted(name)) continue;
+    ++taken;
     const auto own = copies_.find(name);
     const bool has_own = own != copies_.end() && own->second.keys;
     const Result<StoreCopy> sent = StoreCopy::read_message(change);
@@ -62,7 +67,7 @@ void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
   }
   if (is_copying_) return;
   copy_error_.clear();
-  if (changes.size() == stores_per_copy) follow_writer();
+  if (taken == stores_per_copy) follow_writer();
 }
 
 void StoreFiles::offer(const std::string& name) {
@@ -75,7 +80,7 @@ void StoreFiles::offer(const std::string& name) {
                         const Result<StoreCopy> merged =
                             response ? StoreCopy::read_message(*response) : fail(response.error());
                         copy_error_ = merged ? "" : store_copy_error(merged.error());
-                        if (!merged || !follows_writer()) return;
+                        if (!merged || !follows_writer() || is_converted(name)) return;
                         use(name, *merged);
                         follow_writer();
                       });
@@ -108,8 +113,15 @@ Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
   for (const auto& [name, mark] : marks.as_object())
     if (!copies_.contains(name) && mark.is_string() && !mark.as_string().starts_with(StoreCopy().hash))
       changed.push_back(name);
-  if (changed.empty()) awaits_standby_until_ = {};
+  const bool has_databases = !converted().empty();
+  const std::size_t left_out =
+      std::erase_if(changed, [&, marker = StoreCopy(converted_store).hash](const std::string& name) {
+        return is_converted(name) || (marks[name].is_string() && marks[name].as_string().starts_with(marker));
+      });
+  if (changed.empty() && (are_databases_merged_ || (!has_databases && left_out == 0)))
+    awaits_standby_until_ = {};
   Value changes = Value::object();
+  if (has_databases) changes.set(has_databases_member, true);
   const std::size_t first = node_.random.next() >> 1U;  // so that busy stores hold up no other
   for (std::size_t i = 0; i < std::min(changed.size(), stores_per_copy); ++i) {
     const std::string& name = changed[(first + i) % changed.size()];
@@ -121,6 +133,10 @@ Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
       changes.set(name, standby_merges ? own->second.message() : Value(own->second.text));
   }
   return changes;
+}
+
+void StoreFiles::await_standby_longer() {
+  if (awaits_standby()) awaits_standby_until_ = node_.clock.now() + time_after_merge;
 }
 
 void StoreFiles::take_offer(const Value& message, NodeDone reply) {
@@ -141,6 +157,8 @@ void StoreFiles::merge_offer() {
   const Result<std::uint64_t> generation = read_generation(node_.state);
   if (!generation) return offered.reply(fail(generation.error()));
   StoreCopy next = copies_.contains(name) ? copies_.at(name) : StoreCopy();
+  if (next.is_marker())
+    return offered.reply(fail(Errc::conflict, "the store of " + name + " has been converted"));
   if (!next.keys) return offered.reply(fail(damaged_store(name)));
   std::size_t room = max_bytes_of_stores;
   for (const auto& [other, copy] : copies_)

@@ -1,0 +1,40 @@
+// The Lineage of a converted store, and the merge of two copies (docs/adr/0058-one-rule-for-going-back.md).
+//
+// A commit records nothing for it. The store's notes hold the lineage as of one commit, and the run that has made all later ones;
+// the numbers of the rows tell the rest. Each writer process renews the notes once. Commits through etcd count as the last run's.
+//
+// Threads: any. The functions with a database or a StateDir block.
+#pragma once
+
+#include "service_store/store_copy.hpp"
+#include "service_store/store_image.hpp"
+
+namespace p2p {
+
+/// Without etcd, before each round that may write. The version of `change` is ignored.
+[[nodiscard]] Result<void> begin_store_run(StoreDatabase& database, const std::string& name,
+                                           const Lineage::Change& change);
+/// After `document` has been imported.
+[[nodiscard]] Result<void> inherit_store_lineage(StoreDatabase& database, const StoreCopy& document);
+/// What its conversion would give, without a head.
+[[nodiscard]] Result<StoreImage> image_of_document(const std::string& name, const StoreCopy& document);
+
+enum class StoreKinship { includes, lacks_changes, unrelated };
+/// What `copy` is to `other`. It needs no rows.
+[[nodiscard]] StoreKinship store_kinship(const StoreImage& copy, const StoreImage& other);
+
+struct MergedStore {
+  StoreImage image;
+  Object superseded;
+};
+/// On the writer, with two whole images, by the rules of StoreCopy::merge. The result is one commit with the given head.
+[[nodiscard]] MergedStore merge_store_images(const std::string& name, StoreImage own, const StoreImage& other,
+                                             std::uint64_t generation, StoreSize room,
+                                             const std::string& head);
+/// What is superseded if `kept` replaces `lost`.
+[[nodiscard]] Object lost_to(const std::string& name, const StoreImage& lost, const StoreImage& kept);
+/// In as many files as `status` needs to be able to read them.
+[[nodiscard]] Result<void> keep_superseded_rows(const StateDir& state, const std::string& name,
+                                                Object entries);
+
+}  // namespace p2p

@@ -1,0 +1,201 @@
+#include "service_store/store_follower.hpp"
+
+#include "model/method_path.hpp"
+#include "model/protocol_level.hpp"
+#include "service_store/store_ancestry.hpp"
+#include "state/cluster_keys.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds follower_lag_reported{10};  // longer than an election
+constexpr std::chrono::seconds follower_retry_pause{3};
+
+}  // namespace
+
+/// What becomes of the writer's image, on the databases' thread.
+struct StoreFollower::Arrival {
+  const StateDir* state;
+  std::string name, head;
+  Step step;
+  bool is_shared;
+  std::optional<StoreCopy> document;
+  StoreImage image;
+
+  /// Empty if there is no usable one.
+  Result<StoreImage> own_copy(StoreFolder& folder, bool with_rows) const {
+    if (document) return image_of_document(name, *document).value_or(StoreImage());
+    const Result<StoreDatabase*> database = folder.open(name, IfMissing::empty);
+    const Result<StoreState> now = database ? (*database)->state() : fail(database.error());
+    Result<StoreImage> own =
+        now ? StoreImage::read(**database, with_rows ? 0 : now->number) : fail(now.error());
+    if (!own && is_store_damage(own.error())) return StoreImage();
+    return own;
+  }
+
+  /// Nothing is merged into etcd, so this node keeps what it may be the only one to have.
+  Result<void> keep_own_changes(StoreFolder& folder, const StoreImage& own, StoreKinship kinship) const {
+    const bool has_gone_back =
+        read_generation(*state).value_or(1) > 0 && (!document || document->lineage.is_recorded());
+    if (kinship == StoreKinship::unrelated && !has_gone_back && own.state.number < image.state.number)
+      return {};
+    const Result<StoreImage> whole = own_copy(folder, true);
+    return whole ? keep_superseded_rows(*state, name, lost_to(name, *whole, image)) : fail(whole.error());
+  }
+
+  Result<Step> operator()(StoreFolder& folder) {
+    const Result<StoreImage> own = own_copy(folder, false);
+    if (!own) return fail(own.error());
+    const StoreKinship kinship = store_kinship(image, *own);
+    if (kinship != StoreKinship::includes && step != Step::fetch_merged) {
+      if (!is_shared) return Step::merge;
+      if (!image.is_whole) return Step::fetch_all;
+      if (auto kept = keep_own_changes(folder, *own, kinship); !kept) return fail(kept.error());
+    }
+    const bool is_whole = image.is_whole;
+    Result<void> saved = raise_format_for_databases(*state);
+    if (saved) saved = std::move(image).save(folder, name, head);
+    if (saved) return Step::done;
+    if (!is_whole && saved.error().code() == Errc::conflict) return Step::fetch_all;
+    return fail(saved.error());
+  }
+};
+
+StoreFollower::StoreFollower(NodeContext& node, StoreFiles& files, StorePauses& pauses,
+                             StoreDatabases& databases, IsCurrent is_current)
+    : node_(node),
+      files_(files),
+      pauses_(pauses),
+      databases_(databases),
+      is_current_(std::move(is_current)),
+      transfers_(node, files),
+      current_at_(node.clock.now()) {
+  node.peers.handle(heads_route, [this](const PeerCall& call, NodeDone reply) { reply(serve_heads(call)); });
+  node.peers.handle(merge_route, std::bind_front(&StoreFollower::serve_merge, this));
+}
+
+bool StoreFollower::still_follows() const {
+  return node_.leadership.is_standby() && node_.leadership.coordinators().front() == writer_;
+}
+
+const StoreState* StoreFollower::own_state(const std::string& name) const {
+  const auto copy = files_.copies().find(name);
+  const auto state = databases_.states().find(name);
+  if (copy == files_.copies().end() || !copy->second.is_marker() || state == databases_.states().end())
+    return nullptr;
+  return state->second ? &*state->second : nullptr;
+}
+
+/// An elected writer does not sync its databases, so a head counts only after this process has saved it.
+Value StoreFollower::synced_heads() const {
+  Value heads = Value::object();
+  for (const auto& [name, head] : synced_)
+    if (const StoreState* const own = own_state(name); own != nullptr && own->head == head)
+      heads.set(name, head);
+  return heads;
+}
+
+void StoreFollower::tick() {
+  transfers_.tick();
+  if (is_merging_) files_.await_standby_longer();
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const writer =
+      node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;
+  if (writer == nullptr || !writer->is_living() || writer->id == node_.peers.self() ||
+      (!files_.writer_has_databases() && files_.converted().empty())) {
+    current_at_ = node_.clock.now();
+    return;
+  }
+  if (writer->level() < databases_level) {
+    pass_error_ = "the writer runs an earlier release, which cannot take converted stores; upgrade it";
+    return;
+  }
+  if (!writer_.empty()) return;
+  writer_ = writer->id;
+  Value heads = Value::object();
+  for (const std::string& name : files_.converted())
+    if (const StoreState* const own = own_state(name)) heads.set(name, own->head);
+  const bool is_synced = files_.is_saved() && heads.size() == synced_heads().size();
+  node_.peers.request(heads_route, {.node = writer_, .body = {{"heads", heads}, {"synced", is_synced}}},
+                      std::bind_front(&StoreFollower::compare, this));
+}
+
+void StoreFollower::compare(const Result<Value>& response) {
+  if (!response || !response->is_object()) {
+    pass_error_ = response ? "the writer's response is malformed" : response.error().message();
+    return next_store();
+  }
+  pass_error_.clear();
+  if (!is_shared())
+    for (const std::string& name : files_.converted())
+      if (own_state(name) != nullptr && !response->contains(name)) waiting_[name] = Step::merge;
+  const Value synced = synced_heads();
+  for (const auto& [name, head] : response->as_object())
+    if (is_service_name(name) && head.is_string() && head != synced[name])
+      waiting_[name] = Step::fetch_changes;
+  std::erase_if(failures_, [this](const auto& each) { return !waiting_.contains(each.first); });
+  for (const auto& [name, failure] : failures_)
+    if (node_.clock.now() < failure.retry_at) waiting_.erase(name);
+  next_store();
+}
+
+void StoreFollower::next_store() {
+  if (!waiting_.empty() && still_follows()) {
+    const auto next = waiting_.extract(waiting_.begin());
+    return advance(next.key(), next.mapped());
+  }
+  if (waiting_.empty() && failures_.empty() && pass_error_.empty()) current_at_ = node_.clock.now();
+  waiting_.clear();
+  writer_.clear();
+}
+
+void StoreFollower::advance(const std::string& name, const Result<Step>& step) {
+  if (!step) {
+    failures_[name] = {step.error().message(), node_.clock.now() + follower_retry_pause};
+    return next_store();
+  }
+  if (*step == Step::done) {
+    failures_.erase(name);
+    files_.mark_converted(name);
+    if (const StoreState* const own = own_state(name)) synced_[name] = own->head;
+    return next_store();
+  }
+  if (*step == Step::merge)
+    return node_.peers.request(
+        merge_route, {.node = writer_, .body = {{"store", name}}}, [this, name](const Result<Value>& merged) {
+          advance(name, merged ? Result<Step>(Step::fetch_merged) : fail(merged.error()));
+        });
+  const StoreState* const own = *step == Step::fetch_changes ? own_state(name) : nullptr;
+  const std::string head = own == nullptr ? "" : own->head;
+  transfers_.fetch(writer_, name, head, std::bind_front(&StoreFollower::take, this, name, *step, head));
+}
+
+void StoreFollower::take(const std::string& name, Step step, const std::string& head,
+                         Result<StoreImage> image) {
+  if (!still_follows()) return next_store();
+  if (!image) return advance(name, fail(image.error()));
+  if (image->is_whole)
+    node_.log.info("Store", "fetched the whole store of {} from {}: {} keys", name, writer_,
+                   image->state.size.keys);
+  databases_.run_on_folder(
+      Arrival{&node_.state, name, head, step, is_shared(), transfers_.document(name), *std::move(image)},
+      std::bind_front(&StoreFollower::advance, this, name));
+}
+
+std::vector<FeatureProblem> StoreFollower::problems() const {
+  if (node_.clock.now() < current_at_ + follower_lag_reported) return {};
+  const auto behind = [this](const std::string& why) {
+    return make_problem(ProblemCode::store_failing,
+                        {(is_shared() ? "the coordinator " + node_.peers.self() : "the standby") +
+                         " cannot copy the stores of services: " + why});
+  };
+  if (!pass_error_.empty()) return {behind(pass_error_)};
+  if (failures_.empty())
+    return {behind("it is more than 10 seconds behind; check its disk, and its network to the writer")};
+  std::vector<FeatureProblem> all;
+  all.reserve(failures_.size());
+  for (const auto& [name, failure] : failures_) all.push_back(behind(name + ": " + failure.why));
+  return all;
+}
+
+}  // namespace p2p

@@ -1,0 +1,83 @@
+// StoreFollower: keeps the converted stores of a standby, or of a coordinator that etcd has not elected, at a commit of the writer.
+// Every second it asks for the writer's heads, and fetches the stores that differ. If the writer lacks changes that a standby has,
+// the standby keeps its copy until the writer has merged it. See docs/protocol/store.md.
+//
+// Threads: the main loop.
+#pragma once
+
+#include "database/store_databases.hpp"
+#include "service_store/store_pauses.hpp"
+#include "service_store/store_transfers.hpp"
+
+namespace p2p {
+
+class StoreFollower {
+ public:
+  /// On an elected writer: whether its database has all that etcd has.
+  using IsCurrent = std::function<bool(const std::string& name)>;
+
+  StoreFollower(NodeContext& node, StoreFiles& files, StorePauses& pauses, StoreDatabases& databases,
+                IsCurrent is_current);
+
+  void tick();
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
+  [[nodiscard]] bool awaits_standby() const { return files_.awaits_standby(); }
+  /// On the writer: whether that coordinator has just reported that all of the writer's commits are on its disk.
+  [[nodiscard]] bool is_current(const std::string& node) const;
+
+ private:
+  static constexpr PeerRoute heads_route{
+      .verb = "POST", .pattern = "/peer/stores/heads", .scope = "admin:nodes", .keeps_connection = true};
+  static constexpr PeerRoute merge_route{.verb = "POST",
+                                         .pattern = "/peer/stores/merge",
+                                         .scope = "admin:nodes",
+                                         .timeout = std::chrono::minutes(10)};
+
+  enum class Step { fetch_changes, fetch_all, merge, fetch_merged, done };
+  struct Failure {
+    std::string why;
+    Instant retry_at;
+  };
+  struct Report {
+    Value heads;
+    Instant at;
+  };
+  struct Arrival;
+
+  [[nodiscard]] bool is_shared() const { return node_.leadership.store().is_shared(); }
+  [[nodiscard]] bool still_follows() const;
+  /// Null unless the store is a usable database.
+  [[nodiscard]] const StoreState* own_state(const std::string& name) const;
+  [[nodiscard]] Value synced_heads() const;
+  void compare(const Result<Value>& response);
+  void next_store();
+  void advance(const std::string& name, const Result<Step>& step);
+  void take(const std::string& name, Step step, const std::string& head, Result<StoreImage> image);
+
+  // store_follower_writer.cpp
+  [[nodiscard]] Result<void> check_merges() const;
+  /// Null for a store that cannot be copied now.
+  [[nodiscard]] Value writers_heads() const;
+  [[nodiscard]] Result<Value> serve_heads(const PeerCall& call);
+  void serve_merge(const PeerCall& call, NodeDone reply);
+  void merge(const std::string& name, StoreImage other, NodeDone done);
+
+  NodeContext& node_;
+  StoreFiles& files_;
+  StorePauses& pauses_;
+  StoreDatabases& databases_;
+  IsCurrent is_current_;
+  StoreTransfers transfers_;
+
+  std::string writer_;                         // of the pass that is under way
+  std::map<std::string, Step> waiting_;        // the rest of that pass
+  std::map<std::string, std::string> synced_;  // heads, by store
+  std::map<std::string, Failure> failures_;    // by store
+  std::string pass_error_;
+  Instant current_at_;  // the end of the last pass without a failure
+
+  std::map<std::string, Report> reports_;  // by node
+  bool is_merging_ = false;
+};
+
+}  // namespace p2p
