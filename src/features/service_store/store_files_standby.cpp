@@ -48,7 +48,7 @@ void StoreFiles::follow_writer() {
 }
 
 void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
-  writer_has_databases_ = changes.contains(has_databases_member);
+  writer_has_databases_ = !changes[has_databases_member].is_null();
   std::size_t taken = 0;
   for (const auto& [name, change] : changes.as_object()) {
     if (!is_service_name(name) || is_converted(name)) continue;

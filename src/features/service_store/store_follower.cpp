@@ -128,7 +128,7 @@ void StoreFollower::compare(const Result<Value>& response) {
   pass_error_.clear();
   if (!is_shared())
     for (const std::string& name : files_.converted())
-      if (own_state(name) != nullptr && !response->contains(name)) waiting_[name] = Step::merge;
+      if (own_state(name) != nullptr && response->find(name) == nullptr) waiting_[name] = Step::merge;
   const Value synced = synced_heads();
   for (const auto& [name, head] : response->as_object())
     if (is_service_name(name) && head.is_string() && head != synced[name])

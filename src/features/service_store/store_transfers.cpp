@@ -58,7 +58,8 @@ void StoreTransfers::fetch_page(const PeerMessage& request, std::unique_ptr<Stor
 void StoreTransfers::serve(const PeerCall& call, NodeDone reply) {
   if (auto allowed = check_store_peer(node_, call); !allowed) return reply(fail(allowed.error()));
   const Value &store = call.body["store"], &offset = call.body["offset"];
-  if (!store.is_string() || !is_service_name(store.as_string()) || !offset.is_int() || offset.as_int() < 0)
+  if (!store.is_string() || !is_service_name(store.as_string()) || !offset.is_integer() ||
+      offset.as_int() < 0)
     return reply(fail(Errc::invalid_request, "expected the name of a store, and an offset"));
   const std::string node = call.from.subject, name = store.as_string();
   if (offset.as_int() > 0) return reply(page_for(node, name, static_cast<std::size_t>(offset.as_int())));
