@@ -9,8 +9,8 @@ set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_NAME p2p-admin)
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CPACK_P2P_LIBRARIES})
-# dpkg-shlibdeps sees neither libarchive, which is loaded on first use, nor that packed relocations need glibc 2.36.
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, libarchive13, libc6 (>= 2.36), python3 (>= 3.11), tzdata")
+# dpkg-shlibdeps sees neither libarchive and SQLite, which are loaded on first use, nor that packed relocations need glibc 2.36.
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, libarchive13, libc6 (>= 2.36), libsqlite3-0, python3 (>= 3.11), tzdata")
 # For services with a requirements.txt, for logins in the Python client, and for webhooks. A node needs none of them.
 # libcurl4 is not required, so that a machine without a mirror can upgrade (ADR 0063).
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS "python3-venv, python3-cryptography, ca-certificates, libcurl4")

@@ -11,14 +11,11 @@
 #include <memory>
 
 #include "base/clock.hpp"
+#include "database/sqlite.hpp"
 #include "database/store_rows.hpp"
 
 namespace p2p {
 
-class Sqlite;
-
-/// After a failure, the next call tries again. Opening a database calls it.
-[[nodiscard]] Result<void> load_sqlite();
 [[nodiscard]] inline bool is_store_damage(const Error& error) {
   return error.detail()["reason"] == Value("store_damaged");
 }
@@ -39,9 +36,9 @@ class StoreDatabase final : public StoreRows {
  public:
   /// `later`: a power failure may undo the last commits, but never a part of one.
   enum class Sync { now, later };
-  /// Deleted rows stay marked for that long, unless there are more. Later commits remove the marks.
+  /// Deleted rows stay marked for that long, within these numbers. Later commits remove the marks.
   static constexpr std::chrono::seconds time_marked{60};
-  static constexpr std::size_t max_marks = 50'000;
+  static constexpr std::size_t min_marks = 1000, max_marks = 50'000;
 
   /// not_found if there is no such file.
   [[nodiscard]] static Result<StoreDatabase> open(const std::filesystem::path& file);
@@ -50,9 +47,6 @@ class StoreDatabase final : public StoreRows {
   [[nodiscard]] static Result<StoreDatabase> temporary(const std::filesystem::path& folder);
   /// In memory, from bytes of any origin, which must pass `check`. Errors begin with `name`.
   [[nodiscard]] static Result<StoreDatabase> deserialize(std::string_view bytes, const std::string& name);
-  StoreDatabase(StoreDatabase&&) noexcept;
-  StoreDatabase& operator=(StoreDatabase&&) noexcept;
-  ~StoreDatabase();
 
   [[nodiscard]] Result<StoreState> state() override;
   /// A marked row has its number.
@@ -72,6 +66,8 @@ class StoreDatabase final : public StoreRows {
 
   /// All or nothing. `conflict` if the previous head differs.
   [[nodiscard]] Result<void> apply(const StoreCommit& commit, Sync sync = Sync::now);
+  /// As in a commit, but the number and the head stay.
+  [[nodiscard]] Result<void> set_notes(const StoreNotes& notes, Sync sync = Sync::now);
   /// No other process writes during `work`. What it applies is committed together, unless it fails.
   [[nodiscard]] Result<void> transact(const std::function<Result<void>()>& work, Sync sync = Sync::now);
   /// `work` only reads, and sees one state.
@@ -79,7 +75,7 @@ class StoreDatabase final : public StoreRows {
   /// Makes all commits durable.
   [[nodiscard]] Result<void> sync();
   /// Takes the whole content of `source`, in one synced transaction.
-  [[nodiscard]] Result<void> assign(StoreDatabase& source);
+  [[nodiscard]] Result<void> assign(StoreDatabase& source) { return sql_->assign(*source.sql_); }
   /// The time of the following commits, by which marks age.
   void set_time(WallTime now) { now_ = now; }
 
@@ -88,12 +84,13 @@ class StoreDatabase final : public StoreRows {
   /// Reads everything: the file's structure, the totals, and each value's JSON.
   [[nodiscard]] Result<void> check();
   /// The damage that any call has met.
-  [[nodiscard]] const std::optional<Error>& damage() const;
+  [[nodiscard]] const std::optional<Error>& damage() const { return sql_->damage(); }
   /// For tests: the steps of SQLite's virtual machine, and the pages that it has written.
-  [[nodiscard]] std::pair<std::size_t, std::size_t> work_done() const;
+  [[nodiscard]] std::pair<std::size_t, std::size_t> work_done() const { return sql_->work_done(); }
 
  private:
-  explicit StoreDatabase(std::unique_ptr<Sqlite> sql);
+  explicit StoreDatabase(std::unique_ptr<Sqlite> sql) : sql_(std::move(sql)) {}
+  [[nodiscard]] static Result<StoreDatabase> create(Result<std::unique_ptr<Sqlite>> sql);
 
   std::unique_ptr<Sqlite> sql_;
   WallTime now_{};

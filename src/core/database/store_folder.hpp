@@ -25,7 +25,7 @@ using StoreStates = std::map<std::string, Result<StoreState>, std::less<>>;
 class StoreFolder {
  public:
   /// Each takes three descriptors, and up to 1 MiB of cache.
-  static constexpr std::size_t max_open = 16;
+  static constexpr std::size_t max_open = 32;
 
   StoreFolder(const StateDir& state, const Clock& clock) : state_(state), clock_(clock) {}
 
@@ -56,6 +56,9 @@ class StoreFolder {
   [[nodiscard]] Result<StoreDatabase*> open_file(const std::string& name);
   [[nodiscard]] Result<void> write_file(const std::string& name, StoreDatabase& source);
   [[nodiscard]] Result<UniqueFd> lock() const;
+  [[nodiscard]] std::string path_of(const std::string& name) const {
+    return state_.path().native() + '/' + store_database_file(name);
+  }
   void close(const std::string& name);
 
   const StateDir& state_;

@@ -48,6 +48,7 @@ struct StoreCommit {
   bool clears = false;                         ///< all rows are removed first, and leave no marks
   std::vector<StoreRow> rows{};                ///< applied in their order
   StoreNotes notes{};                          ///< those that change; an empty text removes one
+  std::optional<std::uint64_t> forgotten{};    ///< of the store from which the rows and marks are copied
 };
 
 /// A new store has the number 0 and an empty head.

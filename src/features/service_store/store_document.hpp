@@ -22,6 +22,8 @@ inline constexpr std::string_view empty_store = R"({"format":1,"entries":{}})";
 [[nodiscard]] Error damaged_store(const std::string& name);
 /// By key, with the number 0. None as for `count_store_keys`.
 [[nodiscard]] std::optional<std::vector<StoreRow>> rows_of_store_document(std::string_view text);
+/// With its comma; empty for a deleted key.
+[[nodiscard]] std::string store_document_entry(const StoreRow& row);
 /// Whatever its size.
 [[nodiscard]] Result<std::string> store_document_of(StoreRows& rows);
 

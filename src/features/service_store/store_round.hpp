@@ -24,8 +24,12 @@ struct StoreRoom {
   std::optional<Error> no_puts{};  ///< the result of every request that puts a key
   /// A document has its own limits and way to count bytes, and serves all requests in one round.
   bool is_document = false;
+  /// Deleting a key that is absent is a change too, because another copy may still have it.
+  bool marks_absent_keys = false;
 };
 
+/// Null for a deleted key.
+[[nodiscard]] Value stored_value(const StoreRow& row);
 /// Changes nothing. It takes requests in their order, until the commit or the responses are full.
 [[nodiscard]] Result<StoreRound> plan_store_round(StoreRows& rows, std::span<const StoreRequest> requests,
                                                   const StoreRoom& room);

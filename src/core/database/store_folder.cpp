@@ -1,0 +1,160 @@
+#include "database/store_folder.hpp"
+
+#include <algorithm>
+#include <cerrno>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/staged_file.hpp"
+#include "model/method_path.hpp"
+#include "state/ownership.hpp"
+
+namespace p2p {
+namespace {
+
+Result<void> remove_with_suffixes(const std::string& path, std::initializer_list<const char*> suffixes) {
+  for (const char* suffix : suffixes)
+    if (::unlink((path + suffix).c_str()) != 0 && errno != ENOENT)
+      return system_failure(path + suffix, "unlink");
+  return {};
+}
+
+/// Leaves an empty file, so that the store still counts as damaged after a crash.
+Result<void> set_damaged_file_aside(const std::string& path) {
+  if (struct stat facts{}; ::stat(path.c_str(), &facts) != 0 || facts.st_size == 0) return {};
+  const std::string kept = path + ".damaged";
+  if (auto removed = remove_with_suffixes(kept, {"", "-wal"}); !removed) return removed;
+  for (const char* suffix : {"", "-wal"})
+    if (::link((path + suffix).c_str(), (kept + suffix).c_str()) != 0 && errno != ENOENT)
+      return system_failure(kept + suffix, "link");
+  return write_atomically(path, "");
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> StoreFolder::names(const StateDir& state) {
+  const auto files = state.names_in("stores");
+  if (!files) return fail(files.error());
+  std::vector<std::string> all;
+  for (const std::string& file : *files)
+    if (std::string name = std::filesystem::path(file).stem();
+        is_service_name(name) && file == store_database_file(name))
+      all.push_back(std::move(name));
+  return all;
+}
+
+void StoreFolder::close(const std::string& name) {
+  open_.remove_if([&](const OpenFile& each) { return each.name == name; });
+}
+
+/// Commits to a file that has been removed or replaced would be lost, so each use looks at its name again.
+Result<StoreDatabase*> StoreFolder::open_file(const std::string& name) {
+  if (!is_service_name(name)) return fail(Errc::invalid_params, "store: not a valid name of a service");
+  const std::string path = path_of(name);
+  struct stat facts{};
+  const bool exists = ::lstat(path.c_str(), &facts) == 0;
+  if (const auto known = std::ranges::find(open_, name, &OpenFile::name);
+      known != open_.end() && exists && known->inode == facts.st_ino && facts.st_size > 0) {
+    open_.splice(open_.begin(), open_, known);
+  } else {
+    close(name);
+    if (auto is_private = exists ? check_file(facts, path) : Result<void>(); !is_private)
+      return fail(is_private.error());
+    Result<StoreDatabase> opened = StoreDatabase::open(path);
+    if (!opened) return fail(opened.error());
+    if (open_.size() == max_open) open_.pop_back();
+    open_.push_front({name, facts.st_ino, *std::move(opened)});
+  }
+  StoreDatabase& database = open_.front().database;
+  if (const std::optional<Error>& damage = database.damage()) return fail(*damage);
+  database.set_time(clock_.wall());
+  return &database;
+}
+
+Result<StoreDatabase*> StoreFolder::open(const std::string& name, IfMissing missing) {
+  const auto is_missing = [](const Result<StoreDatabase*>& file) {
+    return !file && file.error().code() == Errc::not_found;
+  };
+  used_.insert(name);
+  if (auto found = open_file(name); !is_missing(found) || missing == IfMissing::fail) return found;
+  Result<StoreDatabase> empty = StoreDatabase::in_memory();
+  if (!empty) return fail(empty.error());
+  if (missing == IfMissing::empty) return &empty_.emplace(*std::move(empty));
+  const Result<UniqueFd> held = lock();
+  if (!held) return fail(held.error());
+  if (auto found = open_file(name); !is_missing(found)) return found;  // another process was faster
+  if (auto written = write_file(name, *empty); !written) return fail(written.error());
+  return open_file(name);
+}
+
+/// Not the lock of StateDir, which a caller may hold. It creates the folder.
+Result<UniqueFd> StoreFolder::lock() const {
+  const auto folder = state_.directory("stores");
+  if (!folder) return fail(folder.error());
+  const std::string path = *folder / ".lock";
+  UniqueFd file(::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (!file || !lock_file(file.get(), StateDir::lock_timeout)) return system_failure(path, "lock");
+  return file;
+}
+
+/// SQLite would apply the WAL of an earlier file to the new one, so that is durably removed first.
+Result<void> StoreFolder::write_file(const std::string& name, StoreDatabase& source) {
+  const std::filesystem::path path = path_of(name);
+  const Result<std::string> image = source.serialize();
+  if (!image) return fail(image.error());
+  const UniqueFd folder(::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!folder) return system_failure(path.parent_path().native(), "open");
+  Result<StagedFile> staged = StagedFile::write(folder.get(), path, *image);
+  if (!staged) return fail(staged.error());
+  close(name);
+  Result<void> ready = set_damaged_file_aside(path);
+  if (ready) ready = remove_with_suffixes(path, {"-wal", "-shm", "-journal"});
+  if (ready) ready = sync_file(folder.get(), path.native());
+  return ready ? staged->publish() : ready;
+}
+
+Result<void> StoreFolder::replace(const std::string& name, StoreDatabase& source) {
+  const Result<UniqueFd> held = lock();
+  if (!held) return fail(held.error());
+  const Result<StoreDatabase*> old = open(name);
+  Result<void> copied = old ? (*old)->assign(source) : fail(old.error());
+  if (copied || (copied.error().code() != Errc::not_found && !is_store_damage(copied.error()))) return copied;
+  return write_file(name, source);
+}
+
+Result<void> StoreFolder::remove(const std::string& name) {
+  used_.insert(name);
+  close(name);
+  const FileChange removal{store_database_file(name), std::nullopt};
+  if (auto removed = state_.write_together({&removal, 1}); !removed) return removed;
+  return remove_with_suffixes(path_of(name), {"-wal", "-shm"});
+}
+
+Result<StoreDatabase*> StoreFolder::draft(const std::string& name) {
+  if (!drafts_.contains(name)) {
+    const auto folder = state_.directory("stores");
+    Result<StoreDatabase> made = folder ? StoreDatabase::temporary(*folder) : fail(folder.error());
+    if (!made) return fail(made.error());
+    drafts_.emplace(name, *std::move(made));
+  }
+  drafts_.at(name).set_time(clock_.wall());
+  return &drafts_.at(name);
+}
+
+Result<void> StoreFolder::publish_draft(const std::string& name) {
+  const auto taken = drafts_.extract(name);
+  if (!taken) return fail(Errc::internal, "the store of " + name + " has no copy to replace it");
+  return replace(name, taken.mapped());
+}
+
+StoreStates StoreFolder::take_states() {
+  StoreStates states;
+  for (const std::string& name : std::exchange(used_, {})) {
+    const Result<StoreDatabase*> database = open_file(name);
+    states.emplace(name, database ? (*database)->state() : fail(database.error()));
+  }
+  return states;
+}
+
+}  // namespace p2p
