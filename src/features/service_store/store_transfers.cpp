@@ -58,7 +58,7 @@ void StoreTransfers::fetch_page(const PeerMessage& request, std::unique_ptr<Stor
 void StoreTransfers::serve(const PeerCall& call, NodeDone reply) {
   if (auto allowed = check_store_peer(node_, call); !allowed) return reply(fail(allowed.error()));
   const Value &store = call.body["store"], &offset = call.body["offset"];
-  if (!store.is_string() || !is_service_name(store.as_string()) || !offset.is_integer() ||
+  if (!store.is_string() || !is_service_name(store.as_string()) || offset.kind() != Value::Kind::integer ||
       offset.as_int() < 0)
     return reply(fail(Errc::invalid_request, "expected the name of a store, and an offset"));
   const std::string node = call.from.subject, name = store.as_string();
