@@ -130,7 +130,7 @@ Result<void> StoreDatabase::check() {
   constexpr const char* compare_totals =
       "SELECT (SELECT keys, bytes, marks, 0 FROM state) = (SELECT total(version <> ''), total(bytes), "
       "total(version = ''), "
-      "total(typeof(key) <> 'text' OR key = '' OR typeof(version) <> 'text' OR "
+      "total(typeof(key) <> 'text' OR typeof(version) <> 'text' OR "
       "bytes <> (version <> '') * (length(CAST(key AS BLOB)) + length(CAST(value AS BLOB)) + 33)) FROM "
       "entries)";
   static_assert(store_row_overhead == 33);

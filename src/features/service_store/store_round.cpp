@@ -116,7 +116,7 @@ class RoundPlanner {
     std::size_t bytes = 0, values = 0;
     visit(std::max(request.key, request.after), request.verb != Verb::keys, [&](StoreRow row) {
       if (!row.key.starts_with(request.key)) return false;
-      if (row.key == request.after) return true;
+      if (!request.after.empty() && row.key == request.after) return true;
       bytes_read_ += row.bytes();
       bytes += row.key.size() + (has_values ? row.value.size() : 0);
       if (request.limit == 0 && request.verb != Verb::keys) bytes += store_row_overhead;
