@@ -129,7 +129,7 @@ def saved(machine: Machine, name: str = "notes") -> Any:
         return json.loads(text)["entries"]
     try:
         with contextlib.closing(sqlite3.connect(f"file:{file.with_suffix('.db')}?mode=ro", uri=True)) as database:
-            rows = database.execute("SELECT key, version, value FROM entries WHERE value IS NOT NULL ORDER BY key")
+            rows = database.execute("SELECT key, version, value FROM entries WHERE version <> '' ORDER BY key")
             return {key: [version, json.loads(value)] for key, version, value in rows}
     except sqlite3.DatabaseError as error:
         expect_status(False, f"{machine.name}: {error}")

@@ -45,6 +45,7 @@ Result<std::vector<std::string>> StoreFolder::names(const StateDir& state) {
 }
 
 void StoreFolder::close(const std::string& name) {
+  damaged_.erase(name);
   open_.remove_if([&](const OpenFile& each) { return each.name == name; });
 }
 
@@ -54,6 +55,8 @@ Result<StoreDatabase*> StoreFolder::open_file(const std::string& name) {
   const std::string path = path_of(name);
   struct stat facts{};
   const bool exists = ::lstat(path.c_str(), &facts) == 0;
+  if (exists && damaged_.contains(name) && damaged_.at(name).first == facts.st_ino)
+    return fail(damaged_.at(name).second);
   if (const auto known = std::ranges::find(open_, name, &OpenFile::name);
       known != open_.end() && exists && known->inode == facts.st_ino && facts.st_size > 0) {
     open_.splice(open_.begin(), open_, known);
@@ -67,7 +70,10 @@ Result<StoreDatabase*> StoreFolder::open_file(const std::string& name) {
     open_.push_front({name, facts.st_ino, *std::move(opened)});
   }
   StoreDatabase& database = open_.front().database;
-  if (const std::optional<Error>& damage = database.damage()) return fail(*damage);
+  if (const std::optional<Error>& damage = database.damage()) {
+    damaged_.try_emplace(name, facts.st_ino, *damage);
+    return fail(*damage);
+  }
   database.set_time(clock_.wall());
   return &database;
 }

@@ -63,7 +63,8 @@ class StoreFolder {
 
   const StateDir& state_;
   const Clock& clock_;
-  std::list<OpenFile> open_;  // the most recently used first
+  std::list<OpenFile> open_;                                // the most recently used first
+  std::map<std::string, std::pair<ino_t, Error>> damaged_;  // also after they have been closed
   std::map<std::string, StoreDatabase> drafts_;
   std::optional<StoreDatabase> empty_;
   std::set<std::string> used_;

@@ -136,7 +136,9 @@ class RoundPlanner {
     return fail(Errc::invalid_params,
                 request.verb == Verb::keys
                     ? "store_keys: the keys have more than 1 MiB; read them in pages with store_scan"
-                    : "store: the entries have more than 1 MiB; read them in pages with `limit` and `after`");
+                    : "store: the entries have more than 1 MiB; read them in pages with after and limit, or "
+                      "upgrade the client",
+                Value{{"reason", "needs_paging"}});
   }
 
   static Value response_to(const StoreRequest& request, const Listing& listing) {
