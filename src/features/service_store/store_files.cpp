@@ -45,29 +45,37 @@ Result<StoreFiles::Copies> StoreFiles::read_all(const StateDir& state) {
 Result<StoreRound> StoreFiles::update(const StateDir& state, std::span<const StoreRequest> requests) {
   const std::string &name = requests.front().store, file = store_file(name);
   StoreRound round;
+  bool is_marker = false;
   const Result<void> written = state.update(file, [&](std::string_view text) -> Result<Secret> {
+    is_marker = text == converted_store;
+    if (is_marker) return fail(Errc::conflict, "unchanged");
     const auto files = state.names_in("stores");
     if (!files) return fail(files.error());
     std::size_t other_bytes = 0;
     for (const std::string& other : *files)
-      if (struct stat facts{}; other != file && ::stat((state.path() / other).c_str(), &facts) == 0)
+      if (struct stat facts{};
+          other != file && other.ends_with(".json") && ::stat((state.path() / other).c_str(), &facts) == 0)
         other_bytes += static_cast<std::size_t>(facts.st_size);
     round = apply_to_store(std::ranges::count(*files, file) == 0 ? empty_store : text, requests, other_bytes);
     if (!round.text) return fail(Errc::conflict, "unchanged");
     return Secret(*round.text);
   });
-  if (round.results.empty())
+  if (round.results.empty() && !is_marker)
     return fail(Errc::unavailable, "the store of " + name + " cannot be read: " + written.error().message());
   if (!written && round.text) return fail(store_write_error(state, name, *round.text, written.error()));
   return round;
 }
 
-Result<void> StoreFiles::load() {
+Result<void> StoreFiles::load(const StoreStates& databases) {
   Result<Copies> all = node_.leadership.signer().may_sign() && node_.leadership.is_networked()
                            ? read_all(node_.state)
                            : Copies();
   if (!all) return fail(all.error());
   copies_ = *std::move(all);
+  // A database that has lost its marker would be overwritten. An empty one stems from a conversion that was interrupted.
+  for (const auto& [name, state] : databases)
+    if ((!state || state->size.keys > 0) && copies_.try_emplace(name, converted_store).second)
+      unsaved_.insert(name);
   for (const auto& [name, copy] : copies_) share(name);
   const std::uint64_t generation = read_generation(node_.state).value_or(0);
   has_gone_back_ = generation > 0;
@@ -102,6 +110,30 @@ const StoreFiles::Copies& StoreFiles::current() {
   return copies_;
 }
 
+bool StoreFiles::is_converted(const std::string& name) const {
+  if (control_.is_shared())
+    if (const auto record = control_.documents().find(store_record(name));
+        record != control_.documents().end())
+      return record->second.text == converted_store;
+  const auto copy = copies_.find(name);
+  return copy != copies_.end() && copy->second.is_marker();
+}
+
+std::vector<std::string> StoreFiles::converted() const {
+  std::set<std::string> names;
+  for (const auto& [name, copy] : copies_) names.insert(name);
+  const StoredDocuments& records = control_.documents();
+  for (auto at = records.lower_bound(store_record_prefix);
+       at != records.end() && at->first.starts_with(store_record_prefix); ++at)
+    names.insert(at->first.substr(store_record_prefix.size()));
+  std::erase_if(names, [this](const std::string& name) { return !is_converted(name); });
+  return {names.begin(), names.end()};
+}
+
+void StoreFiles::mark_converted(const std::string& name) {
+  if (const StoreCopy& copy = copies_[name]; !copy.is_marker()) use(name, copy.with_text(converted_store));
+}
+
 // ---------------------------------------------------------------- writing
 
 void StoreFiles::commit(const std::string& name, std::optional<std::string> text,
@@ -131,6 +163,8 @@ void StoreFiles::begin_commit(Commit commit) {
 
 void StoreFiles::adopt(const std::string& name, std::optional<std::string_view> text) {
   const auto old = copies_.find(name);
+  // The marker waits for the database, and a store that the writer lacks must not hide one.
+  if (text ? *text == converted_store : old != copies_.end() && old->second.is_marker()) return;
   const bool has_lineage = old != copies_.end() && old->second.lineage.is_recorded();
   if (old != copies_.end() && old->second.text == text.value_or(empty_store) && !has_lineage) return;
   StoreCopy next(text.value_or(empty_store));
@@ -162,7 +196,8 @@ void StoreFiles::save_next() {
   auto write = [&state = node_.state, name = last_saved_, old,
                 copy = commit_ ? commit_->copy : copies_.at(last_saved_),
                 superseded = commit_ ? commit_->superseded : superseded_[last_saved_]] {
-    Result<void> written = raise_format_for_copies(state);
+    Result<void> written =
+        copy.is_marker() ? raise_format_for_databases(state) : raise_format_for_copies(state);
     if (written && !old.empty()) written = state.write(store_file(name) + ".old", old);
     if (written) written = keep_superseded(state, "store-" + name, superseded);
     if (written) written = write_store_copy(state, name, copy);

@@ -1,6 +1,6 @@
-// StoreFiles: a coordinator's copies of all stores, in memory and in stores/SERVICE.json. Without etcd the writer's are the
+// StoreFiles: a coordinator's copies of all stores' documents, in memory and in stores/SERVICE.json. Without etcd the writer's are the
 // stores, and a standby copies them. With etcd they follow its records, for backups and for the time after it. A store is never
-// removed, only emptied.
+// removed, only emptied. The document of a converted store is a marker.
 //
 // Threads: the main loop; files are written on the pool, one at a time.
 #pragma once
@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "database/store_folder.hpp"
 #include "feature/feature.hpp"
 #include "fleet/writer_run.hpp"
 #include "service_store/store_copy.hpp"
@@ -19,13 +20,14 @@ class StoreFiles {
   using Copies = std::map<std::string, StoreCopy, std::less<>>;
 
   explicit StoreFiles(NodeContext& node);
-  /// These two block. The second is for local mode, where the directory's lock orders the nodes.
+  /// These two block. The second is for local mode, where the directory's lock orders the nodes. It gives no results
+  /// if the store has been converted.
   [[nodiscard]] static Result<Copies> read_all(const StateDir& state);
   [[nodiscard]] static Result<StoreRound> update(const StateDir& state,
                                                  std::span<const StoreRequest> requests);
 
   /// Before the loop runs.
-  [[nodiscard]] Result<void> load();
+  [[nodiscard]] Result<void> load(const StoreStates& databases);
   void tick();
   /// On the writer, these are the committed stores.
   [[nodiscard]] const Copies& current();
@@ -50,6 +52,9 @@ class StoreFiles {
   /// On a standby, which may not have any yet.
   [[nodiscard]] bool writer_has_databases() const { return writer_has_databases_; }
   [[nodiscard]] bool is_saved() const { return unsaved_.empty() && !is_saving_; }
+  [[nodiscard]] bool is_saved(const std::string& name) const {
+    return !unsaved_.contains(name) && !(is_saving_ && last_saved_ == name);
+  }
   [[nodiscard]] const std::string& problem() const { return save_error_.empty() ? copy_error_ : save_error_; }
 
  private:

@@ -1,12 +1,13 @@
 // StoreWriter: serves the stores on the writer, and on every node in local mode. A *round* takes the waiting requests of one
 // store, checks their epochs, applies them and commits the result. No request gets a result before that, not even a read, and
-// only one round runs at a time.
+// only one round runs at a time. The stores take turns.
 //
 // Threads: the main loop.
 #pragma once
 
 #include "service_store/service_store_context.hpp"
-#include "service_store/store_files.hpp"
+#include "service_store/store_backend.hpp"
+#include "service_store/store_pauses.hpp"
 #include "service_store/store_queue.hpp"
 
 namespace p2p {
@@ -16,7 +17,7 @@ class StoreWriter {
   /// How long a request may wait for its round, and how long a round may take.
   static constexpr std::chrono::seconds time_in_queue{3}, time_for_round{5};
 
-  StoreWriter(ServiceStoreContext& node, StoreFiles& files);
+  StoreWriter(ServiceStoreContext& node, StoreBackend& backend, StorePauses& pauses);
 
   /// `done` runs once, in bounded time, and possibly inside this call.
   void submit(StoreRequest request, NodeDone done, Instant deadline = Instant::max());
@@ -32,24 +33,23 @@ class StoreWriter {
   void schedule();
   void begin_round();
   [[nodiscard]] Result<void> admit(const StoreRequest& request) const;
-  void commit(const std::vector<StoreRequest>& requests);
+  [[nodiscard]] StoreBatch take_round(Instant now);
   void end_round(StoreRound round, const Result<void>& committed);
-  [[nodiscard]] Result<void> leave_etcd();
-  [[nodiscard]] std::string earlier_coordinator() const;
   [[nodiscard]] bool is_stalled() const {
     return !round_.empty() && node_.clock.now() > begun_at_ + time_for_round;
   }
 
   ServiceStoreContext& node_;
-  StoreFiles& files_;
+  StoreBackend& backend_;
+  StorePauses& pauses_;
+  const Error too_slow_;
   StoreQueue queue_;
   StoreBatch round_;
-  Instant begun_at_{}, held_until_{};
-  std::map<std::string, Instant> next_commit_;
-  std::map<std::string, Error> local_errors_;  // by store, in local mode
+  Instant begun_at_{};
+  std::map<std::string, Instant> next_commit_;  // after that of a document, or a failure
   Executor::TimerId timer_ = 0;
   std::uint64_t commits_ = 0;
-  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+  bool is_scheduled_ = false;
 };
 
 [[nodiscard]] std::vector<Route> store_routes(StoreWriter& writer);

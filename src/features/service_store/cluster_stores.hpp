@@ -1,0 +1,72 @@
+// ClusterStores: the stores on a cluster's writer. A round goes to a document, to a database, or to etcd and then the database.
+// Once the state's format may be raised, it converts all documents; a new store is converted at its first write.
+//
+// Threads: the main loop.
+#pragma once
+
+#include "service_store/etcd_entries.hpp"
+#include "service_store/store_backend.hpp"
+#include "service_store/store_follower.hpp"
+
+namespace p2p {
+
+class ClusterStores final : public StoreBackend {
+ public:
+  ClusterStores(NodeContext& node, StoreFiles& files, StoreDatabases& databases, StorePauses& pauses,
+                EtcdEntries& etcd, const StoreFollower& follower);
+
+  [[nodiscard]] Result<void> admit(const StoreRequest& request) const override;
+  [[nodiscard]] bool is_busy(const std::string& name) const override;
+  void run(StoreRequests requests, Ended done) override;
+  [[nodiscard]] bool is_preparing() const override { return is_preparing_; }
+  void list(Listed done) override { list_after("", std::move(done)); }
+  [[nodiscard]] StoreList summaries() const override;
+  void tick() override;
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override;
+
+ private:
+  using Written = ControlStore::Written;
+  struct Failure {
+    std::string why;
+    Instant retry_at;
+  };
+  static constexpr std::chrono::seconds retry_pause{5};
+
+  void run_on_document(const StoreRequests& requests, Ended done);
+  void run_on_database(StoreRequests requests, Ended done);
+  void run_in_etcd(StoreRequests requests, Ended done);
+  /// The round ends without results.
+  [[nodiscard]] Written preparing(Ended done);
+  void make_current(const std::string& name, Written done);
+  void list_after(const std::string& last, Listed done);
+  void probe_disk(const std::string& name);
+  [[nodiscard]] Result<void> leave_etcd();
+  [[nodiscard]] std::string earlier_coordinator() const;
+  [[nodiscard]] bool awaits_standby() const { return files_.awaits_standby() || follower_.awaits_standby(); }
+
+  // cluster_stores_conversion.cpp
+  [[nodiscard]] StoreCopy document(const std::string& name) const;
+  /// Empty if the store can be converted now.
+  [[nodiscard]] std::string conversion_obstacle(const std::string& name) const;
+  void convert_next();
+  /// It always succeeds, because after a failure the document still serves.
+  void convert(const std::string& name, Written done);
+  /// Empties the store if the round meets damage.
+  [[nodiscard]] Ended repairing(const std::string& name, Ended done);
+  void install_database(const std::string& name, StoreCopy content, Written done);
+  void commit_marker(const std::string& name, Written done);
+
+  NodeContext& node_;
+  ControlStore& control_;
+  StoreFiles& files_;
+  StoreDatabases& databases_;
+  StorePauses& pauses_;
+  EtcdEntries& etcd_;
+  const StoreFollower& follower_;
+  const std::shared_ptr<WriterRun> run_;  // belongs to the thread of the databases
+  std::map<std::string, Failure> unconverted_, unwritable_;
+  Instant held_until_{};
+  bool is_preparing_ = false;
+};
+
+}  // namespace p2p

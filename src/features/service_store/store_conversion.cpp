@@ -1,0 +1,62 @@
+#include "service_store/store_conversion.hpp"
+
+#include <fmt/format.h>
+
+#include "fleet/format_permit.hpp"
+#include "service_store/store_ancestry.hpp"
+#include "state/cluster_keys.hpp"
+
+namespace p2p {
+
+Result<void> check_may_convert_stores(NodeContext& node) {
+  return check_format_5(node.leadership, node.peers, node.state);
+}
+
+Result<StoreDatabase> database_of_document(const StoreCopy& document, const std::string& head) {
+  std::optional<std::vector<StoreRow>> rows = rows_of_store_document(document.text);
+  if (!rows) return fail(Errc::unavailable, "its document is damaged");
+  Result<StoreDatabase> database = StoreDatabase::in_memory();
+  if (!database) return database;
+  Result<void> filled =
+      database->apply({.number = 1, .head = head, .clears = true, .rows = *std::move(rows)});
+  if (filled) filled = inherit_store_lineage(*database, document);
+  if (!filled) return fail(filled.error());
+  return database;
+}
+
+Result<void> write_store_database(StoreFolder& folder, const StateDir& state, const std::string& name,
+                                  const StoreCopy& document, const std::string& head) {
+  Result<StoreDatabase> database = database_of_document(document, head);
+  if (!database) return fail(database.error());
+  if (auto raised = raise_format_for_databases(state); !raised) return raised;
+  return folder.replace(name, *database);
+}
+
+std::string store_not_converted(const std::string& name, const Error& error) {
+  return fmt::format("the store of {} cannot be converted to a database: {}", name, error.message());
+}
+
+void explain_document_limits(StoreRound& round, const StoreRequests& requests, const std::string& obstacle) {
+  for (std::size_t i = 0; i < round.results.size(); ++i) {
+    Result<Value>& result = round.results[i];
+    if (result || !requests[i].is_write() || result.error().code() != Errc::invalid_params) continue;
+    result =
+        fail(Errc::invalid_params,
+             fmt::format("{}. A converted store holds 32 MiB, but {}", result.error().message(), obstacle),
+             result.error().detail());
+  }
+}
+
+Error converted_store_error(const std::string& name, const Error& error) {
+  if (error.code() != Errc::not_found) return error;
+  return {
+      Errc::unavailable,
+      fmt::format("the store of {0} is damaged: {1} is missing in the state directory; restore a backup, or "
+                  "empty it with `p2p_admin store rm {0}`",
+                  name, store_database_file(name)),
+      damaged_store(name).detail()};
+}
+
+StoreCopy emptied_store() { return StoreCopy(truncated_store).with_text(empty_store); }
+
+}  // namespace p2p

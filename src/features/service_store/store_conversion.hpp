@@ -1,0 +1,34 @@
+// The parts of a store's conversion that both backends use. It raises the state's format, writes the database, and only then
+// replaces the document by the marker. Until that last step the document counts, so a conversion can always start again.
+//
+// Threads: any, unless noted. The functions with a database or a folder block.
+#pragma once
+
+#include "database/store_folder.hpp"
+#include "service_store/store_backend.hpp"
+#include "service_store/store_copy.hpp"
+
+namespace p2p {
+
+/// Only these convert a store, so that a mistyped `store rm` creates none.
+[[nodiscard]] inline bool is_write_of_service(const StoreRequest& request) {
+  return request.is_write() && !request.node.empty();
+}
+/// On the main loop. It reads a small file.
+[[nodiscard]] Result<void> check_may_convert_stores(NodeContext& node);
+/// In memory. The document is not damaged.
+[[nodiscard]] Result<StoreDatabase> database_of_document(const StoreCopy& document, const std::string& head);
+/// All steps but the marker.
+[[nodiscard]] Result<void> write_store_database(StoreFolder& folder, const StateDir& state,
+                                                const std::string& name, const StoreCopy& document,
+                                                const std::string& head);
+[[nodiscard]] std::string store_not_converted(const std::string& name, const Error& error);
+/// Tells the writes that a document's limits have refused what keeps the store from being converted.
+void explain_document_limits(StoreRound& round, const StoreRequests& requests, const std::string& obstacle);
+
+/// For a store with a marker, whose missing database is damage.
+[[nodiscard]] Error converted_store_error(const std::string& name, const Error& error);
+/// What replaces a damaged store. It is unrelated to all other copies, so that none of them is merged into it.
+[[nodiscard]] StoreCopy emptied_store();
+
+}  // namespace p2p
