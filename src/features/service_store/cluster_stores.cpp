@@ -34,14 +34,14 @@ Result<void> touch_store(StoreDatabase& database) {
 }  // namespace
 
 ClusterStores::ClusterStores(NodeContext& node, StoreFiles& files, StoreDatabases& databases,
-                             StorePauses& pauses, EtcdEntries& etcd, const StoreFollower& follower)
+                             StorePauses& pauses, EtcdEntries& etcd)
     : node_(node),
       control_(node.leadership.store()),
       files_(files),
       databases_(databases),
       pauses_(pauses),
       etcd_(etcd),
-      follower_(follower),
+
       run_(std::make_shared<WriterRun>(node.state, node.clock)) {
   control_.record_owners.emplace_back([this](const std::string&) { return leave_etcd(); });
 }
@@ -50,8 +50,6 @@ ClusterStores::ClusterStores(NodeContext& node, StoreFiles& files, StoreDatabase
 Result<void> ClusterStores::leave_etcd() {
   held_until_ = node_.clock.now() + std::chrono::seconds(2);
   (void)files_.current();
-  for (const std::string& name : files_.converted())
-    if (etcd_.is_current(name)) files_.mark_converted(name);
   if (!pauses_.is_in_round() && files_.is_saved()) return {};
   return fail(
       Errc::conflict,
@@ -70,7 +68,7 @@ std::string ClusterStores::earlier_coordinator() const {
 }
 
 Result<void> ClusterStores::admit(const StoreRequest& request) const {
-  if (awaits_standby())
+  if (files_.awaits_standby())
     return fail(store_not_reached("the restored writer waits a few seconds for its standby's newer copy"));
   if (const std::string why = request.is_write() ? earlier_coordinator() : ""; !why.empty())
     return fail(Errc::unavailable, why, Value{{"sent", false}});
@@ -95,7 +93,7 @@ void ClusterStores::run(StoreRequests requests, Ended done) {
   }
   Ended ended = requests.front().empties_store() ? repairing(name, std::move(done)) : std::move(done);
   if (!control_.is_shared()) return run_on_database(std::move(requests), std::move(ended));
-  if (!etcd_.is_current(name)) return make_current(name, preparing(std::move(ended)));
+  if (!etcd_.is_current(name)) return etcd_.make_current(name, preparing(std::move(ended)));
   run_in_etcd(std::move(requests), std::move(ended));
 }
 
@@ -107,13 +105,6 @@ ControlStore::Written ClusterStores::preparing(Ended done) {
                  ? ready
                  : fail(store_not_reached(ready.error().message())));
   };
-}
-
-void ClusterStores::make_current(const std::string& name, Written done) {
-  etcd_.make_current(name, [this, name, done = std::move(done)](const Result<void>& current) mutable {
-    if (current) files_.mark_converted(name);
-    done(current);
-  });
 }
 
 void ClusterStores::run_on_document(const StoreRequests& requests, Ended done) {
@@ -142,7 +133,8 @@ void ClusterStores::run_on_document(const StoreRequests& requests, Ended done) {
 
 void ClusterStores::run_on_database(StoreRequests requests, Ended done) {
   const std::string name = requests.front().store;
-  const StoreRoom room{.others = databases_.size_of_others(name)};
+  const StoreRoom room{.others = databases_.size_of_others(name),
+                       .marks_absent_keys = files_.records_removals()};
   databases_.run(
       name,
       [run = run_, requests = std::move(requests), room](StoreDatabase& database) {
@@ -173,7 +165,6 @@ void ClusterStores::run_in_etcd(StoreRequests requests, Ended done) {
         Written ended = [round = *std::move(round), done = std::move(done)](
                             const Result<void>& committed) mutable { done(std::move(round), committed); };
         if (!commit) return etcd_.confirm(name, std::move(ended));
-        commit->head = etcd_.new_head(name);
         etcd_.commit(name, *std::move(commit), std::move(ended));
       });
 }
@@ -206,10 +197,12 @@ void ClusterStores::list_after(const std::string& last, Listed done) {
   (void)files_.current();
   for (const std::string& name : files_.converted()) {
     if (name <= last || !control_.is_shared() || etcd_.is_current(name)) continue;
-    return make_current(name, [this, name, done = std::move(done)](const Result<void>& current) mutable {
-      if (!current && !is_store_damage(current.error())) return done(fail(current.error()));
-      list_after(name, std::move(done));
-    });
+    return etcd_.make_current(name,
+                              [this, name, done = std::move(done)](const Result<void>& current) mutable {
+                                if (!current && !is_store_damage(current.error()))
+                                  return done(fail(current.error()));
+                                list_after(name, std::move(done));
+                              });
   }
   done(summaries());
 }

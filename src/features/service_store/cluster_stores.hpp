@@ -6,14 +6,14 @@
 
 #include "service_store/etcd_entries.hpp"
 #include "service_store/store_backend.hpp"
-#include "service_store/store_follower.hpp"
+#include "service_store/store_files.hpp"
 
 namespace p2p {
 
 class ClusterStores final : public StoreBackend {
  public:
   ClusterStores(NodeContext& node, StoreFiles& files, StoreDatabases& databases, StorePauses& pauses,
-                EtcdEntries& etcd, const StoreFollower& follower);
+                EtcdEntries& etcd);
 
   [[nodiscard]] Result<void> admit(const StoreRequest& request) const override;
   [[nodiscard]] bool is_busy(const std::string& name) const override;
@@ -37,12 +37,10 @@ class ClusterStores final : public StoreBackend {
   void run_in_etcd(StoreRequests requests, Ended done);
   /// The round ends without results.
   [[nodiscard]] Written preparing(Ended done);
-  void make_current(const std::string& name, Written done);
   void list_after(const std::string& last, Listed done);
   void probe_disk(const std::string& name);
   [[nodiscard]] Result<void> leave_etcd();
   [[nodiscard]] std::string earlier_coordinator() const;
-  [[nodiscard]] bool awaits_standby() const { return files_.awaits_standby() || follower_.awaits_standby(); }
 
   // cluster_stores_conversion.cpp
   [[nodiscard]] StoreCopy document(const std::string& name) const;
@@ -62,7 +60,6 @@ class ClusterStores final : public StoreBackend {
   StoreDatabases& databases_;
   StorePauses& pauses_;
   EtcdEntries& etcd_;
-  const StoreFollower& follower_;
   const std::shared_ptr<WriterRun> run_;  // belongs to the thread of the databases
   std::map<std::string, Failure> unconverted_, unwritable_;
   Instant held_until_{};

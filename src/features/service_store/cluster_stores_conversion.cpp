@@ -23,7 +23,7 @@ std::string ClusterStores::conversion_obstacle(const std::string& name) const {
 
 void ClusterStores::convert_next() {
   if (files_.copies().empty() || pauses_.is_in_round() || !node_.leadership.check_may_write() ||
-      awaits_standby())
+      files_.awaits_standby())
     return;
   for (const auto& [name, copy] : files_.current()) {
     if (files_.is_converted(name) || pauses_.is_paused(name) || is_busy(name)) continue;

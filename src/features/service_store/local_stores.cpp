@@ -31,18 +31,14 @@ bool is_local_database(const StateDir& state, const std::string& name) {
 Result<void> convert_local_store(StoreFolder& folder, const StateDir& state, const std::string& name,
                                  const std::string& head) {
   if (auto loaded = load_sqlite(); !loaded) return loaded;
-  const auto text = state.read_or_create(store_file(name), [] { return Secret(std::string(empty_store)); });
-  if (!text) return fail(text.error());
-  if (!count_store_keys(text->reveal())) return {};
-  if (auto raised = raise_format_for_databases(state); !raised) return raised;
-  const Result<StoreDatabase*> target = folder.open(name, IfMissing::create);
-  if (!target) return fail(target.error());
-  return state.update(store_file(name), [&](std::string_view current) -> Result<Secret> {
-    if (current != converted_store) {
-      Result<StoreDatabase> source = database_of_document(StoreCopy(current), head);
-      if (!source) return fail(source.error());
-      if (auto filled = (*target)->assign(*source); !filled) return fail(filled.error());
-    }
+  if (auto raised = raise_format_for_databases(state); !raised) return raised;  // it takes a lock too
+  return state.update(store_file(name), [&](std::string_view text) -> Result<Secret> {
+    std::error_code ignored;
+    const bool is_new = text.empty() && !std::filesystem::exists(state.path() / store_file(name), ignored);
+    const StoreCopy document = is_new ? StoreCopy() : StoreCopy(text);
+    if (!document.is_marker())
+      if (auto written = write_store_database(folder, state, name, document, head); !written)
+        return fail(written.error());
     return Secret(std::string(converted_store));
   });
 }
@@ -67,7 +63,8 @@ LocalRound run_local_round(StoreFolder& folder, const StateDir& state, const Sto
   std::string failure;
   if (const auto write = std::ranges::find_if(requests, &is_write_of_service);
       permit && write != requests.end())
-    if (auto converted = convert_local_store(folder, state, name, write->new_version); !converted)
+    if (auto converted = convert_local_store(folder, state, name, write->new_version);
+        !converted && !is_store_damage(converted.error()))
       failure = store_not_converted(name, converted.error());
   Result<StoreRound> round = StoreFiles::update(state, requests);
   if (round) explain_document_limits(*round, requests, permit ? failure : permit.error().message());
@@ -91,10 +88,11 @@ LocalStores::LocalStores(NodeContext& node, StoreDatabases& databases) : node_(n
 
 void LocalStores::run(StoreRequests requests, Ended done) {
   const std::string name = requests.front().store;
-  const bool may_convert = std::ranges::any_of(requests, &is_write_of_service);
+  const bool needs_permit =
+      !databases_.states().contains(name) && std::ranges::any_of(requests, &is_write_of_service);
   databases_.run_on_folder(
       [&state = node_.state, requests = std::move(requests), others = databases_.size_of_others(name),
-       permit = may_convert ? check_may_convert_stores(node_) : Result<void>()](StoreFolder& folder) {
+       permit = needs_permit ? check_may_convert_stores(node_) : Result<void>()](StoreFolder& folder) {
         return run_local_round(folder, state, requests, others, permit);
       },
       [this, name, done = std::move(done)](LocalRound ended) mutable {

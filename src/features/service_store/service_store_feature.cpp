@@ -3,6 +3,9 @@
 #include "bridge/node_methods.hpp"
 #include "framework/service_registry.hpp"
 #include "model/error_table.hpp"
+#include "service_store/cluster_stores.hpp"
+#include "service_store/local_stores.hpp"
+#include "service_store/store_follower.hpp"
 #include "service_store/store_link.hpp"
 
 namespace p2p {
@@ -11,7 +14,16 @@ namespace {
 class ServiceStoreFeature final : public Feature {
  public:
   ServiceStoreFeature(ServiceStoreContext& node, NodeMethods& methods)
-      : node_(node), files_(node), writer_(node, files_), link_(node, writer_) {
+      : node_(node),
+        files_(node),
+        databases_(node.loop, node.state),
+        etcd_(node, files_, pauses_, databases_,
+              [this](const std::string& id) { return follower_.is_current(id); }),
+        follower_(node, files_, pauses_, databases_,
+                  [this](const std::string& name) { return etcd_.is_current(name); }),
+        backend_(make_backend()),
+        writer_(node, *backend_, pauses_),
+        link_(node, writer_) {
     node.add_routes(store_routes(writer_));
     for (const std::string_view method : StoreRequest::methods)
       methods.add(std::string(method), std::bind_front(&ServiceStoreFeature::serve, this, method));
@@ -21,13 +33,26 @@ class ServiceStoreFeature final : public Feature {
     });
   }
 
-  Result<void> load() { return files_.load(); }
+  Result<void> load() {
+    const bool is_networked = node_.leadership.is_networked();
+    if (is_networked && !node_.leadership.signer().may_sign()) return {};
+    if (auto loaded = databases_.load(); !loaded || !is_networked) return loaded;
+    return files_.load(databases_.states());
+  }
   void tick() override {
     files_.tick();
+    etcd_.tick();
+    follower_.tick();
+    backend_->tick();
     writer_.tick();
     link_.tick();
   }
-  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return writer_.problems(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all = writer_.problems();
+    std::ranges::move(etcd_.problems(), std::back_inserter(all));
+    std::ranges::move(follower_.problems(), std::back_inserter(all));
+    return all;
+  }
   void add_metrics(MetricsText& text) const override {
     writer_.add_metrics(text);
     for (const auto& [outcome, count] : outcomes_)
@@ -36,6 +61,11 @@ class ServiceStoreFeature final : public Feature {
   }
 
  private:
+  [[nodiscard]] std::unique_ptr<StoreBackend> make_backend() {
+    if (!node_.leadership.is_networked()) return std::make_unique<LocalStores>(node_, databases_);
+    return std::make_unique<ClusterStores>(node_, files_, databases_, pauses_, etcd_);
+  }
+
   [[nodiscard]] Result<StoreRequest> from_service(const std::string& service, StoreRequest request) const {
     const ServiceSlot* const slot = node_.services.find(service);
     request.store = slot == nullptr ? service : slot->folder;
@@ -66,6 +96,11 @@ class ServiceStoreFeature final : public Feature {
 
   ServiceStoreContext& node_;
   StoreFiles files_;
+  StorePauses pauses_;
+  StoreDatabases databases_;
+  EtcdEntries etcd_;
+  StoreFollower follower_;
+  const std::unique_ptr<StoreBackend> backend_;
   StoreWriter writer_;
   StoreLink link_;
   std::map<std::string_view, double> outcomes_;

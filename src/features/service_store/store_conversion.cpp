@@ -12,24 +12,16 @@ Result<void> check_may_convert_stores(NodeContext& node) {
   return check_format_5(node.leadership, node.peers, node.state);
 }
 
-Result<StoreDatabase> database_of_document(const StoreCopy& document, const std::string& head) {
-  std::optional<std::vector<StoreRow>> rows = rows_of_store_document(document.text);
-  if (!rows) return fail(Errc::unavailable, "its document is damaged");
-  Result<StoreDatabase> database = StoreDatabase::in_memory();
-  if (!database) return database;
-  Result<void> filled =
-      database->apply({.number = 1, .head = head, .clears = true, .rows = *std::move(rows)});
-  if (filled) filled = inherit_store_lineage(*database, document);
-  if (!filled) return fail(filled.error());
-  return database;
-}
-
 Result<void> write_store_database(StoreFolder& folder, const StateDir& state, const std::string& name,
                                   const StoreCopy& document, const std::string& head) {
-  Result<StoreDatabase> database = database_of_document(document, head);
+  std::optional<std::vector<StoreRow>> rows = rows_of_store_document(document.text);
+  if (!rows) return fail(damaged_store(name));
+  Result<StoreDatabase> database = StoreDatabase::in_memory();
   if (!database) return fail(database.error());
-  if (auto raised = raise_format_for_databases(state); !raised) return raised;
-  return folder.replace(name, *database);
+  Result<void> ready = database->apply({.number = 1, .head = head, .clears = true, .rows = *std::move(rows)});
+  if (ready) ready = inherit_store_lineage(*database, document);
+  if (ready) ready = raise_format_for_databases(state);
+  return ready ? folder.replace(name, *database) : ready;
 }
 
 std::string store_not_converted(const std::string& name, const Error& error) {

@@ -16,8 +16,6 @@ namespace p2p {
 }
 /// On the main loop. It reads a small file.
 [[nodiscard]] Result<void> check_may_convert_stores(NodeContext& node);
-/// In memory. The document is not damaged.
-[[nodiscard]] Result<StoreDatabase> database_of_document(const StoreCopy& document, const std::string& head);
 /// All steps but the marker.
 [[nodiscard]] Result<void> write_store_database(StoreFolder& folder, const StateDir& state,
                                                 const std::string& name, const StoreCopy& document,

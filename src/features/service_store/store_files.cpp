@@ -67,9 +67,7 @@ Result<StoreRound> StoreFiles::update(const StateDir& state, std::span<const Sto
 }
 
 Result<void> StoreFiles::load(const StoreStates& databases) {
-  Result<Copies> all = node_.leadership.signer().may_sign() && node_.leadership.is_networked()
-                           ? read_all(node_.state)
-                           : Copies();
+  Result<Copies> all = read_all(node_.state);
   if (!all) return fail(all.error());
   copies_ = *std::move(all);
   // A database that has lost its marker would be overwritten. An empty one stems from a conversion that was interrupted.
@@ -138,9 +136,7 @@ void StoreFiles::mark_converted(const std::string& name) {
 
 void StoreFiles::commit(const std::string& name, std::optional<std::string> text,
                         std::span<const std::string> keys, ControlStore::Written done) {
-  // A key that a restore has lost may still be on the standby, so its removal is recorded too.
-  const bool records_removal = !keys.empty() && has_gone_back_ && has_standby();
-  if (!text && !records_removal) return control_.replace_as_writer({}, std::move(done));
+  if (!text && (keys.empty() || !records_removals())) return control_.replace_as_writer({}, std::move(done));
   if (control_.is_shared())
     return control_.replace_as_writer({{store_record(name), text}}, [this, name, done = std::move(done)](
                                                                         const Result<void>& written) mutable {

@@ -26,7 +26,7 @@ class StoreFiles {
   [[nodiscard]] static Result<StoreRound> update(const StateDir& state,
                                                  std::span<const StoreRequest> requests);
 
-  /// Before the loop runs.
+  /// On a cluster's coordinator, before the loop runs.
   [[nodiscard]] Result<void> load(const StoreStates& databases);
   void tick();
   /// On the writer, these are the committed stores.
@@ -51,6 +51,8 @@ class StoreFiles {
   void note_databases_merged() { are_databases_merged_ = true; }
   /// On a standby, which may not have any yet.
   [[nodiscard]] bool writer_has_databases() const { return writer_has_databases_; }
+  /// A key that a restore has lost may still be on the standby, so its removal is recorded too.
+  [[nodiscard]] bool records_removals() const { return has_gone_back_ && has_standby(); }
   [[nodiscard]] bool is_saved() const { return unsaved_.empty() && !is_saving_; }
   [[nodiscard]] bool is_saved(const std::string& name) const {
     return !unsaved_.contains(name) && !(is_saving_ && last_saved_ == name);
