@@ -84,13 +84,14 @@ class Run(BaseService):
 
     def test_the_store_and_events_of_the_test_kit_answer_like_a_node(self) -> None:
         values = [*(json.loads("[" * n + "1" + "]" * n) for n in (32, 33)), [0] * 89_999, [0] * 90_000,
-                  "x" * 262_085, "x" * 262_084]
+                  "x" * 262_143, "x" * 262_142]
         steps: list[tuple[Any, ...]] = [
             *(("store_get", key) for key in ("", "é" * 128, "é" * 129, "a\n", "\x85", 1)),
             *(("store_put", "n", value) for value in values), ("store_put", "m", 1),
             *((*write, version) for write in (("store_put", "n", 1), ("store_delete", "n"), ("store_delete", "n"))
               for version in ("", "stale", 5, None)),
             ("store_put", "b", None, ""), ("store_put", "a", 1), ("store_keys",), ("store_keys", "b"), ("epoch",),
+            *(("store_scan", "z", None, limit) for limit in (None, True, 1.5, "1")), ("store_scan", 1), ("store_scan", "", 1),
             ("emit", "a.b-c"), ("emit", "a b"), ("emit", "probe.a"), ("emit", "probes.a"),
             *(("emit", "a", 1, [name]) for name in ("absent", "Big", "a-b", "1a", "_a", "a" * 63, "a" * 64, "a" * 65))]
         self.node.wait_call("probe/ask", {"function": "epoch", "arguments": []})

@@ -1,63 +1,21 @@
-// The kit's answers to `_node`. Limits and errors follow src/features/service_store and src/features/events.
+// The kit's answers to `_node`. Limits and errors follow src/features/events.
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <random>
 #include <set>
 
 #include <fmt/format.h>
 #include <p2p/testing_cluster.hpp>
 
 #include "base/toml.hpp"
-#include "base/utf8.hpp"
 #include "model/error_table.hpp"
 #include "model/event_name.hpp"
+#include "simulated_store.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::size_t most_store_bytes = 256UZ * 1024, most_event_bytes = 1024UZ * 1024;
-/// The bytes of the node's document around the JSON of keys and values.
-constexpr std::size_t store_overhead = 24, key_overhead = 31;
-
-void require_valid(bool is_valid, const std::string& message) {
-  if (!is_valid) throw Error(Errc::invalid_params, message);
-}
-
-std::string checked_key(const std::string& what, const Value& key) {
-  const std::string text = key.is_string() ? key.as_string() : "";
-  const auto is_c1 = [](unsigned char first, unsigned char second) { return first == 0xc2 && second < 0xa0; };
-  require_valid(!text.empty() && text.size() <= 256 && is_utf8(text) &&
-                    std::ranges::none_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; }) &&
-                    std::ranges::adjacent_find(text, is_c1) == text.end(),
-                what + " must be a string of 1 to 256 bytes without control characters");
-  return text;
-}
-
-std::size_t count_values(const Value& value, int level = 1) {
-  std::size_t count = 1;
-  if (!value.is_array() && !value.is_object()) return count;
-  require_valid(level <= 32, "value: more than 32 levels");
-  if (value.is_array())
-    for (const Value& item : value.as_array()) count += count_values(item, level + 1);
-  else
-    for (const auto& [key, member] : value.as_object()) count += count_values(member, level + 1);
-  return count;
-}
-
-Error store_failure(std::string_view reason) {
-  if (reason == "no_writer")
-    return {Errc::unavailable, "the store is unavailable: there is no writer",
-            Value{{"reason", reason}, {"sent", false}, {"retry_after", 1}}};
-  if (reason == "outcome_unknown")
-    return {Errc::unavailable, "store: outcome unknown: the response was lost",
-            Value{{"reason", reason}, {"sent", true}}};
-  if (reason == "not_placed")
-    return {Errc::forbidden, "the service has no store here: this copy has been replaced",
-            Value{{"reason", reason}}};
-  throw std::invalid_argument("fail_store: expected no_writer, outcome_unknown or not_placed, got " +
-                              std::string(reason));
-}
+constexpr std::size_t most_event_bytes = 1024UZ * 1024;
 
 Value subscriber_error(const ClusterHarness::Subscriber& answer, const std::string& name, const Value& data) {
   try {
@@ -82,67 +40,6 @@ Value subscriptions_in(const std::string& file) {
 }  // namespace
 
 struct detail::SimulatedCluster {
-  struct Entry {
-    std::string version, json = "null";
-    std::size_t bytes = 0;
-  };
-
-  [[nodiscard]] Entry find(const std::string& key) const {
-    return entries.contains(key) ? entries.at(key) : Entry();
-  }
-
-  void put(const std::string& key, const Value& value) {
-    require_valid(count_values(value) <= 90'000, "value: more than 90000 values");
-    Entry entry{fmt::format("{:08x}{:08x}{:08x}", random(), random(), random()), value.to_json()};
-    entry.bytes = Value(key).to_json().size() + entry.json.size() + key_overhead;
-    std::size_t total = store_overhead + entry.bytes;
-    for (const auto& [name, other] : entries) total += name == key ? 0 : other.bytes;
-    require_valid(total <= most_store_bytes,
-                  fmt::format("the store would have {} bytes, but its limit is 256 KiB", total));
-    entries[key] = std::move(entry);
-  }
-
-  void fail_if(bool applies) {
-    if (!applies || failures_left <= 0) return;
-    --failures_left;
-    throw store_failure(reason);
-  }
-
-  Value get(const Value& params) {
-    const Entry entry = find(checked_key("key", params["key"]));
-    fail_if(reason != "outcome_unknown");
-    return {{"value", Value::from_json(entry.json)}, {"version", entry.version}};
-  }
-
-  Value keys(const Value& params) {
-    const Value& given = params["prefix"];
-    const std::string prefix = given.is_null() || given == Value("") ? "" : checked_key("prefix", given);
-    fail_if(reason != "outcome_unknown");
-    Value found = Value::array();
-    for (const auto& [key, entry] : entries)
-      if (key.starts_with(prefix)) found.push_back(key);
-    return found;
-  }
-
-  Value write(bool is_put, const Value& params) {
-    const std::string key = checked_key("key", params["key"]);
-    const Value& version = params["version"];
-    require_valid(version.is_null() || (version.is_string() && version.as_string().size() <= 64),
-                  "version must be null, or a string that the store has returned");
-    fail_if(reason != "outcome_unknown" || !is_applied);
-    if (!version.is_null() && version.as_string() != find(key).version)
-      throw Error(Errc::conflict, fmt::format("store: the key {} {}; read it again", key,
-                                              !entries.contains(key)        ? "does not exist"
-                                              : version.as_string().empty() ? "exists already"
-                                                                            : "has changed"));
-    if (is_put)
-      put(key, params["value"]);
-    else
-      entries.erase(key);
-    fail_if(reason == "outcome_unknown");
-    return is_put ? Value(find(key).version) : Value();
-  }
-
   Value emit(const Value& params) {
     const Value &name = params["name"], &data = params["data"];
     const Array required = params["require"].is_null() ? Array() : params["require"].as_array();
@@ -173,11 +70,7 @@ struct detail::SimulatedCluster {
   }
 
   std::string service, node_id, settings_file;
-  std::map<std::string, Entry> entries;
-  std::random_device random;
-  std::string reason;
-  int failures_left = 0;
-  bool is_applied = false;
+  SimulatedStore store;
   std::map<std::string, std::map<std::string, ClusterHarness::Subscriber>>
       subscribers;  // by event and service
   std::vector<ClusterHarness::EmittedEvent> events;
@@ -186,34 +79,27 @@ struct detail::SimulatedCluster {
 ClusterHarness::ClusterHarness(const HarnessOptions& options, const PluginEntry& entry)
     : ServiceHarness(options, entry), cluster_(std::make_shared<detail::SimulatedCluster>()) {
   using detail::SimulatedCluster;
+  using detail::SimulatedStore;
   cluster_->service = service().service_name;
   cluster_->node_id = options.node_id;
   cluster_->settings_file = std::filesystem::canonical(options.folder) / "service.toml";
-  replace("_node.store_get", std::bind_front(&SimulatedCluster::get, cluster_));
-  replace("_node.store_keys", std::bind_front(&SimulatedCluster::keys, cluster_));
-  replace("_node.store_put", std::bind_front(&SimulatedCluster::write, cluster_, true));
-  replace("_node.store_delete", std::bind_front(&SimulatedCluster::write, cluster_, false));
+  const std::shared_ptr<SimulatedStore> shared_store(cluster_, &cluster_->store);
+  replace("_node.store_get", std::bind_front(&SimulatedStore::get, shared_store));
+  replace("_node.store_keys", std::bind_front(&SimulatedStore::keys, shared_store));
+  replace("_node.store_scan", std::bind_front(&SimulatedStore::scan, shared_store));
+  replace("_node.store_put", std::bind_front(&SimulatedStore::put, shared_store));
+  replace("_node.store_delete", std::bind_front(&SimulatedStore::remove, shared_store));
+  replace("_node.store_write", std::bind_front(&SimulatedStore::write, shared_store));
   replace("_node.emit", std::bind_front(&SimulatedCluster::emit, cluster_));
   set_epoch(0);
 }
 
-Value ClusterHarness::store() const {
-  Value values = Value::object();
-  for (const auto& [key, entry] : cluster_->entries) values.set(key, Value::from_json(entry.json));
-  return values;
-}
+Value ClusterHarness::store() const { return cluster_->store.values(); }
 
-void ClusterHarness::set_store(const Value& values) {
-  cluster_->entries.clear();
-  if (values.is_null()) return;
-  for (const auto& [key, value] : values.as_object()) cluster_->put(checked_key("key", key), value);
-}
+void ClusterHarness::set_store(const Value& values) { cluster_->store.set_values(values); }
 
 void ClusterHarness::fail_store(std::string_view reason, int times, bool applied) {
-  (void)store_failure(reason);  // throws for an unknown one
-  cluster_->reason = reason;
-  cluster_->failures_left = times;
-  cluster_->is_applied = applied;
+  cluster_->store.fail_next(reason, times, applied);
 }
 
 void ClusterHarness::set_epoch(std::int64_t epoch) { replace("_node.epoch", Value(epoch)); }

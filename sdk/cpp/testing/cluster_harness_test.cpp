@@ -22,6 +22,13 @@ class Tally : public BaseService {
   }
   SERVICE_METHOD(create, (name, data));
   Task<> create(std::string name, Value data) { co_await cluster::store_put(*this, name, data, ""); }
+  SERVICE_METHOD(archive, ());
+  Task<> archive() {
+    const cluster::Page page = co_await cluster::store_scan(*this, "n");
+    for (const auto& [key, value, version] : page.entries)
+      co_await cluster::store_write(*this,
+                                    {cluster::Delete(key, version), cluster::Put("old/" + key, value, "")});
+  }
   SERVICE_METHOD(keys, ());
   Task<std::vector<std::string>> keys() { return cluster::store_keys(*this, "node"); }
   SERVICE_METHOD(say, (name));
@@ -60,8 +67,8 @@ TEST_F(ClusterKit, the_store_compares_versions_and_has_the_limits_of_a_node) {
   EXPECT_EQ(create("a\n", 1), "invalid_params");
   EXPECT_EQ(create(std::string(257, 'k'), 1), "invalid_params");
   EXPECT_EQ(create("n", Value::from_json(std::string(33, '[') + std::string(33, ']'))), "invalid_params");
-  EXPECT_EQ(create("n", std::string(262'085, 'x')), "invalid_params");
-  EXPECT_EQ(create("n", std::string(262'084, 'x')), "ok");
+  EXPECT_EQ(create("n", std::string(262'143, 'x')), "invalid_params");
+  EXPECT_EQ(create("n", std::string(262'142, 'x')), "ok");
   EXPECT_EQ(create("n", 1), "conflict");
   tally.stop();
   EXPECT_EQ(tally.store().size(), 0U);
@@ -78,6 +85,18 @@ TEST_F(ClusterKit, a_write_with_an_unknown_outcome_is_applied_only_if_the_test_s
   EXPECT_EQ(outcome("add"), "ok");
   EXPECT_EQ(tally.store()["n"], 6);
   EXPECT_THROW(tally.fail_store("typo"), std::invalid_argument);
+}
+
+TEST_F(ClusterKit, a_write_of_several_keys_changes_all_or_none) {
+  tally.set_store({{"n", 4}, {"old/n", 3}});
+  EXPECT_EQ(outcome("archive"), "conflict");
+  EXPECT_EQ(tally.store().to_json(), R"({"n":4,"old/n":3})");
+  tally.set_store({{"n", 4}});
+  for (const bool applied : {false, true}) {
+    tally.fail_store("outcome_unknown", 1, applied);
+    EXPECT_EQ(outcome("archive"), "outcome_unknown");
+    EXPECT_EQ(tally.store().to_json(), applied ? R"({"old/n":4})" : R"({"n":4})");
+  }
 }
 
 TEST_F(ClusterKit, emit_fails_unless_the_required_subscriber_succeeds) {

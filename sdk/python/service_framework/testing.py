@@ -32,7 +32,8 @@ from .codec import to_send
 from .facts import name_of
 from .rpc_error import Errc, RpcError
 from .testing_calls import RecordedCall
-from .testing_cluster import EmittedEvent, SimulatedCluster, Store
+from .testing_cluster import EmittedEvent, SimulatedCluster
+from .testing_store import Store
 from .testing_loop import ServiceFailure, SimulatedLoop
 from .testing_node import LogLine, SimulatedNode, next_of
 from .testing_source import config_from_vars, load_service, table_in, use_legacy_rules
