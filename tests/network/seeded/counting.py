@@ -1,10 +1,27 @@
-"""The trace of the exclusive counter (workloads/counter.py), from which rounds learn where it really runs."""
+"""The store of the exclusive counter (workloads/counter.py), and its trace, from which rounds learn where it really runs."""
 
+import contextlib
+import json
 import pathlib
+import sqlite3
 import time
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 LEASE_SECONDS = 30
+
+
+def is_whole(values: dict[str, Any]) -> bool:
+    """A write appends its name to `list`, puts it into `last`, and alternately puts and deletes `odd`."""
+    if not (names := values.get("list")):
+        return not values
+    return values.get("last") == names[-1] and values.get("odd") == (names[-1] if len(names) % 2 else None)
+
+
+def saved_values(state: pathlib.Path) -> dict[str, Any]:
+    if not (file := state / "stores/counter.db").exists():
+        return {}
+    with contextlib.closing(sqlite3.connect(f"file:{file}?mode=ro", uri=True)) as database:
+        return {key: json.loads(value) for key, value in database.execute("SELECT key, value FROM entries WHERE value IS NOT NULL")}
 
 
 class Line(NamedTuple):

@@ -11,6 +11,7 @@ import pathlib
 import re
 from collections.abc import Iterable
 
+from seeded.counting import saved_values
 from seeded.host import Host
 from seeded.ledger import Ledger, Span
 from seeded.situations import Seen
@@ -27,8 +28,8 @@ def marks_in(files: Iterable[pathlib.Path]) -> set[str]:
 
 
 def marks_on(host: Host) -> set[str]:
-    tables = ("vars", "runbooks", "notify", "deployments", "inventory", "stores/counter")
-    return marks_in(host.state / f"{name}.json" for name in tables)
+    tables = ("vars", "runbooks", "notify", "deployments", "inventory")
+    return marks_in(host.state / f"{name}.json" for name in tables) | set(saved_values(host.state).get("list", ()))
 
 
 @dataclasses.dataclass

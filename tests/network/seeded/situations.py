@@ -17,6 +17,7 @@ class Seen(enum.Enum):
     POWER_CUT = "all machines lost power"
 
     MOVED = "the counter moved"
+    SAVED_WHOLE = "a write of several keys was checked on a coordinator's disk"
     FAILED_OVER = "the counter left a silent machine"
     LEASE_EXPIRED = "a copy was killed at the end of its lease"
     WOKE_REPLACED = "a frozen copy woke beside its successor"

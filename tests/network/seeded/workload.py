@@ -9,7 +9,7 @@ from seeded.world import World
 
 ONCE, SELECTED, TRUE = "nothing runs twice", "only selected machines", "reports are true"
 KEPT, ENDED, CONVERGES = "nothing acknowledged is lost", "ended access stays ended", "everything converges"
-AVAILABLE = "services stay up"
+AVAILABLE, WHOLE = "services stay up", "writes are all or nothing"
 
 
 class Workload:

@@ -1,18 +1,24 @@
-"""An exclusive service counts by appending to a list in its store. It records each attempt and its outcome in a trace."""
+"""An exclusive service counts by appending to a list in its store. It records each attempt and its outcome in a trace.
 
+Each write changes three keys, which must agree in every read and on every coordinator's disk."""
+
+import contextlib
+import inspect
 import itertools
 import math
+import sqlite3
 import time
 from collections.abc import Iterator
 
-from seeded.counting import LEASE_SECONDS, Line
+from seeded.counting import LEASE_SECONDS, Line, is_whole, saved_values
 from seeded.ledger import Span
 from seeded.situations import Seen
-from seeded.workload import KEPT, ONCE, TRUE, Workload
-from seeded.world import World
+from seeded.workload import KEPT, ONCE, TRUE, WHOLE, Workload
+from seeded.world import World, slowly
 from wire import until
 
 SOURCE = """import os, time
+from typing import Any
 from service_framework import BaseService, Errc, RpcError, cluster
 
 PROCESS = os.urandom(4).hex()
@@ -37,14 +43,19 @@ class Run(BaseService):
     async def count(self) -> None:
         name = "mark-" + os.urandom(6).hex()
         try:
-            entry = await cluster.store_get(self, "list")
+            entries = {each.key: each for each in (await cluster.store_scan(self)).entries}
+            if not is_whole({key: each.value for key, each in entries.items()}):
+                self.record("torn", ",".join(f"{key}@{each.version}" for key, each in entries.items()))
+            entry = entries.get("list", cluster.Entry([], ""))
+            odd = cluster.Delete("odd") if len(entry.value) % 2 else cluster.Put("odd", name)
             self.record("sent", name)
-            await cluster.store_put(self, "list", [*(entry.value or []), name], entry.version)
+            await cluster.store_write(self, [cluster.Put("last", name), odd, cluster.Put("list", [*entry.value, name], entry.version)])
             self.record("confirmed", name)
         except RpcError as error:
             if error.code != Errc.timeout and "outcome_unknown" not in str(error.data):
                 self.record("refused", name)
-"""
+
+""" + inspect.getsource(is_whole)
 
 
 class Counter(Workload):
@@ -60,6 +71,13 @@ class Counter(Workload):
 
     def times(self, event: str) -> dict[str, float]:
         return {line.name: line.at for line in self.trace.lines(event)}
+
+    def observe(self) -> None:
+        for host in self.world.members("coordinator"):
+            with contextlib.suppress(sqlite3.OperationalError):  # its disk may be full
+                values = saved_values(host.state)
+                self.ledger.require(is_whole(values), WHOLE, f"{host.name} has saved {values}")
+                self.ledger.saw(Seen.SAVED_WHOLE, values)
 
     def unsettled(self) -> Iterator[str]:
         self.calm_since = min(self.calm_since, time.monotonic())
@@ -87,6 +105,15 @@ class Counter(Workload):
             self.ledger.saw(Seen.MOVED, has_moved := new.machine != old.machine)
             self.ledger.require(new.epoch >= old.epoch + has_moved, "epochs never go back", f"{new} follows {old}")
 
+    def check_reads(self) -> None:
+        torn = self.trace.lines("torn")
+        self.ledger.require(not torn, WHOLE, f"the counter has read a part of a write: {torn[:3]}")
+
+        def is_tear_noticed() -> bool:
+            self.world.writer().request("DELETE", "/stores/counter?key=last")
+            return len(self.trace.lines("torn")) > len(torn)
+        until(slowly(is_tear_noticed), "the check notices a write that the test has torn")
+
     def check(self) -> None:
         self.check_copies()
         confirmed = self.times("confirmed")
@@ -101,3 +128,4 @@ class Counter(Workload):
                         if not self.losses.is_reported(Span(sent[name], confirmed[name]), name))
         self.ledger.require(not silent, KEPT, f"the counter's confirmed writes at {silent} are lost without a report")
         self.losses.count(lost)
+        self.check_reads()
