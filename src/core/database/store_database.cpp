@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <zlib.h>
+
 #include "base/json.hpp"
 
 namespace p2p {
@@ -29,14 +31,18 @@ Result<T> read_from(Sqlite& sql, const auto& fill) {
 struct StoreTotals {
   StoreState state;
   std::size_t marks = 0;
+  std::uint64_t checksum = 0;
 };
 
 StoreTotals read_totals(Sqlite& sql) {
   StoreTotals totals;
-  sql.run("SELECT keys, bytes, number, head, forgotten, marks FROM state", {}, [&](Sqlite::Row row) {
-    totals = {{{row.number(0), row.number(1)}, row.number(2), row.text(3), row.number(4)}, row.number(5)};
-    return false;
-  });
+  sql.run("SELECT keys, bytes, number, head, forgotten, marks, checksum FROM state", {},
+          [&](Sqlite::Row row) {
+            totals = {{{row.number(0), row.number(1)}, row.number(2), row.text(3), row.number(4)},
+                      row.number(5),
+                      row.number(6)};
+            return false;
+          });
   return totals;
 }
 
@@ -57,12 +63,14 @@ Result<StorePage> read_page(Sqlite& sql, const char* query, std::initializer_lis
 
 void write_row(Sqlite& sql, const StoreRow& row, std::uint64_t seconds, StoreTotals& totals) {
   StoreSize& size = totals.state.size;
-  sql.run("SELECT bytes FROM entries WHERE key = ?", {row.key}, [&](Sqlite::Row old) {
+  sql.run("SELECT bytes, version, value FROM entries WHERE key = ?", {row.key}, [&](Sqlite::Row old) {
     size.bytes -= old.number(0);
+    totals.checksum -= store_row_checksum({row.key, old.text(1), old.text(2)});
     --(old.number(0) > 0 ? size.keys : totals.marks);
     return false;
   });
   size.bytes += row.bytes();
+  totals.checksum += store_row_checksum(row);
   ++(row.exists() ? size.keys : totals.marks);
   sql.run(
       "INSERT INTO entries VALUES (?1, ?2, ?3, ?4, ?5, ?6) "
@@ -87,6 +95,14 @@ void forget_marks(Sqlite& sql, std::size_t count, std::uint64_t seconds, StoreTo
 }
 
 }  // namespace
+
+std::uint64_t store_row_checksum(const StoreRow& row) {
+  if (!row.exists()) return 0;
+  uLong sum = 0;
+  for (const std::string* text : {&row.key, &row.version, &row.value})
+    sum = ::crc32_z(sum, reinterpret_cast<const Bytef*>(text->data()), text->size());
+  return sum;
+}
 
 // ---------------------------------------------------------------- reading
 
@@ -193,8 +209,10 @@ Result<void> StoreDatabase::apply(const StoreCommit& commit, Sync sync) {
     state.forgotten = std::max(state.forgotten, commit.forgotten.value_or(commit.clears ? commit.number : 0));
     for (const StoreRow& row : commit.rows) write_row(*sql_, row, seconds, totals);
     forget_marks(*sql_, commit.rows.size() + extra_marks_to_forget, seconds, totals);
-    sql_->run("UPDATE state SET keys = ?, bytes = ?, number = ?, head = ?, forgotten = ?, marks = ?",
-              {state.size.keys, state.size.bytes, state.number, commit.head, state.forgotten, totals.marks});
+    sql_->run(
+        "UPDATE state SET keys = ?, bytes = ?, number = ?, head = ?, forgotten = ?, marks = ?, checksum = ?",
+        {state.size.keys, state.size.bytes, state.number, commit.head, state.forgotten, totals.marks,
+         totals.checksum});
     return set_notes(commit.notes);
   };
   return transact(write, sync);

@@ -20,6 +20,9 @@ namespace p2p {
   return error.detail()["reason"] == Value("store_damaged");
 }
 
+/// A database keeps the sum over its rows. 0 for a deleted one.
+[[nodiscard]] std::uint64_t store_row_checksum(const StoreRow& row);
+
 /// After the row `key` of the commit `number`; without a key, after that whole commit.
 struct StoreCursor {
   std::uint64_t number = 0;
@@ -74,6 +77,8 @@ class StoreDatabase final : public StoreRows {
   [[nodiscard]] Result<void> read(const std::function<Result<void>()>& work);
   /// Makes all commits durable.
   [[nodiscard]] Result<void> sync();
+  /// Copies commits from the WAL into the file, without holding up other connections.
+  [[nodiscard]] Result<void> checkpoint() { return sql_->script("PRAGMA wal_checkpoint(PASSIVE)"); }
   /// Takes the whole content of `source`, in one synced transaction.
   [[nodiscard]] Result<void> assign(StoreDatabase& source) { return sql_->assign(*source.sql_); }
   /// The time of the following commits, by which marks age.

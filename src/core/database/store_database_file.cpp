@@ -24,7 +24,7 @@ constexpr const char* store_schema =
     "CREATE INDEX marks ON entries(number) WHERE version = '';"
     "CREATE TABLE notes(name TEXT NOT NULL PRIMARY KEY, text TEXT NOT NULL);"
     "CREATE TABLE state(keys INTEGER, bytes INTEGER, number INTEGER, head TEXT, forgotten INTEGER, marks "
-    "INTEGER);";
+    "INTEGER, checksum INTEGER);";
 /// Without secure_delete, backups would contain deleted values. The WAL is reused after 4 MiB; only a large commit or a slow
 /// reader lets it grow further.
 constexpr const char* store_settings =
@@ -58,7 +58,8 @@ Result<StoreDatabase> StoreDatabase::create(Result<std::unique_ptr<Sqlite>> sql)
   if (!sql) return fail(sql.error());
   const std::string script = "PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY; PRAGMA page_size = " +
                              std::to_string(store_page_bytes) + "; PRAGMA auto_vacuum = FULL;" +
-                             store_settings + store_schema + "INSERT INTO state VALUES (0, 0, 0, '', 0, 0)";
+                             store_settings + store_schema +
+                             "INSERT INTO state VALUES (0, 0, 0, '', 0, 0, 0)";
   if (auto made = (*sql)->script(script.c_str()); !made) return fail(made.error());
   return StoreDatabase(*std::move(sql));
 }
@@ -139,7 +140,15 @@ Result<void> StoreDatabase::check() {
       sql_->abort_as_damaged("it fails SQLite's integrity check");
     if (text_of_query(*sql_, compare_totals) != "1")
       sql_->abort_as_damaged("its rows do not match its totals");
-    return visit("", true, [](const StoreRow&) { return true; });
+    // A database and a WAL from different moments can form a valid tree that holds parts of commits.
+    std::uint64_t checksum = 0;
+    Result<void> visited = visit("", true, [&](const StoreRow& row) {
+      checksum += store_row_checksum(row);
+      return true;
+    });
+    if (text_of_query(*sql_, "SELECT checksum FROM state") != std::to_string(checksum))
+      sql_->abort_as_damaged("its rows do not match its checksum");
+    return visited;
   });
 }
 

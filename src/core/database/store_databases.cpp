@@ -4,13 +4,15 @@
 
 #include <pthread.h>
 
+#include "database/store_snapshot.hpp"
+
 namespace p2p {
 
 Result<void> StoreDatabases::load() {
-  const auto names = StoreFolder::names(state_);
+  const auto names = expected_store_databases(state_);
   if (!names) return fail(names.error());
   for (const std::string& name : *names) {
-    (void)folder_.open(name);  // its state has the error
+    (void)check_or_fall_back(state_, folder_, name);  // its state has the error
     remember(folder_.take_states());
   }
   return {};

@@ -21,7 +21,7 @@ class StoreDatabases {
   StoreDatabases(Executor& loop, const StateDir& state)
       : loop_(loop), state_(state), folder_(state, loop.clock()) {}
 
-  /// Fills `states`. It blocks, and must precede all work. Without databases it does not load SQLite.
+  /// Checks all files, and fills `states`. It blocks, and must precede all work. Without databases it does not load SQLite.
   [[nodiscard]] Result<void> load();
   /// Each store that has a file, as of the last work that used it. Current when that work's `done` runs.
   [[nodiscard]] const StoreStates& states() const { return states_; }

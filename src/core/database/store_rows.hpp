@@ -12,6 +12,9 @@
 
 namespace p2p {
 
+/// Takes the place of the document once a store is a database. Earlier releases take it for damaged, and leave it alone.
+inline constexpr std::string_view converted_store = R"({"format":2})";
+
 struct StoreSize {
   std::size_t keys = 0, bytes = 0;
   bool operator==(const StoreSize&) const = default;

@@ -66,6 +66,31 @@ TEST_F(JoinedClusterTest, a_new_machine_takes_over_the_keys) {
   EXPECT_FALSE(fs::exists(root / "earlier")) << "there was nothing to set aside";
 }
 
+TEST_F(JoinedClusterTest, a_new_machine_permits_format_5_only_if_the_cluster_does) {
+  JoinedCluster finished = cluster_of('a');
+  finished.permits_databases = true;
+  ASSERT_TRUE(adopt_cluster(state, {}, finished, random));
+  EXPECT_TRUE(permits_databases(state));
+  ASSERT_TRUE(raise_format_for_databases(state) && state.write("stores/shop.db", "rows"));
+  ASSERT_TRUE(adopt('b'));
+  EXPECT_FALSE(permits_databases(state) || fs::exists(root / "stores"));
+  EXPECT_EQ(content(root / "earlier" / finished.cluster_id / "stores/shop.db"), "rows");
+  ASSERT_TRUE(adopt_cluster(state, {}, finished, random));
+  EXPECT_FALSE(permits_databases(state)) << "only `upgrade finish` ends this machine's way back";
+}
+
+TEST_F(JoinedClusterTest, format_5_stays_in_its_cluster_but_the_stores_of_a_removed_coordinator_do_not) {
+  ASSERT_TRUE(adopt('a'));
+  ASSERT_TRUE(raise_format_for_databases(state) && state.write("stores/shop.db", "rows"));
+  ASSERT_TRUE(raise_format_for_copies(state) && allow_journals(state));
+  ASSERT_TRUE(set_format_for_coordinators(state, false) && set_format_for_coordinators(state, true));
+  JoinedCluster as_coordinator = cluster_of('a');
+  as_coordinator.ca_key = Secret(std::string("key"));
+  ASSERT_TRUE(adopt_cluster(state, {}, as_coordinator, random));
+  EXPECT_EQ(state_format(state), 5);
+  EXPECT_FALSE(fs::exists(root / "stores"));
+}
+
 TEST_F(JoinedClusterTest, a_machine_that_has_settled_its_name_first_can_join) {
   ASSERT_TRUE(state.write("nodes/8001/node_id", "web1\n"));
   ASSERT_TRUE(adopt('a'));

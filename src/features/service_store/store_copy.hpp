@@ -4,14 +4,12 @@
 // Threads: any. The functions with a StateDir block.
 #pragma once
 
+#include "database/store_rows.hpp"
 #include "fleet/lineage.hpp"
 #include "service_store/store_document.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {
-
-/// Takes the place of the document once a store is a database. Earlier releases take it for damaged, and leave it alone.
-inline constexpr std::string_view converted_store = R"({"format":2})";
 
 /// Precedes the origin after `mark_as_restored`.
 inline constexpr std::string_view restored_origin = "restored ";

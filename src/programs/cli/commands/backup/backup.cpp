@@ -217,6 +217,9 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
        warn_of_each(
            cli, account_data,
            "left out: this data belongs to the account of a service; back it up separately, as root")},
+      {"damaged", warn_of_each(cli, written.damaged_stores,
+                               "is damaged or missing, so this backup has at most the last snapshot of that "
+                               "store; keep your earlier backups")},
       {"changed", warn_of_each(cli, written.changed_files,
                                "changed while it was copied; for an exact copy, stop the "
                                "service that writes it and back up again")}};

@@ -29,6 +29,7 @@ Part part_of(std::string_view name) {
   if (of_node == "data" && parts.size() >= service_folder_depth) return Part::service_data;
   const bool is_lock_or_temporary =
       std::ranges::any_of(parts, [](std::string_view part) { return part.starts_with('.'); }) ||
+      (top == "stores" && (name.ends_with(".db-shm") || name.contains(".db.damaged"))) ||
       (top == "packages" && (name.ends_with(".part") || name == "packages/lock"));
   const auto is_excluded = [&](const ClusterFile& file) {
     return !file.is_backed_up && file.file_name() == (file.is_per_node ? of_node : top);
@@ -37,6 +38,11 @@ Part part_of(std::string_view name) {
                            top == "build" || top == "venv" || top == etcd_folder || top == "lost+found" ||
                            top == replaced_folder || std::ranges::any_of(all_cluster_files(), is_excluded);
   return is_left_out ? Part::left_out : Part::state;
+}
+
+bool is_database_file(std::string_view name) {
+  return name.starts_with("stores/") &&
+         (name.ends_with(".db") || name.ends_with(".db-wal") || name.ends_with(".snapshot"));
 }
 
 /// ".." is allowed only at the beginning: after another link it could lead anywhere.

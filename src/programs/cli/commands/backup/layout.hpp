@@ -18,6 +18,9 @@ enum class Part : std::uint8_t {
 };
 [[nodiscard]] Part part_of(std::string_view name);
 
+/// Whether it is the database of a store, its WAL or its snapshot. Their names differ only in the extension.
+[[nodiscard]] bool is_database_file(std::string_view name);
+
 /// Whether a symbolic link with this name and target stays inside the data folder of its service, whatever other links
 /// of this kind there are.
 [[nodiscard]] bool is_link_within_service(std::string_view name, std::string_view target);

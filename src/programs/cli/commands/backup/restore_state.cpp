@@ -23,6 +23,7 @@
 #include "base/units.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "cli/output/cells.hpp"
+#include "database/store_snapshot.hpp"
 #include "pki/ca_bundle.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/generation.hpp"
@@ -252,6 +253,37 @@ Result<void> mark_jobs_as_restored(const StateDir& state, const Contents& conten
   return {};
 }
 
+/// A store that is lost must not prevent the return of the cluster's keys, but it never replaces a good copy.
+Result<void> check_restored_stores(const fs::path& old, const StateDir& state, Restored& restored) {
+  const auto names = expected_store_databases(state);
+  if (!names) return fail(names.error());
+  const SystemClock clock;
+  StoreFolder stores(state, clock);
+  for (const std::string& name : *names) {
+    const Result<bool> has_fallen_back = check_or_fall_back(state, stores, name);
+    if (has_fallen_back) {
+      if (*has_fallen_back)
+        restored.warnings.emplace_back(
+            read_text(state.path() / store_fallback_file(name), StateDir::max_file_bytes));
+      continue;
+    }
+    if (const Error& error = has_fallen_back.error();
+        error.code() != Errc::not_found && !is_store_damage(error))
+      return fail(error);
+    const std::string what =
+        "the store of " + name + " is damaged or missing in the archive, and has no usable snapshot";
+    const fs::path own = old / store_database_file(name);
+    if (Result<StoreDatabase> database = StoreDatabase::open(own); database && database->check())
+      return fail(Errc::invalid_params, what + ", while " + own.native() + " is intact",
+                  Value{{"hint", "use another backup, or move that file away, restore, and put it back"}});
+    restored.warnings.push_back(
+        what +
+        "; unless another coordinator has it, use another backup, or empty it with 'p2p_admin store rm " +
+        name + "'");
+  }
+  return {};
+}
+
 Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, Restored& restored) {
   const Result<StateDir> state = StateDir::open(incoming);
   if (auto checked = state ? check_restored_keys(*state, restored) : fail(state.error()); !checked)
@@ -264,6 +296,7 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
                 Value{{"hint",
                        "check that you chose the right archive; to replace the coordinator anyway, first "
                        "move its state directory elsewhere"}});
+  if (auto checked = check_restored_stores(folder, *state, restored); !checked) return checked;
   if (restored.has_ca_key)
     if (auto raised = raise_generation(*state, WallTime::clock::now()); !raised) return raised;
   if (auto marked = mark_jobs_as_restored(*state, restored.contents); !marked) return marked;

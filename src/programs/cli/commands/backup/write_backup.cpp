@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <memory>
+#include <set>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 #include "base/user_name.hpp"
 #include "cli/commands/backup/contents.hpp"
 #include "cli/commands/backup/layout.hpp"
+#include "database/store_database.hpp"
 
 namespace p2p::backup {
 namespace {
@@ -26,6 +28,17 @@ bool has_changed(int file, const struct stat& before) {
   struct stat now{};
   return ::fstat(file, &now) != 0 || now.st_size != before.st_size ||
          now.st_mtim.tv_sec != before.st_mtim.tv_sec || now.st_mtim.tv_nsec != before.st_mtim.tv_nsec;
+}
+
+std::string database_of(const Entry& entry) {
+  return std::filesystem::path(entry.name).replace_extension(".db");
+}
+
+Result<std::string> image_of_database(const std::string& path) {
+  Result<StoreDatabase> database = StoreDatabase::open(path);
+  if (!database) return fail(database.error());
+  if (auto checked = database->check(); !checked) return fail(checked.error());
+  return database->serialize();
 }
 
 class TarWriter {
@@ -61,6 +74,10 @@ class TarWriter {
       return top;
     for (const SnapshotFile& each : snapshot.files)
       if (auto added = add(each, snapshot.folder / each.entry.name); !added) return added;
+    for (const SnapshotFile& each : snapshot.files)
+      if (each.entry.name.starts_with("stores/") && each.entry.name.ends_with(".json") &&
+          each.bytes == converted_store && !whole_databases_.contains(database_of(each.entry)))
+        written_.damaged_stores.push_back(database_of(each.entry));
     if (libarchive.write_close(archive_.get()) != ARCHIVE_OK) return failure();
     return output_;
   }
@@ -69,7 +86,19 @@ class TarWriter {
     if (each.entry.type != Entry::Type::file) return header(each.entry);
     if (each.bytes) return add_bytes(each.entry, *each.bytes);
     if (each.file) return add_stream(each.entry, each.file.get(), source);
+    if (is_database_file(each.entry.name)) return add_database_file(each.entry, source);
     return add_file_of_service(each.entry, source);
+  }
+
+  /// A database comes before its WAL and its snapshot, which are needed only if it is damaged.
+  Result<void> add_database_file(const Entry& entry, const std::string& source) {
+    if (whole_databases_.contains(database_of(entry))) return {};
+    if (!entry.name.ends_with(".db")) return add_file_of_service(entry, source);
+    const Result<std::string> image = image_of_database(source);
+    if (!image)
+      return is_store_damage(image.error()) ? add_file_of_service(entry, source) : fail(image.error());
+    whole_databases_.insert(entry.name);
+    return add_bytes(entry, *image);
   }
 
   Result<void> add_file_of_service(Entry entry, const std::string& source) {
@@ -152,6 +181,7 @@ class TarWriter {
   Result<void> output_;
   bool is_abandoned_ = false;
   Written written_;
+  std::set<std::string> whole_databases_;
   std::unique_ptr<archive, int (*)(archive*)> archive_;  // last: freeing it calls `write_for`
 };
 

@@ -13,8 +13,9 @@ namespace p2p::backup {
 
 struct Written {
   std::size_t files = 0;
-  std::uint64_t bytes = 0;                 ///< before compression
-  std::vector<std::string> changed_files;  ///< of services: written to while they were copied
+  std::uint64_t bytes = 0;                  ///< before compression
+  std::vector<std::string> changed_files;   ///< of services: written to while they were copied
+  std::vector<std::string> damaged_stores;  ///< databases that are missing, or were copied as they are
 };
 
 /// `path`: the name of `file`, for errors. After an error the archive has no end, so no restore accepts it.

@@ -237,12 +237,16 @@ Command upgrade_command() {
       .examples = {"p2p_admin upgrade rollback"},
       .description =
           "Cancels that upgrade if it is still running. Machines that it has not changed stay as they are."};
-  const Command finish{.name = "finish",
-                       .purpose = "delete the earlier version that each machine keeps for a rollback",
-                       .run = &connected<finish_upgrade, false>,
-                       .options = {plan_job_option, detach_job_option},
-                       .option_sets = fleet_change_options,
-                       .examples = {"p2p_admin upgrade finish"}};
+  const Command finish{
+      .name = "finish",
+      .purpose = "delete the earlier version that each machine keeps for a rollback",
+      .run = &connected<finish_upgrade, false>,
+      .options = {plan_job_option, detach_job_option},
+      .option_sets = fleet_change_options,
+      .examples = {"p2p_admin upgrade finish"},
+      .description =
+          "Also permits the newest state format. Once all coordinators do, they convert the stores of "
+          "services, and can no longer be downgraded. It works after an upgrade with apt or dnf too."};
   return {
       .name = "upgrade",
       .purpose = "upgrade p2p_admin on many machines (also: watch, rollback, finish)",

@@ -1,0 +1,74 @@
+#include "database/store_snapshot.hpp"
+
+#include <random>
+
+#include <gtest/gtest.h>
+
+#include "state/state_test_kit.hpp"
+
+namespace p2p {
+namespace {
+
+struct StoreSnapshotTest : testing::Test {
+  test_state::TempFolder temporary;
+  StateDir state = std::move(*StateDir::open(temporary / "state"));
+  SystemClock clock;
+  const std::filesystem::path file = state.path() / "stores/shop.db";
+
+  /// Gives all rows this value, and returns the file.
+  std::string commit(char digit) {
+    StoreCommit all{.number = 2, .head = {digit}};
+    for (const char* key : {"a", "b", "c"})
+      all.rows.push_back({key, {digit}, '"' + std::string(5000, digit) + '"'});
+    EXPECT_TRUE(StoreFolder(state, clock).open("shop", IfMissing::create).value()->apply(all));
+    return test_state::content(file);
+  }
+  /// The digits in all values, after the check at a start.
+  std::string digits() {
+    StoreFolder folder(state, clock);
+    if (!check_or_fall_back(state, folder, "shop")) return "unusable";
+    std::set<char> found;
+    const StorePage page = folder.open("shop").value()->rows_after("").value();
+    for (const StoreRow& row : page.rows) found.insert(row.value.begin() + 1, row.value.end() - 1);
+    return {found.begin(), found.end()};
+  }
+};
+
+TEST_F(StoreSnapshotTest, pages_of_different_commits_are_never_served) {
+  commit('1');
+  ASSERT_TRUE(write_store_snapshot(state, "shop"));
+  const std::string second = commit('2'), third = commit('3');
+  EXPECT_EQ(digits(), "3");
+  EXPECT_FALSE(state.read(store_fallback_file("shop")));
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  int fallbacks = 0;
+  for (int round = 0; round < 10; ++round) {
+    std::string torn;
+    for (std::size_t at = 0; at < third.size(); at += 4096)
+      torn += (random() % 2 == 0 ? second : third).substr(at, 4096);
+    ASSERT_TRUE(state.write("stores/shop.db", torn));
+    const std::string found = digits();
+    ASSERT_EQ(found.size(), 1U) << found;
+    if (found != "1") continue;
+    ++fallbacks;
+    EXPECT_TRUE(test_state::content(file.native() + ".damaged") == torn);
+    EXPECT_TRUE(state.read(store_fallback_file("shop")));
+  }
+  EXPECT_GT(fallbacks, 0);
+}
+
+TEST_F(StoreSnapshotTest, a_damaged_database_and_a_damaged_snapshot_replace_nothing) {
+  std::string bytes = commit('1');
+  ASSERT_TRUE(write_store_snapshot(state, "shop"));
+  bytes[bytes.rfind("1111")] = '7';
+  ASSERT_TRUE(state.write("stores/shop.db", bytes));
+  EXPECT_FALSE(write_store_snapshot(state, "shop"));
+  std::filesystem::remove(file);
+  EXPECT_EQ(digits(), "1");
+  ASSERT_TRUE(state.write("stores/shop.db", "short") && state.write("stores/shop.snapshot", bytes));
+  EXPECT_EQ(digits(), "unusable");
+  EXPECT_EQ(test_state::content(file), "short");
+}
+
+}  // namespace
+}  // namespace p2p
