@@ -89,7 +89,7 @@ TEST_F(ClusterKeysTest, a_truncated_key_file_is_reported_and_never_recreated) {
 }
 
 TEST_F(ClusterKeysTest, a_cluster_file_of_another_format_is_refused) {
-  put(folder / "state/cluster.json", R"({"cluster_id":"9f2c41d07be8a6135c0e7d44b1a2f386","format":5})");
+  put(folder / "state/cluster.json", R"({"cluster_id":"9f2c41d07be8a6135c0e7d44b1a2f386","format":6})");
   EXPECT_NE(problem().find("has a format other than 1"), std::string::npos);
   for (const char* invalid :
        {R"({"format":1})", R"({"cluster_id":7,"format":1})", R"({"cluster_id":"../..","format":1})",

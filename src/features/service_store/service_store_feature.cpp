@@ -7,6 +7,7 @@
 #include "service_store/local_stores.hpp"
 #include "service_store/store_follower.hpp"
 #include "service_store/store_link.hpp"
+#include "service_store/store_snapshots.hpp"
 
 namespace p2p {
 namespace {
@@ -17,6 +18,7 @@ class ServiceStoreFeature final : public Feature {
       : node_(node),
         files_(node),
         databases_(node.loop, node.state),
+        snapshots_(node, databases_),
         etcd_(node, files_, pauses_, databases_,
               [this](const std::string& id) { return follower_.is_current(id); }),
         follower_(node, files_, pauses_, databases_,
@@ -46,11 +48,13 @@ class ServiceStoreFeature final : public Feature {
     backend_->tick();
     writer_.tick();
     link_.tick();
+    snapshots_.tick();
   }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     std::vector<FeatureProblem> all = writer_.problems();
     std::ranges::move(etcd_.problems(), std::back_inserter(all));
     std::ranges::move(follower_.problems(), std::back_inserter(all));
+    std::ranges::move(snapshots_.problems(), std::back_inserter(all));
     return all;
   }
   void add_metrics(MetricsText& text) const override {
@@ -98,6 +102,7 @@ class ServiceStoreFeature final : public Feature {
   StoreFiles files_;
   StorePauses pauses_;
   StoreDatabases databases_;
+  StoreSnapshots snapshots_;
   EtcdEntries etcd_;
   StoreFollower follower_;
   const std::unique_ptr<StoreBackend> backend_;
