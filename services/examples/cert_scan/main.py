@@ -11,7 +11,7 @@ import certificates
 from service_framework import BaseService, Errc, RpcError, cluster, service_method
 
 SCAN_SECONDS, RETRY_SECONDS = 3600, 30
-MOST_LISTED = 20  # certificates, and errors, of one machine: the whole fleet shares a store of 256 KiB
+MOST_LISTED = 20  # certificates, and errors, of one machine: the whole fleet shares one store
 
 
 class Run(BaseService):
