@@ -89,8 +89,9 @@ class Run(BaseService):
     @service_method(public=True)
     async def swap(self, value: str) -> Any:
         before = await cluster.store_get(self, "key")
-        await cluster.store_put(self, "key", value, before.version)
-        return before.value
+        version = await cluster.store_put(self, "key", value, before.version)
+        await cluster.store_write(self, [cluster.Put("key", value, version), cluster.Put("previous", before.value)])
+        return (await cluster.store_scan(self, "previous")).entries[0].value
 
     @service_method(public=True)
     async def say(self, text: str) -> None:

@@ -21,7 +21,7 @@ def saved_values(state: pathlib.Path) -> dict[str, Any]:
     if not (file := state / "stores/counter.db").exists():
         return {}
     with contextlib.closing(sqlite3.connect(f"file:{file}?mode=ro", uri=True)) as database:
-        return {key: json.loads(value) for key, value in database.execute("SELECT key, value FROM entries WHERE value IS NOT NULL")}
+        return {key: json.loads(value) for key, value in database.execute("SELECT key, value FROM entries WHERE version <> ''")}
 
 
 class Line(NamedTuple):
