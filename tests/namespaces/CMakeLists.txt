@@ -5,7 +5,7 @@ find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 if(NOT BUILD_TESTING OR CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
   return()
 endif()
-foreach(name other_day held_syncs)
+foreach(name other_day held_syncs store_faults)
   add_library(p2p_${name} MODULE ${name}.cpp)
   set_target_properties(p2p_${name} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
   target_compile_options(p2p_${name} PRIVATE -fno-sanitize=all)   # the programs that a node starts load it too

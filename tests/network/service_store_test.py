@@ -1,8 +1,10 @@
-"""The stores of services in local mode, on one coordinator, with a standby and in etcd."""
+"""The stores of services in local mode, on one coordinator, with a standby and in etcd.
+
+Most clusters keep their stores as documents, as after an unfinished upgrade. The tests store_*_test.py cover converted ones.
+"""
 
 from __future__ import annotations
 
-import concurrent.futures
 import contextlib
 import fcntl
 import http.client
@@ -13,7 +15,6 @@ import signal
 import socket
 import ssl
 import sys
-import threading
 import time
 import unittest
 from collections.abc import Iterator
@@ -23,54 +24,9 @@ sys.dont_write_bytecode = True
 from dial_out import HubCase, hub_cluster
 from machines import Machine, Machines, NetworkCase, network_of
 from quorum import IS_LONG, QuorumCase, etcd_of
-from wire import UnixConnection, exchange, expect_status, until
-
-SOURCE = """import asyncio
-from service_framework import BaseService, Errc, RpcError, cluster, service_method
-
-class Run(BaseService):
-    async def initialize(self):
-        await cluster.store_keys(self)
-
-    async def one(self, name, *arguments):
-        try:
-            result = await getattr(cluster, name)(self, *arguments)
-            return list(result) if isinstance(result, tuple) else result
-        except RpcError as error:
-            return {"error": Errc(error.code).name, "reason": (error.data or {}).get("reason"), "message": error.message}
-
-    @service_method(public=True, role="viewer")
-    async def ask(self, requests: list) -> list:
-        return await asyncio.gather(*(self.one(*each) for each in requests))
-"""
-POOL = concurrent.futures.ThreadPoolExecutor()
-
-
-def ask_all(machine: Machine, requests: list[Any], port: int = 8001) -> Any:
-    with contextlib.closing(UnixConnection(str(machine.state / f"nodes/{port}/run/api.sock"))) as node:
-        token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
-        response = exchange(node, "POST", "/rpc/notes/ask", {"params": {"requests": requests}, "id": "1"}, token)
-    expect_status(response.status == 200, response.json)
-    return response.json["result"]
-
-
-def ask(machine: Machine, *request: Any) -> Any:
-    return ask_all(machine, [request])[0]
-
-
-def deploy(coordinator: Machine, *options: str) -> None:
-    (coordinator.home / "notes").mkdir(exist_ok=True)
-    (coordinator.home / "notes/main.py").write_text(SOURCE)
-    coordinator.run("deploy", coordinator.home / "notes", "--yes", "--healthy-for", "0s", *options)
-
-
-def saved(machine: Machine) -> Any:
-    file = machine.state / "stores/notes.json"
-    return file.exists() and json.loads(file.read_text())["entries"]
-
-
-def outcomes(results: list[Any]) -> list[str]:
-    return sorted(each["error"] if isinstance(each, dict) else "ok" for each in results)
+from store_kit import (POOL, SOURCE, allow_conversion, ask, ask_all, deploy, forbid_conversion, is_converted, outcomes, saved,
+                       writing)
+from wire import exchange, expect_status, until
 
 
 @contextlib.contextmanager
@@ -108,15 +64,25 @@ def batch_of(worker: Machine, writer: Machine, store: str, epoch: int) -> Any:
 
 class Local(NetworkCase):
     def test_nodes_share_the_store_of_a_service_that_was_installed_by_hand(self) -> None:
+        self.share(is_database=True)
+
+    def test_they_also_share_a_document(self) -> None:
+        self.share(is_database=False)
+
+    def share(self, is_database: bool) -> None:
         own = self.enterContext(Machines("own"))["own"]
         own.serve("notes", {"main.py": SOURCE})
         own.start("coordinator")
+        if not is_database:
+            forbid_conversion(own)
         own.beside("worker", "--port", "8002")
         until(lambda: own.ran("health", "--coord", "127.0.0.1:8002").returncode == 0, own.text)
         first, second = POOL.map(lambda port: ask_all(own, [("store_put", "a/b", [1], "")] * 10, port), (8001, 8002))
         self.assertEqual(outcomes(first + second), ["conflict"] * 19 + ["ok"])
         self.assertEqual((ask(own, "epoch"), ask(own, "store_keys", "a/"), ask(own, "store_get", "b")), (0, ["a/b"], [None, ""]))
-        self.assertIn("256 KiB", ask(own, "store_put", "big", "x" * 262_100)["message"])
+        self.assertEqual(is_converted(own), is_database)
+        if not is_database:
+            self.assertRegex(ask(own, "store_put", "big", "x" * 262_100)["message"], "256 KiB.*format-5.allowed")
         self.assertEqual(own.run("store", "ls", "-o", "name") + own.run("store", "ls", "notes", "-o", "name"), "notes\na/b\n")
         self.assertNotEqual(own.ran("store", "rm", "notes", "", "--yes").returncode, 0)
         self.assertEqual((own.json("store", "get", "notes", "a/b"), own.json("store", "get", "notes")), ([1], {"a/b": [1]}))
@@ -133,7 +99,7 @@ class Local(NetworkCase):
         self.assertEqual((ask(own, "store_put", "a", "x" * 250_000)["error"], ask(own, "store_keys")), ("unavailable", []))
         self.assertIn("cannot be saved", own.ran("status").stdout)
         own.tool(*limit, "--fsize=unlimited:")
-        (own.state / "stores/notes.json").write_text("")
+        (own.state / ("stores/notes.db" if is_database else "stores/notes.json")).write_text("")
         self.assertEqual(ask(own, "store_put", "a", 1, "")["reason"], "store_damaged")
         until(lambda: "is damaged" in own.ran("status").stdout, own.text)
         own.run("store", "rm", "notes", "--yes")
@@ -144,6 +110,7 @@ class OneCoordinator(HubCase):
     def test_only_the_placed_copy_writes_also_behind_a_hub(self) -> None:
         net = self.enterContext(hub_cluster(hubs=(), edges=("edge",), workers=("web",)))
         ctl, web, edge = net.ctl, net["web"], net.dial("edge")
+        forbid_conversion(ctl)
         deploy(ctl, "--copies", "1", "--node", "web")
         epoch, version = ask(web, "epoch"), ask(web, "store_put", "kept", 1)
         self.assertEqual(saved(ctl), {"kept": [version, 1]})
@@ -164,6 +131,7 @@ class OneCoordinator(HubCase):
             ctl.run("deploy", "rm", "notes", "--yes")
         removal.result()
         self.assertIn(queued.result().json["results"][0].get("code"), ("forbidden", "unavailable"))
+        allow_conversion(ctl)
 
         # The holder continues to gossip, but is replaced without learning of it.
         deploy(ctl, "--copies", "1", "--node", "web")
@@ -197,6 +165,7 @@ class Coordinators(QuorumCase):
     def setUp(self) -> None:
         self.start_single("web")
         self.web = self.workers[0]
+        forbid_conversion(self.hub)
         deploy(self.hub, "--node", "web")
         self.first = ask(self.web, "store_put", "first", 1)
 
@@ -209,33 +178,9 @@ class Coordinators(QuorumCase):
         until(lambda: saved(machine) == saved(writer), machine.text)
         self.assertEqual(json.loads((machine.state / "cluster.json").read_text())["format"], 4)
 
-    @contextlib.contextmanager
-    def writing(self, prefix: str) -> Iterator[None]:
-        """Creates keys during the block. Afterwards, the store must agree with what each write has reported."""
-        results: dict[str, Any] = {}
-        stop = threading.Event()
-
-        def write() -> None:
-            while not stop.is_set():
-                key = f"{prefix}{len(results)}"
-                results[key] = ask(self.web, "store_put", key, 0, "")
-        writer = POOL.submit(write)
-        try:
-            yield
-            count = len(results)
-            until(lambda: "ok" in outcomes(list(results.values())[count + 1:]), self.logs)
-        finally:
-            stop.set()
-            writer.result()
-        keys = ask(self.web, "store_keys", prefix)
-        self.assertNotIn("conflict", outcomes(list(results.values())), "no write is repeated")
-        for key, result in results.items():
-            if isinstance(result, str) or result["reason"] != "outcome_unknown":
-                self.assertEqual(key in keys, isinstance(result, str), (key, result))
-
     def stall_etcd(self, writer: Machine) -> None:
         etcd, = etcd_of(writer)
-        with self.writing("stall"):
+        with writing(self.web, "stall"):
             os.kill(etcd, signal.SIGSTOP)
             self.addCleanup(lambda: etcd in etcd_of(writer) and os.kill(etcd, signal.SIGCONT) if writer.node else None)
             for _ in range(10):
@@ -246,7 +191,7 @@ class Coordinators(QuorumCase):
         self.wait_for_all()
 
     def test_no_confirmed_write_is_lost_while_one_becomes_three_loses_its_writer_and_shrinks(self) -> None:
-        with self.writing("grow"):
+        with writing(self.web, "grow"):
             self.grow()
         self.assertEqual(outcomes(ask_all(self.web, [("store_put", "one", 1, "")] * 20)), ["conflict"] * 19 + ["ok"])
         lost = self.writer()
@@ -258,7 +203,7 @@ class Coordinators(QuorumCase):
         lost.stop(signal.SIGKILL)
         self.assertIsInstance(ask(self.web, "store_put", "election", 1, ""), str)
         writer = self.writer(self.others(lost)[0])
-        with self.writing("shrink"):
+        with writing(self.web, "shrink"):
             self.assertIn(writer.ran("coordinators", "rm", lost.name, "--yes").returncode, (0, 7))
         standby, = set(self.hubs) - {lost, writer}
         self.wait_for_copy(standby, writer)
@@ -337,7 +282,7 @@ class Coordinators(QuorumCase):
             self.assertEqual(outcomes(ask_all(self.web, [("store_get", "big")] * 12)), ["ok"] * 12)
             self.assertLess(next(self.hub.state.glob("etcd/**/db")).stat().st_size, 64 << 20)
             ask(self.web, "store_delete", "big")
-            with self.writing("death"):
+            with writing(self.web, "death"):
                 lost = self.writer()
                 lost.stop(signal.SIGKILL)
             writer = self.writer(self.others(lost)[0])

@@ -47,8 +47,9 @@ Result<StoreRound> run_on_local_database(StoreFolder& folder, const StateDir& st
                                          const StoreRequests& requests, StoreSize others) {
   const StoreRequest& first = requests.front();
   const Result<StoreDatabase*> database = folder.open(first.store);
-  Result<StoreRound> round = database ? commit_store_round(**database, requests, {.others = others})
-                                      : fail(converted_store_error(first.store, database.error()));
+  Result<StoreRound> round =
+      database ? commit_store_round(**database, requests, {.others = others}) : fail(database.error());
+  if (!round) round = fail(converted_store_error(first.store, round.error()));
   if (round || !first.empties_store() || !is_store_damage(round.error())) return round;
   if (auto repaired = write_store_database(folder, state, first.store, emptied_store(), first.new_version);
       !repaired)

@@ -40,13 +40,13 @@ void explain_document_limits(StoreRound& round, const StoreRequests& requests, c
 }
 
 Error converted_store_error(const std::string& name, const Error& error) {
-  if (error.code() != Errc::not_found) return error;
-  return {
-      Errc::unavailable,
-      fmt::format("the store of {0} is damaged: {1} is missing in the state directory; restore a backup, or "
-                  "empty it with `p2p_admin store rm {0}`",
-                  name, store_database_file(name)),
-      damaged_store(name).detail()};
+  const bool is_missing = error.code() == Errc::not_found;
+  if (!is_missing && !is_store_damage(error)) return error;
+  return {Errc::unavailable,
+          fmt::format("the store of {0} ({1} in the state directory) is damaged: {2}; restore a backup, or "
+                      "empty it with `p2p_admin store rm {0}`",
+                      name, store_database_file(name), is_missing ? "the file is missing" : error.message()),
+          damaged_store(name).detail()};
 }
 
 StoreCopy emptied_store() { return StoreCopy(truncated_store).with_text(empty_store); }
