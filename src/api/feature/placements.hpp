@@ -14,6 +14,7 @@
 
 #include "fleet/availability.hpp"
 #include "fleet/reservation.hpp"
+#include "model/failover.hpp"
 
 namespace p2p {
 
@@ -33,6 +34,11 @@ class Placements {
   [[nodiscard]] virtual std::function<bool(const std::string&)> placed_so_far() const {
     return [](const std::string&) { return true; };
   }
+
+  [[nodiscard]] virtual Failover failover(std::string_view /*folder*/) const { return {}; }
+  [[nodiscard]] virtual bool is_rolling(std::string_view /*folder*/) const { return false; }
+  /// Their folders, and whether a drain, a rollout or the orderly stop of its node is moving the copy.
+  [[nodiscard]] virtual std::map<std::string, bool> exclusive_services() const { return {}; }
 
   /// A deployment of which some version that may be running has a [program].
   struct Program {

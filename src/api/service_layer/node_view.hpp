@@ -57,6 +57,10 @@ class NodeView {
   [[nodiscard]] virtual Value compiling() const { return {}; }
   /// Which nodes offer which methods; never null. Any thread.
   [[nodiscard]] virtual CatalogueViewPtr catalogue() const = 0;
+  /// The same, but it still describes this service during a planned move.
+  [[nodiscard]] virtual CatalogueViewPtr catalogue_for(std::string_view /*service*/) const {
+    return catalogue();
+  }
   /// This node's catalogue for nodes of earlier versions with this hash, the current one or one of the last ten
   /// minutes; else null.
   [[nodiscard]] virtual std::shared_ptr<const std::string> own_catalogue(std::string_view hash) const = 0;

@@ -39,6 +39,11 @@ AwaitedMethods::AwaitedMethods(const CatalogueView& before, const CatalogueView&
     if (!node.self && node.document != nullptr)
       for (const std::string& service : node.document->starting_services)
         if (!after.services().contains(service)) starting_.emplace(service, node.id);
+  for (const CatalogueView::Node& node : after.nodes()) {
+    if (node.document == nullptr) continue;
+    moving_.insert(node.document->moving_services.begin(), node.document->moving_services.end());
+    for (const auto& [service, why] : node.document->failed_services) failed_.insert(service);
+  }
   const auto is_offered = [&](std::string_view path) { return after.methods().contains(path); };
   for (const auto& [path, withdrawn] : last.withdrawn_)
     if (is_recent(withdrawn.at, now) && !is_offered(path) && may_return(after, withdrawn, path))

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -34,6 +35,9 @@ class AwaitedMethods {
   [[nodiscard]] std::string reason(std::string_view path, Instant now) const;
   /// The same for a node that is not known.
   [[nodiscard]] std::string reason_for_node(Instant now) const;
+  /// Whether some node's catalogue says so.
+  [[nodiscard]] bool is_moving(std::string_view service) const { return moving_.contains(service); }
+  [[nodiscard]] bool has_failed(std::string_view service) const { return failed_.contains(service); }
 
  private:
   struct Withdrawn {
@@ -48,6 +52,7 @@ class AwaitedMethods {
   std::map<std::string, Withdrawn, std::less<>> withdrawn_;    // methods that were offered, by path
   std::map<std::string, std::string, std::less<>>
       starting_;  // services that run nowhere: a node that starts them
+  std::set<std::string, std::less<>> moving_, failed_;
 };
 
 /// `unavailable` instead of an error that says that `path` is unknown, if it may be there soon; else `error`.

@@ -146,8 +146,17 @@ Result<bool> CallRouter::is_remote(std::string_view text, const MethodPath& path
   if (is_local) return false;
   const CatalogueViewPtr view = parts_.catalogue();
   const std::string method = path.text();
-  return view->is_offered_by_others(method) || !view->nodes_without_catalogue().empty() ||
-         !view->awaited.reason(method, parts_.home.clock().coarse_now()).empty();
+  if (view->is_offered_by_others(method) || !view->nodes_without_catalogue().empty() ||
+      !view->awaited.reason(method, parts_.home.clock().coarse_now()).empty())
+    return true;
+  // Other loops may not know of a move yet, so they leave the decision to the home loop.
+  return moving_.is_exclusive(path.service) && (!parts_.update_moving() || moving_.is_moving(path.service));
+}
+
+bool CallRouter::is_moving(std::string_view target, std::string_view service) const {
+  if (!moving_.is_exclusive(service) || !leaves_a_choice(target)) return false;
+  parts_.update_moving();
+  return moving_.is_moving(service);
 }
 
 bool CallRouter::can_balance(std::string_view target, const MethodEntry& method, const Caller& caller) const {
@@ -208,6 +217,7 @@ Error CallRouter::correct_missing_name(Error error, const MethodPath& path) cons
 }
 
 Error CallRouter::for_missing_copy(Error error, const MethodPath& path) const {
+  if (error.code() != Errc::method_not_found && is_moving({}, path.service)) error.with("moving", true);
   if (error.code() != Errc::service_not_found) return error;
   const CatalogueViewPtr view = parts_.catalogue();
   // This node's own catalogue lags behind its registry.
@@ -221,9 +231,16 @@ Error CallRouter::for_missing_copy(Error error, const MethodPath& path) const {
   return error;
 }
 
+CatalogueViewPtr CallRouter::catalogue_for(std::string_view service) const {
+  const CatalogueViewPtr earlier = is_moving({}, service) ? moving_.last_offer(service) : nullptr;
+  return earlier != nullptr ? earlier : parts_.catalogue();
+}
+
 std::int64_t CallRouter::timeout_ns(const MethodPath& path) const {
   const CatalogueViewPtr view = parts_.catalogue();
   const OfferedMethod* method = view->describe(path.text());
+  const CatalogueViewPtr earlier = method == nullptr ? catalogue_for(path.service) : nullptr;
+  if (earlier != nullptr) method = earlier->describe(path.text());
   return method == nullptr ? 0 : method->policy.timeout_ms * 1'000'000;
 }
 

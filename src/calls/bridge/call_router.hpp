@@ -4,7 +4,7 @@
 // A call is retried at most once, on another node, and only when that is safe: the method has certainly not
 // run, or it is idempotent. It is not retried when the caller has named the node, or when the retry budget is
 // used up; a call whose copy has just gone needs no budget. The method's own errors are retried only if its service
-// is interchangeable.
+// is interchangeable. A call that has not run also waits for an exclusive service that is moving.
 //
 // Threads:  the functions of RemoteRouter: any loop; the rest: the home loop.
 // Lifetime: outlives every call runner.
@@ -17,7 +17,9 @@
 
 #include "base/executor.hpp"
 #include "bridge/catalogue_view.hpp"
+#include "bridge/held_call.hpp"
 #include "bridge/mapping_report.hpp"
+#include "bridge/moving_services.hpp"
 #include "bridge/node_methods.hpp"
 #include "bridge/placement.hpp"
 #include "bridge/remote_caller.hpp"
@@ -48,12 +50,15 @@ class CallRouter final : public RemoteRouter {
     std::function<bool(std::string_view service)> is_deployed{};  ///< any thread
     std::function<MappingAdvice(const Target&, const MethodPath&, bool is_local, const MappingReport&)>
         advise_mapping{};
+    /// Any thread. Updates `moving()` and returns true if it runs on the home loop.
+    std::function<bool()> update_moving = [] { return true; };
   };
   CallRouter(Parts parts, const std::array<std::uint64_t, 2>& seed)
       : parts_(std::move(parts)), span_ids_(seed) {}
 
   [[nodiscard]] Result<bool> is_remote(std::string_view target, const MethodPath& path,
                                        bool is_local) const override;
+  [[nodiscard]] bool is_moving(std::string_view target, std::string_view service) const override;
   [[nodiscard]] bool can_balance(std::string_view target, const MethodEntry& method,
                                  const Caller& caller) const override;
   [[nodiscard]] bool is_allowed_only_elsewhere(const CallRequest& request, const MethodEntry& method,
@@ -67,11 +72,14 @@ class CallRouter final : public RemoteRouter {
   /// Adjusts this node's service_not_found: it becomes `unavailable` if the service is deployed and no other node has
   /// a copy. If one has, it says that the method has not run, so that the calling node tries there. Any loop.
   [[nodiscard]] Error for_missing_copy(Error error, const MethodPath& path) const;
+  /// The current catalogue or, while the service moves, the last one that had it. Any loop.
+  [[nodiscard]] CatalogueViewPtr catalogue_for(std::string_view service) const;
   [[nodiscard]] Explanation explain(const Target& target, const MethodPath& path, bool is_local);
   /// The explanation for `map`, which sends `report`.
   [[nodiscard]] Result<Value> advise_mapping(const Target& target, const MethodPath& path, bool is_local,
                                              const Value& report);
   [[nodiscard]] NodeMethods& node_methods() noexcept { return node_methods_; }
+  [[nodiscard]] MovingServices& moving() noexcept { return moving_; }
 
  private:
   friend class RoutedRemoteCall;
@@ -86,6 +94,8 @@ class CallRouter final : public RemoteRouter {
   NodeMethods node_methods_;
   std::map<std::string, CallStats::MethodId, std::less<>> stats_ids_;  // by path
   RetryBudget budget_;
+  MovingServices moving_;
+  HeldCall::Totals held_;
   TraceIds span_ids_;
 };
 

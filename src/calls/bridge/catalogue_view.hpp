@@ -69,6 +69,8 @@ struct CatalogueDocument {
   std::vector<std::pair<std::string, std::string>> unhealthy_services{};
   /// Services that start there, or will be started again after a crash.
   std::vector<std::string> starting_services{};
+  /// Exclusive services that have stopped there, because planned work moves them.
+  std::vector<std::string> moving_services{};
   std::vector<std::shared_ptr<const CatalogueDocument>> parts{};  ///< of one service each, by its name
   bool is_complete = true;                                        ///< false: parts were not received yet
   std::size_t weight = 0;                                         ///< approximate memory, in bytes

@@ -55,6 +55,15 @@ void DeployedServices::update(std::vector<std::string> folders, const CatalogueV
   save_(json::dump(document));
 }
 
+std::map<std::string, bool> DeployedServices::by_name(const std::map<std::string, bool>& by_folder) const {
+  std::map<std::string, bool> all;
+  for (const auto& [folder, value] : by_folder) {
+    const auto found = renamed_.find(folder);
+    for (const std::string& name : found == renamed_.end() ? Names{folder} : found->second) all[name] = value;
+  }
+  return all;
+}
+
 Error no_copy_error(std::string_view service, const Error& missing) {
   Error error(Errc::unavailable,
               std::string(service) + " is deployed, but no copy is available at the moment",
@@ -63,6 +72,7 @@ Error no_copy_error(std::string_view service, const Error& missing) {
                     {"reason", "no_copy"},
                     {"hint", "try again; if this lasts, run: p2p_admin status"}});
   if (may_have_run(missing) == false) error.with("cause", missing.message());  // why a copy is stopped
+  if (missing.detail()["moving"] == Value(true)) error.with("moving", true);
   return error;
 }
 

@@ -29,6 +29,8 @@ class DeployedServices {
   /// `folders` are those of all deployments.
   void update(std::vector<std::string> folders, const CatalogueViewPtr& view);
   [[nodiscard]] bool contains(std::string_view service) const { return all_.get()->contains(service); }
+  /// Replaces each folder with the names of its service.
+  [[nodiscard]] std::map<std::string, bool> by_name(const std::map<std::string, bool>& by_folder) const;
 
  private:
   using Names = std::set<std::string, std::less<>>;

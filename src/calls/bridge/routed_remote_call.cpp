@@ -51,6 +51,7 @@ RoutedRemoteCall::RoutedRemoteCall(CallRouter& router, CallRunner& caller, CallR
   request_.call.path = {path.substr(0, path.find('/')), path.substr(path.find('/') + 1)};
   request_.call.target = target_text_;
   called_by_service_ = record.pending != nullptr;
+  is_own_call_ = called_by_service_ && CallRunner::is_own_call(record, request_.call.path.service);
   if (runs_here(target_, router.parts_.self) && has_interchangeable_copy(caller, request_.call.path))
     own_copy_ = std::make_shared<OwnCopyCaller>(home_, router.parts_.rpc, std::move(params),
                                                 called_by_service_ ? std::string() : record.receiver->peer(),
@@ -126,11 +127,18 @@ ChoiceLimits RoutedRemoteCall::choice_limits(std::string_view failed_node) const
 
 void RoutedRemoteCall::begin() {
   const Instant now = home_.clock().now();
-  if (failed_node_.empty() && waiting_since_ == Instant{}) router_.budget_.count_call(now);
+  if (failed_node_.empty() && waiting_since_ == Instant{} && !held_.has_waited())
+    router_.budget_.count_call(now);
   Result<std::string> chosen =
       router_.parts_.placement.choose(target_, request_.call.path, choice_limits(failed_node_));
+  if (!chosen && hold(chosen.error(), chosen.error().code() != Errc::draining)) return;
   if (!chosen) return retry_when_catalogue_arrives(std::move(chosen.error()));
   node_ = *std::move(chosen);
+  send_to_node(now);
+}
+
+void RoutedRemoteCall::send_to_node(Instant now) {
+  held_.leave(router_.held_, params_.size());
   started_at_ = now;
   router_.parts_.placement.call_started(node_);
   stats_id_ = router_.stats_of(path_, request_.call.path);
@@ -203,11 +211,13 @@ void RoutedRemoteCall::finish_without_node(Error why) {
 /// If the first attempt may have run, the error of the second must not say `sent: false`: the caller would
 /// think that the method has certainly not run.
 void RoutedRemoteCall::finish_failed(Error why) {
+  held_.leave(router_.held_, params_.size());
   if (first_may_have_run_) why = with_may_have_run(std::move(why), true);
   finish(fail(std::move(why)));
 }
 
 void RoutedRemoteCall::stop(Stop why) {
+  held_.leave(router_.held_, params_.size());
   if (retry_timer_ != 0) home_.cancel(std::exchange(retry_timer_, 0));
   if (remote_call_id_ != 0) {
     carrier().cancel(std::exchange(remote_call_id_, 0), why);
@@ -333,7 +343,7 @@ void RoutedRemoteCall::remote_ended(Result<Value> result, std::int64_t age_ns) {
     record_stats(result ? std::nullopt : std::optional(result.error().code()));
   if (result) return finish(std::move(result));
   Error& error = result.error();
-  if (retry_on_other_node(error)) return;
+  if (retry_on_other_node(error) || (has_not_run(error) && hold(error, true))) return;
   const std::string_view service = request_.call.path.service;
   if (error.code() == Errc::service_not_found && has_not_run(error) && target_.kind != Target::Kind::node &&
       router_.is_deployed(service))

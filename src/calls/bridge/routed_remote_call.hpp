@@ -36,6 +36,12 @@ class RoutedRemoteCall final : public RoutedCall, private RemoteListener {
   // Home loop.
   void begin() override;
   void stop(Stop why) override;
+  void send_to_node(Instant now);
+  /// For a call that has not run: whether it now waits for a move. If it cannot wait any longer, `why` says so.
+  [[nodiscard]] bool hold(Error& why, bool may_precede_news);
+  [[nodiscard]] bool lacks_copy(const Error& why, const CatalogueView& view) const;
+  void look_for_copy();
+  void send_to_own_copy(const std::string& client);
   [[nodiscard]] bool is_here() const noexcept {
     return own_copy_ != nullptr && node_ == router_.parts_.self.node_id;
   }
@@ -80,6 +86,8 @@ class RoutedRemoteCall final : public RoutedCall, private RemoteListener {
   CallStats::MethodId stats_id_ = nullptr;
   Executor::TimerId retry_timer_ = 0;
   Instant started_at_{}, waiting_since_{};
+  HeldCall held_;
+  bool is_own_call_ = false;  // of the service to itself; holding it would delay the old copy's stop
   bool items_came_ = false;
   bool called_by_service_ = false;  // else the request of a client, which has a trace entry of its own
   bool traced_ = false;

@@ -87,6 +87,89 @@ class RoutedRemoteCallTest : public testing::Test {
   BridgeRuntime runtime_{service_.runtime(), bridge_};
 };
 
+/// shop is exclusive, and runs on web-1.
+class HeldCalls : public RoutedRemoteCallTest {
+ protected:
+  HeldCalls() {
+    placement_.nodes = {"web-1"};
+    update(false);
+  }
+  void update(bool is_planned) {
+    cluster_.router.moving().update({{"shop", is_planned}}, cluster_.catalogue, node_.executor.clock().now());
+  }
+  void withdraw(bool is_planned = true) {
+    placement_.nodes.clear();
+    cluster_.catalogue = std::make_shared<const CatalogueView>();
+    update(is_planned);
+  }
+  void wait(std::chrono::milliseconds time) {
+    for (; time > 0ms; time -= 50ms) pause();
+  }
+};
+
+TEST_F(HeldCalls, a_call_that_the_old_copy_refuses_runs_on_the_next_one) {
+  FakeCall receiver;
+  call(receiver);
+  respond(fail(Errc::draining, "stopping", Value{{"sent", false}, {"moving", true}}));
+  withdraw(false);
+  wait(14s);
+  cluster_.offer();
+  placement_.nodes = {"web-2"};
+  wait(100ms);
+  ASSERT_EQ(remote_.nodes(), "web-1 web-2 ");
+  respond(Value(5));
+  EXPECT_EQ(receiver.response, "ok 5");
+}
+
+TEST_F(HeldCalls, a_call_that_may_have_run_or_names_its_node_is_not_held) {
+  update(true);
+  FakeCall sent, named;
+  call(sent);
+  respond(fail(lost()));
+  call(named, "shop/get", "web-1");
+  respond(fail(refused()));
+  EXPECT_EQ(sent.responses + named.responses, 2);
+}
+
+TEST_F(HeldCalls, they_end_as_unavailable_at_their_timeout_or_after_15_seconds) {
+  withdraw();
+  FakeCall patient, hasty;
+  call(patient);
+  call(hasty, "shop/get", "", [](CallRequest& request) { request.options.timeout_ns = 2'000'000'000; });
+  wait(2s);
+  EXPECT_TRUE(hasty.response.starts_with("unavailable")) << hasty.response;
+  wait(12s);
+  EXPECT_EQ(patient.responses, 0);
+  wait(1100ms);
+  EXPECT_TRUE(patient.response.starts_with("unavailable")) << patient.response;
+}
+
+TEST_F(HeldCalls, their_number_and_size_are_limited_and_cancelled_ones_make_room) {
+  withdraw();
+  for (const auto& [size, most] : {std::pair{1U, 1024U}, {1U << 20, 31U}, {1U, 1024U}}) {
+    std::deque<FakeCall> calls(most + 1);
+    const Value params{{"x", std::string(size, 'x')}};
+    for (FakeCall& each : calls)
+      call(each, "shop/get", "", [&](CallRequest& request) { request.params = params; });
+    wait(200ms);
+    EXPECT_EQ(std::ranges::count(calls, 0, &FakeCall::responses), most);
+    EXPECT_TRUE(calls.back().response.starts_with("unavailable")) << calls.back().response;
+    for (FakeCall& each : calls) node_.rpc.cancel(each, Errc::cancelled);
+    pause();
+  }
+}
+
+TEST_F(HeldCalls, an_outage_that_is_unplanned_or_has_lasted_a_minute_holds_nothing) {
+  withdraw(false);
+  EXPECT_FALSE(cluster_.router.is_moving("", "shop"));
+  update(true);
+  update(false);
+  EXPECT_TRUE(cluster_.router.is_moving("", "shop"));
+  wait(60s);
+  update(true);
+  EXPECT_FALSE(cluster_.router.is_moving("", "shop"));
+}
+
 TEST_F(RoutedRemoteCallTest, a_method_offered_only_elsewhere_runs_there_and_the_response_names_the_node) {
   FakeCall receiver;
   call(receiver);

@@ -477,7 +477,8 @@ std::coroutine_handle<> CallRunner::look_up(CallRecord& record, Instant wait_unt
   }
   if (entry->generation == nullptr) [[unlikely]] {
     if (const MethodEntry* held = held_method(record, *entry)) return invoke(record, *held);
-    if (entry->holds_calls()) return wait_for_service(record, *entry, wait_until);
+    if (entry->holds_calls() && waits_here(*entry, call.target))
+      return wait_for_service(record, *entry, wait_until);
     if (outstanding_.may_be_offered_remotely(call)) return send_to_node(record);
     return fail_missing(not_running(*entry));
   }

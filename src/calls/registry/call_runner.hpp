@@ -74,6 +74,10 @@ class CallRunner {
   [[nodiscard]] std::int64_t timeout_of(const MethodEntry& method) const noexcept {
     return method.timeout_ns > 0 ? method.timeout_ns : default_timeout_ns_;
   }
+  /// For an entry that holds calls. False: the service is moving to this node, and the router holds them instead.
+  [[nodiscard]] bool waits_here(const ServiceEntry& entry, std::string_view target) const;
+  /// Whether that service has made this call, or one that led to it.
+  [[nodiscard]] static bool is_own_call(const CallRecord& record, std::string_view service);
   /// How long a call of `method` without a deadline waits while the service is `starting`.
   [[nodiscard]] std::chrono::nanoseconds startup_wait_for(const ServiceEntry& entry,
                                                           std::string_view method) const;
@@ -206,7 +210,6 @@ class CallRunner {
   void refuse_queued(CallRecord& record, Error error);
   void audit_service_call(CallRecord& record, std::string_view outcome);
   [[nodiscard]] static const MethodEntry* held_method(const CallRecord& record, const ServiceEntry& entry);
-  [[nodiscard]] static bool is_own_call(const CallRecord& record, const Generation& generation);
   [[nodiscard]] bool is_balanced(const CallRecord& record, const MethodEntry& method) const;
   void release_limiter(CallRecord& record);
   void end_queued(CallRecord& record, Errc code);

@@ -34,17 +34,23 @@ bool CallRunner::is_balanced(const MethodEntry& method, std::string_view target,
          remote_router()->can_balance(target, method, caller);
 }
 
-bool CallRunner::is_own_call(const CallRecord& record, const Generation& generation) {
+bool CallRunner::is_own_call(const CallRecord& record, std::string_view service) {
   for (const CallRecord* at = record.parent; at != nullptr; at = at->parent)
-    if (at->method != nullptr && at->method->generation->service() == generation.service()) return true;
-  return is_of_service(record.context, generation.service());
+    if (at->method != nullptr && at->method->generation->service() == service) return true;
+  return is_of_service(record.context, service);
 }
 
 /// The calls that a service makes to itself stay in its copy: its health check and its reload depend on that.
 bool CallRunner::is_balanced(const CallRecord& record, const MethodEntry& method) const {
   if (!method.generation->has_failed_recently(executor_.clock().coarse_now())) return false;
-  return covers(record.context.caller.role, method.role) && !is_own_call(record, *method.generation) &&
+  return covers(record.context.caller.role, method.role) &&
+         !is_own_call(record, method.generation->service()) &&
          is_balanced(method, record.pending->target, *record.identity());
+}
+
+bool CallRunner::waits_here(const ServiceEntry& entry, std::string_view target) const {
+  return entry.held_generation != nullptr || remote_router() == nullptr ||
+         !remote_router()->is_moving(target, entry.name);
 }
 
 std::chrono::nanoseconds CallRunner::startup_wait_for(const ServiceEntry& entry,

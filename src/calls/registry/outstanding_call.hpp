@@ -69,6 +69,10 @@ class RemoteRouter {
   /// when `target` cannot be reached from here. Any thread.
   [[nodiscard]] virtual Result<bool> is_remote(std::string_view target, const MethodPath& path,
                                                bool is_local) const = 0;
+  /// Whether a call with this target is held until the service has finished a planned move. Any thread.
+  [[nodiscard]] virtual bool is_moving(std::string_view /*target*/, std::string_view /*service*/) const {
+    return false;
+  }
   /// Whether the balancer may take this call from the local copy, which has failed recently. Any thread.
   [[nodiscard]] virtual bool can_balance(std::string_view /*target*/, const MethodEntry& /*method*/,
                                          const Caller& /*caller*/) const {

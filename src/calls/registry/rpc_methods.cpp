@@ -205,7 +205,8 @@ Error RPCMethods::draining_error() const {
 void RPCMethods::dispatch(CallRequest request, RpcCall& call) {
   const RegistrySnapshot& snapshot = runner_.snapshot();
   const ServiceEntry* entry = snapshot.find(request.path.service);
-  if (entry != nullptr && entry->holds_calls()) return wait_for_service(std::move(request), call, *entry);
+  if (entry != nullptr && entry->holds_calls() && runner_.waits_here(*entry, request.target))
+    return wait_for_service(std::move(request), call, *entry);
   const MethodEntry* method = entry == nullptr || entry->generation == nullptr
                                   ? nullptr
                                   : entry->generation->find(request.path.method);

@@ -12,6 +12,7 @@ namespace p2p {
 void CopyPlacer::tick(bool is_leader, Instant now) {
   if (now - std::exchange(ticked_at_, now) > leader_settles || !is_leader) {
     leading_since_.reset();
+    has_advanced_ = false;
     watches_.clear();
     short_since_.clear();
   }
@@ -35,6 +36,9 @@ bool CopyPlacer::is_isolated(const FleetNodes& fleet) const {
 
 std::vector<Deployment> CopyPlacer::advance(const DeploymentTable& table, FleetNodes& fleet, Instant now) {
   std::vector<Deployment> changed;
+  if (!std::exchange(has_advanced_, true))
+    for (const Deployment& deployment : table.deployments)
+      watches_.try_emplace(deployment.service, leading_since_.value_or(now));
   if (is_isolated(fleet)) {
     watches_.clear();
     return changed;

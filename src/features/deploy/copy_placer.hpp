@@ -45,6 +45,7 @@ class CopyPlacer {
   std::map<std::string, Instant> short_since_;  // the same
   Instant ticked_at_{};
   std::optional<Instant> leading_since_;
+  bool has_advanced_ = false;  // since then
 };
 
 }  // namespace p2p

@@ -58,7 +58,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
     ServiceCopies& service =
         all.services.emplace_back(ServiceCopies{.service = deployment.service,
                                                 .can_move = deployment.has_number(),
-                                                .is_exclusive = deployment.is_exclusive()});
+                                                .is_exclusive = deployment.is_exclusive(),
+                                                .failover = deployment.failover().setting});
     if (deployment.copies) {
       service.among = deployment.copies->among;
       service.credential = deployment.copies->credential;

@@ -84,7 +84,8 @@ void limit_ailing(std::vector<CopySite>& sites) {
 CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& node, const FleetNodes& fleet,
                                  Instant now) {
   const Copies& copies = *deployment.copies;
-  Held& held = held_.try_emplace(node.id, now, now).first->second;
+  Held& held =
+      held_.try_emplace(node.id, copies.failover ? polled_since_.value_or(now) : now, now).first->second;
   // Gossip takes a while to notice a death, and a hub takes longer, so the time counts from the last report.
   held.heard_at = std::max(held.heard_at, node.heard_at);
   if (!node.responds()) {
@@ -109,6 +110,7 @@ CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& 
   if (is_up || deployment.is_rolling() || readiness == Readiness::disabled)
     held.down_since = held.failed_at = std::nullopt;
   if (!copies.among.matches(node.row) || !knows_copies(node)) return State::deselected;
+  if (copies.failover && !can_run(node, deployment)) return State::deselected;
   if (readiness == Readiness::disabled) return held.is_untried ? State::failed : State::unready;
   if (node.drain != DrainStage::none) return node.drain == DrainStage::idle ? State::idle : State::leaving;
   if (is_being_stopped(deployment, node.id))
@@ -308,6 +310,7 @@ std::optional<Deployment> CopyWatch::advance(const Deployment& deployment, Fleet
   std::vector<std::string> before = deployment.select.exact_ids();
   std::ranges::sort(before);
   Sites sites = held_sites(deployment, before, fleet, now);
+  polled_since_.reset();
   follow_move(sites, now);
   if (sites.size() > copies.count) judge_replacements(deployment, sites, now);
   limit_ailing(sites);

@@ -23,6 +23,10 @@ class CopyWatch {
   static constexpr std::chrono::seconds short_avoidance{60};
   using IsAllowed = std::function<bool(const std::string& node)>;
 
+  CopyWatch() = default;
+  /// A short failover time counts from `polled_since`, which may be before the first call of `advance`.
+  explicit CopyWatch(Instant polled_since) : polled_since_(polled_since) {}
+
   /// Call it once a second. Returns the deployment if it has changed, and counts new copies in `fleet`.
   [[nodiscard]] std::optional<Deployment> advance(const Deployment& deployment, FleetNodes& fleet,
                                                   const IsAllowed& is_allowed, Instant now);
@@ -68,6 +72,7 @@ class CopyWatch {
   std::map<std::string, Held> held_;
   std::map<std::string, Instant> failures_;  // by node
   std::optional<Move> move_;
+  std::optional<Instant> polled_since_;
   std::string deployed_at_;
 };
 

@@ -7,6 +7,7 @@
 
 #include "deploy/deployment_page.hpp"
 #include "deploy/deployment_plan.hpp"
+#include "deploy/failover_watch.hpp"
 #include "deploy/rollout.hpp"
 
 namespace p2p {
@@ -326,6 +327,72 @@ TEST_F(KeptCopies, a_restored_table_gives_higher_epochs_than_the_lost_one) {
   web().select = selector_of_ids({"b"});
   table_.assign_epochs(0, WallTime(std::chrono::seconds(9)));
   EXPECT_EQ(web().epochs.at("b"), 9000U);
+}
+
+class ShortFailover : public KeptCopies {
+ protected:
+  ShortFailover() {
+    for (const char id : {'b', 'c'}) node(id).row.metadata.protocol_level = 14;
+  }
+  bool deploy_exclusive(char version, Value body = Value::object()) {
+    body.set("copies", 1).set("settings", Array{Value("exclusive=true")});
+    const bool is_accepted = deploy(version, std::move(body));
+    if (is_accepted) after(10);
+    return is_accepted;
+  }
+};
+
+TEST_F(ShortFailover, it_requires_an_exclusive_service_and_10_to_40_seconds) {
+  EXPECT_FALSE(deploy('1', {{"copies", 1}, {"failover_ms", 10'000}}));
+  for (const int time : {0, 9999, 40'001}) EXPECT_FALSE(deploy_exclusive('1', {{"failover_ms", time}}));
+  ASSERT_TRUE(deploy_exclusive('1', {{"failover_ms", 40'000}}));
+  EXPECT_FALSE(serialise_table(table_).contains("failover"));
+}
+
+TEST_F(ShortFailover, expiry_replaces_the_copy_and_older_nodes_get_none) {
+  ASSERT_TRUE(deploy_exclusive('1', {{"failover_ms", 10'000}}));
+  power('b', false);
+  EXPECT_EQ(after(7), "-x--");
+  EXPECT_EQ(after(2), "-x1-");
+  power('b', true);
+  node('c').row.metadata.protocol_level = 13;
+  EXPECT_EQ(after(10), "-1--");
+}
+
+TEST_F(ShortFailover, a_given_time_for_replacement_stays) {
+  ASSERT_TRUE(deploy_exclusive('1', {{"replace_after_ms", 30'000}}));
+  ASSERT_TRUE(deploy_exclusive('2', {{"failover_ms", 10'000}}));
+  power('b', false);
+  EXPECT_EQ(after(28), "-x--");
+}
+
+TEST_F(ShortFailover, rollbacks_and_later_exclusive_versions_keep_it) {
+  ASSERT_TRUE(deploy_exclusive('1'));
+  ASSERT_TRUE(deploy_exclusive('2', {{"failover_ms", 10'000}}));
+  store(plan_rollback(web(), fleet_, {"ann", "today"}).value());
+  EXPECT_EQ(after(10), "-1--");
+  ASSERT_TRUE(deploy_exclusive('3'));
+  EXPECT_EQ(web().failover().setting, shortest_failover);
+  ASSERT_TRUE(deploy('4'));
+  EXPECT_FALSE(web().has_short_failover());
+  EXPECT_EQ(web().copies.value_or(Copies{.replace_after = {}}).replace_after.count(), 30'000);
+}
+
+TEST_F(ShortFailover, its_predecessor_stays_saved_for_40_seconds_after_the_last_change) {
+  FailoverWatch watch;
+  ASSERT_TRUE(deploy_exclusive('1'));
+  for (const int time : {20'000, 10'000}) {
+    const DeploymentTable before = table_;
+    ASSERT_TRUE(deploy_exclusive('1', {{"failover_ms", time}}));
+    watch.carry_over(before, table_, now_);
+    store(web());
+    EXPECT_FALSE(watch.observe(table_, now_));
+    EXPECT_EQ(web().failover().longest, default_failover);
+  }
+  EXPECT_FALSE(watch.observe(table_, now_ + std::chrono::seconds(39)));
+  EXPECT_TRUE(watch.observe(table_, now_ + default_failover));
+  watch.carry_over(DeploymentTable(table_), table_, now_ + default_failover);
+  EXPECT_EQ(web().failover().longest, shortest_failover);
 }
 
 TEST_F(KeptCopies, invalid_numbers_are_refused) {

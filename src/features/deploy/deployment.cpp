@@ -43,6 +43,19 @@ bool Deployment::may_replace(std::string_view node) const {
   return canaries.contains(node) ? std::ranges::count(replace_on, node) > 0 : replace;
 }
 
+void Copies::set_failover(std::chrono::milliseconds time) {
+  // Earlier releases have not recorded whether it was given.
+  if (replace_after != lease_length(failover.value_or(default_failover))) is_replace_after_given = true;
+  failover = is_exclusive && time < default_failover ? std::optional(time) : std::nullopt;
+  if (!is_replace_after_given) replace_after = lease_length(failover.value_or(default_failover));
+}
+
+Failover Deployment::failover() const {
+  if (!copies || !copies->failover) return {};
+  const auto setting = std::clamp(*copies->failover, shortest_failover, default_failover);
+  return {setting, std::clamp(earlier_failover.value_or(setting), setting, default_failover)};
+}
+
 bool Deployment::is_placed_on(const NodeRow& node) const {
   const auto is_in = [&](const auto& placement) {
     return placement.canaries.contains(node.id) ||

@@ -19,6 +19,7 @@
 #include "bridge/node_selector.hpp"
 #include "deploy/program_facts.hpp"
 #include "fleet/table_document.hpp"
+#include "model/failover.hpp"
 #include "model/token_origin.hpp"
 
 namespace p2p {
@@ -74,10 +75,15 @@ struct Copies {
   NodeSelector among{};
   std::chrono::milliseconds replace_after{30'000};
   bool is_exclusive = false;
-  std::optional<TokenOrigin> credential{};         ///< of a user whose rules limit where new copies go
-  std::chrono::milliseconds replace_unhealthy{0};  ///< 0: unhealthy copies stay
+  std::optional<TokenOrigin> credential{};              ///< of a user whose rules limit where new copies go
+  std::chrono::milliseconds replace_unhealthy{0};       ///< 0: unhealthy copies stay
+  std::optional<std::chrono::milliseconds> failover{};  ///< only if it is shorter than the default
+  bool is_replace_after_given = false;
   UnknownMembers unknown{};
   static const DocumentType document;
+
+  /// Unless the user has chosen `replace_after`, the copy is replaced when its lease expires.
+  void set_failover(std::chrono::milliseconds time);
 };
 
 /// How far a copy is that has to leave its node. A `replaced` one only finishes its calls. A `stopping` one is being
@@ -135,6 +141,7 @@ struct Deployment {
   Moves moves{};
   std::map<std::string, ProgramFacts, std::less<>> programs{};  ///< by package
   std::vector<std::string> stored_previous{};                   ///< only until `validate`
+  std::optional<std::chrono::milliseconds> earlier_failover{};  ///< see FailoverWatch
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -143,6 +150,8 @@ struct Deployment {
 
   [[nodiscard]] bool has_number() const noexcept { return copies && copies->count > 0; }
   [[nodiscard]] bool is_exclusive() const noexcept { return copies && copies->is_exclusive; }
+  [[nodiscard]] bool has_short_failover() const noexcept { return copies && copies->failover; }
+  [[nodiscard]] Failover failover() const;
   [[nodiscard]] std::optional<CopyMove> move_of(std::string_view node) const {
     const auto found = moves.find(node);
     return found == moves.end() ? std::nullopt : std::optional(found->second);

@@ -110,6 +110,8 @@ constexpr std::array copies_fields{field<&Copies::count>("count"),
                                    field<&Copies::replace_after>("replace_after_ms"),
                                    field<&Copies::replace_unhealthy>("replace_unhealthy_ms"),
                                    field<&Copies::is_exclusive>("exclusive"),
+                                   field<&Copies::failover>("failover_ms").omit_empty(),
+                                   field<&Copies::is_replace_after_given>("replace_after_given").omit_empty(),
                                    field<&Copies::credential>("credential")};
 constinit const DocumentType Copies::document = document_type<Copies>(copies_fields);
 
@@ -129,6 +131,7 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::moves>("moves").one_of("moving|replaced|stuck|stopping").when<&Deployment::copies>(),
     field<&Deployment::programs>("programs").omit_empty(), field<&Deployment::service>("service").required(),
     field<&Deployment::replace_on>("replace_on"), field<&Deployment::by>("by"), field<&Deployment::at>("at"),
+    field<&Deployment::earlier_failover>("earlier_failover_ms").omit_empty(),
     field<&Deployment::rollout>("rollout").required(),
     field<&Deployment::credential>("credential")
         .omit_empty()

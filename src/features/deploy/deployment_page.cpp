@@ -129,14 +129,16 @@ std::size_t running_copies(const Deployment& deployment, const FleetNodes& fleet
 std::optional<DeployedCopies> copies_page(const Deployment& deployment, const FleetNodes& fleet) {
   if (!deployment.copies) return {};
   const Copies& copies = *deployment.copies;
-  return DeployedCopies{.wanted = {copies.count},
-                        .running = running_copies(deployment, fleet),
-                        .ready = ready_copies(deployment, fleet),
-                        .select = {copies.among},
-                        .replace_after = copies.replace_after,
-                        .replace_unhealthy = copies.replace_unhealthy,
-                        .is_exclusive = copies.is_exclusive,
-                        .shortfall = text_or_null(shortfall_of(deployment, fleet))};
+  return DeployedCopies{
+      .wanted = {copies.count},
+      .running = running_copies(deployment, fleet),
+      .ready = ready_copies(deployment, fleet),
+      .select = {copies.among},
+      .replace_after = copies.replace_after,
+      .replace_unhealthy = copies.replace_unhealthy,
+      .is_exclusive = copies.is_exclusive,
+      .failover = copies.is_exclusive ? std::optional(deployment.failover().setting) : std::nullopt,
+      .shortfall = text_or_null(shortfall_of(deployment, fleet))};
 }
 
 }  // namespace

@@ -226,6 +226,10 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
   if (request.replace_unhealthy && (!copies || copies->count == 0))
     return fail(Errc::invalid_params,
                 "replace_unhealthy_ms (--replace-unhealthy): requires a number of copies; add --copies N");
+  if (request.failover && !is_exclusive)
+    return fail(Errc::invalid_params,
+                "failover_ms (--failover): requires `exclusive = true` in service.toml; for other services, "
+                "use --replace-after");
   if (!copies) return copies;
   if (request.is_canary) {
     if (std::ranges::any_of(matching, [&](const FleetNode* node) {
@@ -236,6 +240,8 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
     return copies;
   }
   copies->is_exclusive = is_exclusive;
+  copies->set_failover(request.failover.value_or(copies->failover.value_or(default_failover)));
+  if (request.replace_after) copies->is_replace_after_given = true;
   copies->replace_after = request.replace_after.value_or(copies->replace_after);
   copies->replace_unhealthy = request.replace_unhealthy.value_or(copies->replace_unhealthy);
   const NodeSelector select =
@@ -390,6 +396,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
     next.select = current.history.front().select;
     next.by_labels = current.history.front().by_labels;
     next.copies = current.history.front().copies;
+    if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
     if (auto held = next.copies ? choose_holders(&current, next, fleet) : Chosen(); !held)
       return fail(held.error());
     next.history.erase(next.history.begin());

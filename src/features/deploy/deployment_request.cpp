@@ -58,6 +58,13 @@ constexpr std::array deployment_request_fields{
         .zero_or(1s, 24h)
         .flag("--replace-unhealthy")
         .expected("1 second to 24 hours, or 0 to turn it off"),
+    field<&DeploymentRequest::failover>("failover_ms",
+                                        "How long the successor of an exclusive copy waits for a machine "
+                                        "that has died; at first 40000. Later deployments keep it")
+        .omit_empty()
+        .range(shortest_failover, default_failover)
+        .flag("--failover")
+        .expected("10 to 40 seconds"),
     field<&DeploymentRequest::keeps_selection>(
         "same_nodes", "Keep the selection of the current deployment; not with `select` or `canary`"),
     field<&DeploymentRequest::is_dry_run>("dry_run",
@@ -98,6 +105,8 @@ Result<void> DeploymentRequest::validate() const {
                 "canary: it updates existing copies; omit --copies and --replace-after");
   if (is_canary && replace_unhealthy)
     return fail(Errc::invalid_params, "canary: it updates existing copies; omit --replace-unhealthy");
+  if (is_canary && failover)
+    return fail(Errc::invalid_params, "canary: it updates existing copies; omit --failover");
   if (is_canary && select.empty())
     return fail(Error(Errc::invalid_params, "canary: no nodes are selected").with("hint", "add --node NAME"));
   return {};

@@ -33,7 +33,7 @@ struct DeploymentRequest {
   bool keeps_selection = false;
   std::vector<std::string> settings{};
   std::optional<WantedCopies> copies{};
-  std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{};
+  std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{}, failover{};
   std::optional<ProgramFacts> program{};
 
   [[nodiscard]] Result<void> validate() const;

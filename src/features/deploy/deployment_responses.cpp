@@ -53,6 +53,7 @@ constexpr std::array deployed_copies_fields{field<&DeployedCopies::wanted>("want
                                             field<&DeployedCopies::select>("select"),
                                             field<&DeployedCopies::replace_after>("replace_after_ms"),
                                             field<&DeployedCopies::is_exclusive>("exclusive"),
+                                            field<&DeployedCopies::failover>("failover_ms").omit_empty(),
                                             field<&DeployedCopies::shortfall>("shortfall")};
 constinit const DocumentType DeployedCopies::document = document_type<DeployedCopies>(deployed_copies_fields);
 

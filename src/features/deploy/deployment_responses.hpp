@@ -35,6 +35,7 @@ struct DeployedCopies {
   DeployedSelector select{};
   std::chrono::milliseconds replace_after{}, replace_unhealthy{};
   bool is_exclusive = false;
+  std::optional<std::chrono::milliseconds> failover{};
   std::optional<std::string> shortfall{};
   static const DocumentType document;
 };

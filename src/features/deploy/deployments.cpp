@@ -213,6 +213,7 @@ void Deployments::table_changed() {
   const DeploymentTable before = std::exchange(applied_, table);
   highest_epoch_ = std::max(highest_epoch_, table.last_epoch);
   stalled_.clear();
+  watch_failovers();
   if (node_.leadership.signer().may_sign() && table.has_options)
     option_writes_.replace([&state = node_.state, table] { return keep_options(state, table); },
                            [this](const Result<void>& kept) {
@@ -438,7 +439,19 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
     warnings.emplace_back(
         "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "
         "1.2.0 or earlier");
-  if (planned->is_exclusive() && node_.leadership.is_networked())
+  if (planned->has_short_failover() && !has_failover_format_)
+    warnings.emplace_back(
+        "--failover requires state format 5 on the coordinators, which earlier releases cannot read");
+  if (auto permitted = permit_failover(*planned, is_dry_run); !permitted) return fail(permitted.error());
+  if (planned->has_short_failover() && node_.leadership.is_networked())
+    warnings.push_back(fmt::format(
+        "{} is exclusive, and with this --failover, {} s without a writer (the coordinator that makes "
+        "changes) can stop it{}",
+        service, planned->failover().setting / std::chrono::seconds(2),
+        node_.leadership.store().is_shared() ? ""
+                                             : "; with fewer than three coordinators, it then stays down for "
+                                               "40 s if the writer has restarted"));
+  else if (planned->is_exclusive() && node_.leadership.is_networked())
     warnings.push_back(service +
                        " is exclusive, so it stops when its node reaches no writer (the coordinator that "
                        "makes changes) for 30 s");

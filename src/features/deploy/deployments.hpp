@@ -22,6 +22,7 @@
 #include "deploy/deployment_plan.hpp"
 #include "deploy/deployment_responses.hpp"
 #include "deploy/drain.hpp"
+#include "deploy/failover_watch.hpp"
 #include "deploy/fleet.hpp"
 #include "deploy/node_reports.hpp"
 #include "deploy/package_copies.hpp"
@@ -73,6 +74,9 @@ class Deployments final : public Placements {
                                                    std::string_view node) const override;
   [[nodiscard]] bool has_number(std::string_view folder) const override;
   [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
+  [[nodiscard]] Failover failover(std::string_view folder) const override;
+  [[nodiscard]] bool is_rolling(std::string_view folder) const override;
+  [[nodiscard]] std::map<std::string, bool> exclusive_services() const override;
   [[nodiscard]] std::vector<Program> programs() const override;
   [[nodiscard]] bool may_be_stopping(std::string_view folder, std::string_view node) const override;
   void on_change(const std::function<void()>& changed) override { changed_ = changed; }
@@ -132,13 +136,17 @@ class Deployments final : public Placements {
   [[nodiscard]] NodeProgress reported_progress(const std::string& node, const std::string& service) const;
   [[nodiscard]] NodeRows neighbours_of(const ClusterMember& member) const;
 
-  /// Also assigns epochs to new placements.
+  /// Also assigns epochs to new placements, and keeps failover times that are shortened.
   [[nodiscard]] Store::Edit with_epochs(Store::Edit edit);
   [[nodiscard]] Result<void> commit(const Store::Edit& edit) { return table_.commit(with_epochs(edit)); }
   [[nodiscard]] Result<void> raise_format();
   [[nodiscard]] Result<void> check_copies_survive(const Copies& copies, const FleetNodes& nodes) const;
   /// Whether the rules with which the copies were deployed allow that node.
   [[nodiscard]] bool may_place(const Deployment& deployment, const std::string& node) const;
+  /// Raises the state format for a short failover time, if that is allowed.
+  [[nodiscard]] Result<void> permit_failover(const Deployment& next, bool is_dry_run);
+  /// Returns whether the table has an earlier failover time that it no longer needs.
+  bool watch_failovers();
   void keep_copies();
   void replace_copies(FleetNodes& nodes, Instant now);
   void stop_if_replaced(const Deployment& deployment, const Wanted& wanted);
@@ -170,6 +178,9 @@ class Deployments final : public Placements {
   NodeReports reports_;
   std::map<std::string, RolloutWatch> watches_;  // by service
   CopyPlacer placer_{node_.facts.node_id, std::bind_front(&Deployments::may_place, this)};
+  FailoverWatch failovers_;
+  std::string failover_term_;
+  bool has_failover_format_ = false;
   ReservationLink link_{node_, std::bind_front(&Deployments::decide_claims, this)};
   std::set<std::string> polled_;       // the holders whose report is awaited
   std::set<std::string> stopped_;      // by stop_if_replaced

@@ -51,7 +51,9 @@ Deployments::Store::Edit Deployments::with_epochs(Store::Edit edit) {
     if (const Result<bool> restored = restore_options(node_.state, table); !restored)
       node_.log.error("Deploy", "{}; deploy services again with --replace-unhealthy if they had it",
                       restored.error().message());
+    const DeploymentTable before = table;
     Result<void> edited = edit(table);
+    if (edited) failovers_.carry_over(before, table, node_.clock.now());
     if (edited) table.assign_epochs(highest_epoch_, node_.clock.wall());
     return edited;
   };
@@ -93,6 +95,8 @@ void Deployments::keep_copies() {
                              has_raised_format_ = raised.has_value();
                              if (!raised) stalled_ = raised.error().message();
                            });
+  if (watch_failovers() && !store_.writes().is_busy())
+    save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again
   const auto has_copies = [](const Deployment& deployment) { return deployment.copies.has_value(); };
   if (!node_.leadership.is_leader() || std::ranges::none_of(table.deployments, has_copies)) return;
   renew_epochs_after_recovery();

@@ -62,6 +62,7 @@ bool can_take_copy(const FleetNode& node) {
 }
 
 bool can_run(const FleetNode& node, const Deployment& deployment) {
+  if (deployment.has_short_failover()) return node.row.level() >= databases_level;
   return knows_copies(node) && (node.row.level() >= programs_level || deployment.live_programs().empty());
 }
 

@@ -11,11 +11,11 @@
 #include <optional>
 #include <string>
 
+#include "model/failover.hpp"
+
 namespace p2p {
 
 using LeaseTime = std::chrono::nanoseconds;
-/// The difference of the last two allows for clocks that run at different rates, and for the time that killing takes.
-inline constexpr std::chrono::seconds lease_renewal{5}, lease_length{30}, lease_wait{40};
 
 struct LeaseRequest {
   enum class Kind { acquire, renew, release };
@@ -24,17 +24,28 @@ struct LeaseRequest {
   std::string term{};       ///< of the table whose grant the holder has accepted last
 };
 
+/// The writer's response.
+struct LeaseGrant {
+  std::string term{};  ///< empty: the request was refused
+  std::chrono::milliseconds length = lease_length(default_failover);
+};
+
 /// Lasts for one term of one writer, and is never saved.
 class LeaseTable {
  public:
   using IsInherited = std::function<bool(const std::string& service)>;
   /// `is_inherited`: whether an earlier writer may have granted that lease.
-  LeaseTable(std::string term, LeaseTime now, IsInherited is_inherited)
-      : term_(std::move(term)), began_(now), is_inherited_(std::move(is_inherited)) {}
+  /// `elections_since`: from then on, every writer has known its predecessor's settings. `now` if this one was not elected.
+  LeaseTable(std::string term, LeaseTime now, LeaseTime elections_since, IsInherited is_inherited)
+      : term_(std::move(term)),
+        began_(now),
+        elections_since_(elections_since),
+        is_inherited_(std::move(is_inherited)) {}
 
   /// Whether the lease is granted. The writer must have confirmed its term after the request arrived.
   [[nodiscard]] bool decide(const std::string& service, const std::string& holder,
-                            const LeaseRequest& request, bool is_placed, LeaseTime now);
+                            const LeaseRequest& request, bool is_placed, LeaseTime now,
+                            Failover failover = {});
   [[nodiscard]] const std::string& term() const noexcept { return term_; }
 
  private:
@@ -45,7 +56,7 @@ class LeaseTable {
     bool is_certain = false;  // no grant of an earlier writer is in use
   };
   std::string term_;
-  LeaseTime began_;
+  LeaseTime began_, elections_since_;
   IsInherited is_inherited_;
   std::map<std::string, Lease> leases_;
 };
@@ -57,10 +68,13 @@ class LeaseHolder {
 
   /// What to send now; call it once a second. `is_needed` must stay true until the service's processes have ended.
   [[nodiscard]] std::optional<LeaseRequest> next(bool is_needed, LeaseTime now);
-  /// The writer has responded. `term` is empty unless it has granted the lease.
-  void on_response(const LeaseRequest& request, LeaseTime sent, const std::string& term, LeaseTime now);
+  /// The writer has responded.
+  void on_response(const LeaseRequest& request, LeaseTime sent, const LeaseGrant& grant, LeaseTime now);
   /// The service may run before this time.
   [[nodiscard]] LeaseTime deadline() const noexcept { return deadline_; }
+  /// Of the last grant.
+  [[nodiscard]] std::chrono::milliseconds length() const noexcept { return length_; }
+  [[nodiscard]] std::chrono::milliseconds renewal_interval() const noexcept { return length_ / 6; }
   /// Whether there is nothing left to release.
   [[nodiscard]] bool is_idle(LeaseTime now) const noexcept { return now >= reserved_until_; }
 
@@ -69,7 +83,8 @@ class LeaseHolder {
 
   std::int64_t tenure_;
   std::string term_;
-  LeaseTime deadline_{}, reserved_until_{};
+  LeaseTime deadline_{}, reserved_until_{}, renewed_at_{};
+  std::chrono::milliseconds length_ = lease_length(default_failover);
   bool is_needed_ = false;
 };
 

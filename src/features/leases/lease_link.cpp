@@ -8,7 +8,10 @@ namespace p2p {
 
 bool LeaseLink::Waiting::deliver(const Value& result) const {
   if (!result["term"].is_string()) return false;
-  responded(result["term"].as_string(), plain_text(result["refusal"]).substr(0, LeaseMessage::max_text));
+  LeaseGrant grant{result["term"].as_string()};
+  if (const Value& length = result["length_ms"]; length.kind() == Value::Kind::integer)
+    grant.length = std::clamp(std::chrono::milliseconds(length.as_int()), {}, grant.length);
+  responded(grant, plain_text(result["refusal"]).substr(0, LeaseMessage::max_text));
   return true;
 }
 

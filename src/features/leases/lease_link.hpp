@@ -10,8 +10,8 @@ namespace p2p {
 
 class LeaseLink {
  public:
-  /// One of the two is empty.
-  using Responded = std::function<void(const std::string& term, const std::string& refusal)>;
+  /// `refusal` is empty if the lease was granted.
+  using Responded = std::function<void(const LeaseGrant& grant, const std::string& refusal)>;
 
   LeaseLink(NodeContext& node, LeaseServer& server) : node_(node), server_(server) {}
   /// Replaces a request for the same service that still waits. `deadline` is that of the LeaseHolder. `responded` runs only

@@ -40,12 +40,12 @@ TEST(LeaseRouter, a_detour_lasts_for_a_minute_or_until_the_writer_changes) {
 TEST(LeaseRouter, six_coordinators_that_hang_leave_time_for_the_seventh) {
   const std::vector<std::string> all{"a", "b", "c", "d", "e", "f", "g"};
   LeaseRouter router;
-  LeaseTime now = lease_renewal + 1s;
-  while (const auto attempt = router.begin(all, lease_length, now)) {
+  LeaseTime now = 6s;
+  while (const auto attempt = router.begin(all, lease_length(default_failover), now)) {
     now += attempt->timeout;
     if (!router.end(attempt->to == "g")) break;
   }
-  EXPECT_LT(now, lease_length);
+  EXPECT_LT(now, lease_length(default_failover));
 }
 
 }  // namespace

@@ -32,7 +32,8 @@ Value LeaseMessage::to_value() const {
           {"service", service},
           {"lock", lock},
           {"tenure", request.tenure},
-          {"term", request.term}};
+          {"term", request.term},
+          {"reads_length", reads_length}};
 }
 
 Result<LeaseMessage> LeaseMessage::read(const Value& body) {
@@ -47,7 +48,8 @@ Result<LeaseMessage> LeaseMessage::read(const Value& body) {
   return LeaseMessage{
       body["service"].as_string(),
       body["lock"].as_string(),
-      {static_cast<LeaseRequest::Kind>(action - lease_actions.begin()), tenure, body["term"].as_string()}};
+      {static_cast<LeaseRequest::Kind>(action - lease_actions.begin()), tenure, body["term"].as_string()},
+      body["reads_length"] == Value(true)};
 }
 
 LeaseServer::LeaseServer(LeasesContext& node) : node_(node) {
@@ -66,10 +68,14 @@ LeaseServer::LeaseServer(LeasesContext& node) : node_(node) {
 }
 
 void LeaseServer::follow_term() {
+  const LeaseTime now = node_.clock.now().time_since_epoch();
+  const std::string_view group = node_.leadership.store().group();
+  if (group.empty() || group != group_) in_group_since_ = now;
+  group_ = group;
   if (!node_.leadership.is_networked() || !node_.leadership.is_leader()) return table_.reset();
   if (table_ && store_term_ == node_.leadership.store().term()) return;
   store_term_ = node_.leadership.store().term();
-  table_.emplace(std::to_string(node_.random.next()), node_.clock.now().time_since_epoch(),
+  table_.emplace(std::to_string(node_.random.next()), now, in_group_since_,
                  node_.placements->placed_so_far());
 }
 
@@ -105,9 +111,13 @@ Value LeaseServer::decide_one(LeaseTable& table, const std::string& from, const 
   const bool is_placed = node_.placements->epoch(message.service, from) > 0U;
   const bool is_finishing = message.request.kind == LeaseRequest::Kind::renew &&
                             node_.placements->may_be_stopping(message.service, from);
+  const Failover failover = node_.placements->failover(message.service);
+  if (failover.setting < default_failover && !message.reads_length &&
+      message.request.kind != LeaseRequest::Kind::release)
+    return {{"term", ""}, {"refusal", "p2p_admin on this node is too old for --failover; upgrade it"}};
   if (table.decide(message.service, from + ' ' + message.lock, message.request, is_placed || is_finishing,
-                   node_.clock.now().time_since_epoch()))
-    return {{"term", table.term()}, {"refusal", ""}};
+                   node_.clock.now().time_since_epoch(), failover))
+    return {{"term", table.term()}, {"length_ms", lease_length(failover.setting).count()}, {"refusal", ""}};
   return {{"term", ""},
           {"refusal",
            is_placed ? "an earlier copy may still hold it, for up to 40 s" : "this copy has been replaced"}};

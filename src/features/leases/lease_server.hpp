@@ -23,6 +23,7 @@ struct LeaseMessage {
 
   std::string service, lock;
   LeaseRequest request;
+  bool reads_length = true;  ///< false: the holder takes every grant for 30 seconds
 
   [[nodiscard]] Value to_value() const;
   [[nodiscard]] static Result<LeaseMessage> read(const Value& body);
@@ -42,7 +43,8 @@ class LeaseServer {
                                  const LeaseMessage& message) const;
 
   LeasesContext& node_;
-  std::string store_term_;
+  std::string store_term_, group_;
+  LeaseTime in_group_since_{};
   std::optional<LeaseTable> table_;
 };
 

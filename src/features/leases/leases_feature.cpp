@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::chrono::seconds lease_grace{
     3};  // a shorter wait is not reported, and a shorter pause keeps the lease
-constexpr std::chrono::seconds last_release_time{1}, other_copy_wait{20};
+constexpr std::chrono::seconds last_release_time{1}, other_copy_wait{20}, longest_refusal_age{5};
 constexpr const char* placed_elsewhere = "it is exclusive, and its copy is not placed on this node";
 
 class LeasesFeature final : public Feature {
@@ -78,8 +78,8 @@ class LeasesFeature final : public Feature {
     if (!is_deployed && !own->has_ticked) return {awaited, ""};
     std::string why =
         now - own->locked_at < other_copy_wait && own->fence->is_empty() ? other_copy(folder) : "";
-    if (node_.leadership.is_networked() && now + lease_renewal >= own->holder.deadline())
-      why = now - own->answered_at < lease_renewal && !own->refusal.empty()
+    if (node_.leadership.is_networked() && now + own->holder.renewal_interval() >= own->holder.deadline())
+      why = now - own->answered_at < longest_refusal_age && !own->refusal.empty()
                 ? own->refusal
                 : "no writer responds; see `p2p_admin coordinators`";
     if (why.empty()) return {.fence = own->fence};
@@ -88,6 +88,10 @@ class LeasesFeature final : public Feature {
 
   /// A version that was not exclusive holds no lease, so only the catalogue tells when it has stopped.
   [[nodiscard]] std::string other_copy(const std::string& folder) const {
+    // All recent versions were exclusive then, and the catalogue lists a dead machine for longer than its lease lasts.
+    if (node_.placements->failover(folder).longest < default_failover &&
+        !node_.placements->is_rolling(folder))
+      return {};
     const ServiceSlot* const slot = node_.services.find_folder(folder);
     const auto cluster = node_.view.catalogue();
     const auto offers = cluster->services().find(slot == nullptr ? folder : slot->service);
@@ -140,8 +144,8 @@ class LeasesFeature final : public Feature {
     if (own.fence->take_interruption()) {
       node_.log.warn(
           "Leases",
-          "{}: killed, because no writer has renewed its lease for 30 s; it starts again when it gets one",
-          folder);
+          "{}: killed, because no writer has renewed its lease for {} s; it starts again when it gets one",
+          folder, std::chrono::duration<double>(own.holder.length()).count());
       node_.services_folder.force_load(folder);
     }
     if (!is_here && is_used && !stands_by(folder)) node_.services_folder.stand_by(folder, placed_elsewhere);
@@ -155,10 +159,10 @@ class LeasesFeature final : public Feature {
     const std::optional<LeaseRequest> next = own->holder.next(own->fence != nullptr, sent);
     if (!next) return;
     link_.send({folder, own->lock_name, *next}, own->holder.deadline(),
-               [this, own, sent, request = *next](const std::string& term, const std::string& refusal) {
+               [this, own, sent, request = *next](const LeaseGrant& grant, const std::string& refusal) {
                  own->answered_at = ProcessFence::now();
                  own->refusal = refusal;
-                 own->holder.on_response(request, sent, term, own->answered_at);
+                 own->holder.on_response(request, sent, grant, own->answered_at);
                  if (own->fence) own->fence->set_deadline(own->holder.deadline());
                  finish_if_released();
                });

@@ -261,10 +261,10 @@ std::vector<std::pair<std::string, std::string>> read_failed_services(const Valu
   return services;
 }
 
-std::vector<std::string> read_starting_services(const Value& starting) {
+std::vector<std::string> read_service_names(const Value& list) {
   std::vector<std::string> names;
-  if (!starting.is_array()) return names;
-  for (const Value& name : starting.as_array())
+  if (!list.is_array()) return names;
+  for (const Value& name : list.as_array())
     if (names.size() < CatalogueIndex::max_services && name.is_string() && is_service_name(name.as_string()))
       names.push_back(name.as_string());
   return names;
@@ -368,7 +368,8 @@ std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, cons
 
 std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts,
                                   const Value& failed_services, std::vector<std::string> starting_services,
-                                  const Value& unhealthy_services, const Value& programs) {
+                                  const Value& unhealthy_services, const Value& programs,
+                                  const std::vector<std::string>& moving_services) {
   Value documents = Value::object();
   for (const CatalogueDocumentPtr& part : parts)
     documents.make_object().emplace_back(part->services.at(0).name, part->hash);
@@ -376,6 +377,7 @@ std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts
   if (failed_services.size() > 0) index.set("failed", failed_services);
   if (unhealthy_services.size() > 0) index.set("unhealthy", unhealthy_services);
   if (programs.is_object()) index.set("programs", programs);
+  if (!moving_services.empty()) index.set("moving", string_array(moving_services));
   starting_services.resize(std::min(starting_services.size(), CatalogueIndex::max_services - parts.size()));
   if (!starting_services.empty()) index.set("starting", string_array(starting_services));
   return canonical_json(std::move(index));
@@ -405,7 +407,8 @@ Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
     return invalid_catalogue("a service is listed twice");
   index.failed_services = read_failed_services((*root)["failed"]);
   index.unhealthy_services = read_failed_services((*root)["unhealthy"], max_services);
-  index.starting_services = read_starting_services((*root)["starting"]);
+  index.starting_services = read_service_names((*root)["starting"]);
+  index.moving_services = read_service_names((*root)["moving"]);
   if ((*root)["programs"].is_object()) index.programs = json::dump((*root)["programs"]);
   return index;
 }

@@ -48,7 +48,7 @@ struct CatalogueIndex {
   static constexpr std::size_t max_services = 10'000;
   std::vector<std::pair<std::string, std::string>> documents{};  ///< by name
   std::vector<std::pair<std::string, std::string>> failed_services{}, unhealthy_services{};
-  std::vector<std::string> starting_services{};
+  std::vector<std::string> starting_services{}, moving_services{};
   std::string programs{};
 };
 /// `parts`: documents of one service each, at most `max_services`. Of `starting_services` as many are named as bring the
@@ -57,7 +57,8 @@ struct CatalogueIndex {
                                                 const Value& failed_services,
                                                 std::vector<std::string> starting_services = {},
                                                 const Value& unhealthy_services = {},
-                                                const Value& programs = {});
+                                                const Value& programs = {},
+                                                const std::vector<std::string>& moving_services = {});
 [[nodiscard]] bool is_catalogue_index(std::string_view text) noexcept;
 /// Errors as those of read_catalogue.
 [[nodiscard]] Result<CatalogueIndex> read_catalogue_index(std::string_view text);

@@ -108,10 +108,12 @@ Result<void> CatalogueStore::add(const std::string& hash, std::string_view text,
     made->failed_services = std::move(index->failed_services);
     made->unhealthy_services = std::move(index->unhealthy_services);
     made->starting_services = std::move(index->starting_services);
+    made->moving_services = std::move(index->moving_services);
     made->programs = std::move(index->programs);
     made->is_complete = index->documents.empty();
     made->weight = sizeof *made + text.size() + made->programs.size() +
-                   (index->documents.size() + made->starting_services.size()) * weight_of_part;
+                   (index->documents.size() + made->starting_services.size() + made->moving_services.size()) *
+                       weight_of_part;
     made->text = std::make_shared<const std::string>(text);
     document = std::move(made);
     names = std::move(index->documents);

@@ -21,6 +21,7 @@ CatalogueDocumentPtr outdated(const CatalogueView::Node* node) {
   document->hash = node->document->hash;
   document->failed_services = node->document->failed_services;
   document->starting_services = node->document->starting_services;
+  document->moving_services = node->document->moving_services;
   document->programs = node->document->programs;
   document->parts = node->document->parts;
   if (!node->document->services.empty()) document->parts = {node->document};

@@ -26,7 +26,7 @@ bool has_spare(const ServiceCopies& service, const Disruption& change) {
 std::optional<ServiceLoss> loss_of_service(const ServiceCopies& service, const Disruption& change) {
   using enum ServiceLoss::Effect;
   const bool is_unleased = change.stops_writer && service.is_exclusive;
-  ServiceLoss loss{.service = service.service};
+  ServiceLoss loss{.service = service.service, .failover = service.failover};
   for (const KnownCopy& copy : service.copies) {
     if (copy.may_serve() && (is_unleased || is_disrupted(copy.node, service, change)))
       loss.nodes.push_back(copy.node);
@@ -59,7 +59,8 @@ std::string ServiceLoss::text() const {
     case Effect::hands_over:
       return fmt::format("{}: is exclusive, and is unavailable while it moves away from {}", service, names);
     case Effect::loses_lease:
-      return service + ": is exclusive, and stops if no coordinator renews its lease for 30 s";
+      return fmt::format("{}: is exclusive, and stops if no coordinator renews its lease for {} s", service,
+                         lease_length(failover) / std::chrono::seconds(1));
     case Effect::irreplaceable: break;
   }
   return service + ": keeps running, but no copy can be added or replaced until someone deploys it again";

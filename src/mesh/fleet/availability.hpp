@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "bridge/node_selector.hpp"
+#include "model/failover.hpp"
 #include "model/token_origin.hpp"
 
 namespace p2p {
@@ -57,6 +58,7 @@ struct ServiceCopies {
   std::optional<TokenOrigin> credential{};  ///< of a user whose rules limit where they go
   std::set<std::string> names{};            ///< by which its copies are called, if not by that of the folder
   bool outlives_nodes = false;              ///< a program that keeps serving while its nodes restart
+  std::chrono::milliseconds failover = default_failover;
 };
 
 /// The deployed services at one moment.
@@ -82,13 +84,14 @@ struct ServiceLoss {
     stops,         ///< the copies on `nodes` stop serving
     moves,         ///< they are replaced first, if a replacement works
     hands_over,    ///< the exclusive copy stops, and then starts elsewhere
-    loses_lease,   ///< the exclusive copy stops if there is no writer for 30 seconds
+    loses_lease,   ///< the exclusive copy stops if there is no writer while its lease lasts
     irreplaceable  ///< the copies continue, but none can be placed any more
   };
   std::string service;
   Effect effect = Effect::stops;
   std::vector<std::string> nodes{};
   std::size_t remaining = 0;  ///< ready copies that the change leaves alone
+  std::chrono::milliseconds failover = default_failover;
 
   [[nodiscard]] bool is_outage() const noexcept {
     return remaining == 0 && (effect == Effect::stops || effect == Effect::loses_lease);

@@ -86,6 +86,10 @@ NodePhase NodeState::phase() const {
   return now;
 }
 
+CatalogueViewPtr NodeState::catalogue_for(std::string_view service) const {
+  return connected_.router == nullptr ? catalogue() : connected_.router->catalogue_for(service);
+}
+
 CatalogueViewPtr NodeState::catalogue() const {
   return connected_.cluster == nullptr ? std::make_shared<const CatalogueView>()
                                        : connected_.cluster->catalogue();

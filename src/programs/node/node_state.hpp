@@ -115,6 +115,7 @@ class NodeState final : public NodeView {
   [[nodiscard]] Value compiling() const override;
   [[nodiscard]] Value local_service(std::string_view name) const override;
   [[nodiscard]] CatalogueViewPtr catalogue() const override;
+  [[nodiscard]] CatalogueViewPtr catalogue_for(std::string_view service) const override;
   [[nodiscard]] std::shared_ptr<const std::string> own_catalogue(std::string_view hash) const override {
     return connected_.own_catalogue == nullptr ? nullptr : connected_.own_catalogue->find(hash);
   }

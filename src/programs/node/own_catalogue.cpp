@@ -86,11 +86,12 @@ void OwnCatalogue::update() {
   // That a service begins to start is not worth an announcement: it would delay the one that says that it runs.
   std::vector<std::string> starting = starting_services(), still_starting;
   std::ranges::set_intersection(starting_, starting, std::back_inserter(still_starting));
-  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy(),
-                                           programs_)) == index_hash_)
+  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy(), programs_,
+                                           moving_services())) == index_hash_)
     return;
   starting_ = std::move(starting);
-  const std::string text = write_catalogue_index(parts, failed_, starting_, unhealthy(), programs_);
+  const std::string text =
+      write_catalogue_index(parts, failed_, starting_, unhealthy(), programs_, moving_services());
   auto index = std::make_shared<CatalogueDocument>();
   index->hash = catalogue_hash(text);
   if (Result<CatalogueIndex> read = read_catalogue_index(text); read) {  // as other nodes see it
@@ -181,6 +182,18 @@ std::vector<std::string> OwnCatalogue::starting_services() const {
   for (const auto& [name, entry] : snapshot->services)
     if (entry->status == ServiceStatus::starting || entry->status == ServiceStatus::error)
       if (!written_.contains(name)) names.emplace_back(name);
+  std::ranges::sort(names);
+  return names;
+}
+
+/// Sorted. The index that withdraws such a service also says why.
+std::vector<std::string> OwnCatalogue::moving_services() const {
+  std::vector<std::string> names;
+  const auto snapshot = methods_.snapshot();
+  for (const auto& [name, entry] : snapshot->services)
+    if (entry->status == ServiceStatus::stopping || entry->status == ServiceStatus::stopped)
+      for (const std::string& called : std::set{name, entry->folder_name})
+        if (details_.is_moving && details_.is_moving(called)) names.push_back(called);
   std::ranges::sort(names);
   return names;
 }

@@ -56,6 +56,7 @@ class OwnCatalogue {
     /// Whether a first health check is about to end. Waiting for it, `debounce` at most, saves a second announcement.
     std::function<bool()> awaits_check = {};
     std::function<std::string(std::string_view service)> folder = {};
+    std::function<bool(std::string_view service)> is_moving = {};
   };
   using CountNodes = std::function<std::size_t()>;
   using Text = std::shared_ptr<const std::string>;
@@ -106,6 +107,7 @@ class OwnCatalogue {
   [[nodiscard]] const Value& failed();
   [[nodiscard]] Value unhealthy() const;
   [[nodiscard]] std::vector<std::string> starting_services() const;
+  [[nodiscard]] std::vector<std::string> moving_services() const;
   [[nodiscard]] std::map<std::string, Written, std::less<>> written();
   [[nodiscard]] Written write(const std::string& called, const std::string& name,
                               const GenerationPtr& generation);

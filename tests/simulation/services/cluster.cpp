@@ -18,6 +18,7 @@ bool may_place_anywhere(const Deployment& /*deployment*/, const std::string& /*n
 Cluster::Cluster(unsigned seed, bool is_verbose)
     : has_programs(seed % 4 == 0),
       stop_time(seed % 8 == 0 ? 95s : 6s),
+      changes_failover(seed % 3 == 0),
       random_(seed),
       is_verbose_(is_verbose) {
   const std::size_t workers = 2 + draw(draw(5) == 0 ? 19 : 4);
@@ -32,7 +33,7 @@ Cluster::Cluster(unsigned seed, bool is_verbose)
                              .role = coordinates ? "coordinator" : "worker",
                              .status = "alive",
                              .state = "ready",
-                             .metadata = {.protocol_level = programs_level}}});
+                             .metadata = {.protocol_level = protocol_level}}});
   }
   contacts_.resize(machines.size());
 }
@@ -51,6 +52,19 @@ void Cluster::tick(Seconds step) {
   if (term_->placer.has_settled(now()))
     for (const Deployment& changed : term_->placer.advance(*table, fleet, now())) commit(changed);
   advance_rollouts();
+  if (term_->failovers.observe(*table, now())) commit(Deployment(table->deployments[exclusive_service]));
+}
+
+void Cluster::restore(Seconds failover) {
+  auto older = std::make_shared<DeploymentTable>(*table);
+  Deployment& deployment = older->deployments[exclusive_service];
+  if (deployment.copies) deployment.copies->set_failover(failover);
+  deployment.earlier_failover.reset();
+  table = std::move(older);
+  writer = nullptr;
+  elections_since_ = now();
+  ++counts["restores"];
+  log("restored with a failover of {} s", failover.count());
 }
 
 /// A new writer knows only the table.
@@ -62,10 +76,14 @@ void Cluster::elect() {
   if (now() - writer_seen_at_ < election_time) return;
   while (writer == nullptr || !writer->responds()) writer = &machines[draw(coordinator_count)];
   elected_at = now();
+  if (std::ranges::any_of(table->deployments,
+                          [](const Deployment& each) { return each.earlier_failover.has_value(); }))
+    ++counts["elections after a failover was shortened"];
   const bool is_inherited = term_ != nullptr;
-  term_ = std::make_unique<Term>(Term{{writer->id, may_place_anywhere},
-                                      {std::to_string(++counts["elections"]), now().time_since_epoch(),
-                                       [is_inherited](const std::string&) { return is_inherited; }}});
+  term_ = std::make_unique<Term>(Term{
+      {writer->id, may_place_anywhere},
+      {std::to_string(++counts["elections"]), now().time_since_epoch(), elections_since_.time_since_epoch(),
+       [is_inherited](const std::string&) { return is_inherited; }}});
   for (FleetNode& node : fleet)
     node = {.id = node.id, .row = node.row, .is_off = node.is_off, .copies = node.copies};
   for (Contact& contact : contacts_) contact.report_version = -1;
@@ -124,6 +142,8 @@ void Cluster::commit(const Deployment& deployment) {
     ++counts[deployment.is_exclusive() ? "moves of an exclusive copy" : "moves of other copies"];
   }
   const Deployment before = std::exchange(*known, deployment);
+  term_->failovers.carry_over(*table, *next, now());
+  term_->failovers.observe(*next, now());
   next->assign_epochs(0, clock.wall());
   for (FleetNode& node : fleet)
     node.copies = static_cast<std::size_t>(std::ranges::count_if(
@@ -181,22 +201,23 @@ std::vector<std::string> Cluster::paths_from(const Machine& machine) const {
   return ids;
 }
 
-std::optional<std::string> Cluster::request_lease(const Machine& from, const std::string& via,
-                                                  const std::string& holder, const LeaseRequest& request) {
+std::optional<LeaseGrant> Cluster::request_lease(const Machine& from, const std::string& via,
+                                                 const std::string& holder, const LeaseRequest& request) {
   const Machine& first = machine(via);
   if (writer == nullptr || !writer->responds() || !first.responds() || from.cut_from == &first)
     return std::nullopt;
   if (&first != writer) ++counts["relayed lease requests"];
   const Deployment& deployment = table->deployments[exclusive_service];
-  const bool is_granted = term_->leases.decide(deployment.service, holder, request,
-                                               deployment.epochs.contains(from.id), now().time_since_epoch());
-  return is_granted ? term_->leases.term() : "";
+  const bool is_granted =
+      term_->leases.decide(deployment.service, holder, request, deployment.epochs.contains(from.id),
+                           now().time_since_epoch(), deployment.failover());
+  return LeaseGrant{is_granted ? term_->leases.term() : "", lease_length(deployment.failover().setting)};
 }
 
 void Cluster::lease_expired(const Machine& machine) {
   ++counts["expired leases"];
   disturbed_at = now();
-  if (writer != nullptr && now() - std::max(elected_at, frozen_until) > lease_length &&
+  if (writer != nullptr && now() - std::max(elected_at, frozen_until) > lease_length(default_failover) &&
       table->deployments[exclusive_service].epochs.contains(machine.id))
     violate(2, machine.id + " has lost its lease, although it had a path to the writer");
 }

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "deploy/copy_placer.hpp"
+#include "deploy/failover_watch.hpp"
 #include "deploy/rollout.hpp"
 #include "testing/manual_clock.hpp"
 #include "tests/simulation/services/machine.hpp"
@@ -27,15 +28,17 @@ class Cluster {
   void tick(Seconds step);
   /// As POST /deployments. Returns whether it was accepted.
   bool deploy(std::size_t service, char version, Value body);
+  /// Replaces the writer with one that was not elected, and whose table has an outdated failover time.
+  void restore(Seconds failover);
   /// None without a writer.
   [[nodiscard]] std::optional<Clearances> reserve(const std::string& from, const ReservationRequest& request);
   [[nodiscard]] Availability survey() const;
   [[nodiscard]] std::string shortfall(std::size_t service) const;
   [[nodiscard]] std::vector<std::string> paths_from(const Machine& machine) const;
-  /// The term of a grant, or an empty one for a refusal. None if no response arrives.
-  [[nodiscard]] std::optional<std::string> request_lease(const Machine& from, const std::string& via,
-                                                         const std::string& holder,
-                                                         const LeaseRequest& request);
+  /// None if no response arrives.
+  [[nodiscard]] std::optional<LeaseGrant> request_lease(const Machine& from, const std::string& via,
+                                                        const std::string& holder,
+                                                        const LeaseRequest& request);
   void lease_expired(const Machine& machine);
 
   [[nodiscard]] Instant now() const { return clock.now(); }
@@ -63,6 +66,7 @@ class Cluster {
 
   const bool has_programs;  ///< instead of other services
   const Seconds stop_time;  ///< of a program
+  const bool changes_failover;
   ManualClock clock;
   const Instant began = now();
   TablePtr table = std::make_shared<DeploymentTable>();
@@ -80,6 +84,7 @@ class Cluster {
     CopyPlacer placer;
     LeaseTable leases;
     std::array<RolloutWatch, service_count> rollouts{};
+    FailoverWatch failovers{};
   };
   struct Contact {
     Instant responded_at{}, drain_agreed_at{};
@@ -98,7 +103,7 @@ class Cluster {
   const bool is_verbose_;
   std::unique_ptr<Term> term_;
   std::vector<Contact> contacts_;
-  Instant writer_seen_at_{};
+  Instant writer_seen_at_{}, elections_since_{};
 };
 
 }  // namespace p2p::sim

@@ -21,6 +21,7 @@ Defect Machine::defect(std::size_t service) const {
 
 void Machine::tick() {
   if (!is_on && cluster_.now() >= back_at) start_node();
+  if (is_on && is_isolated && !has_lease()) keep(exclusive_service);
   if (!responds()) return;
   keep_lease();
   for (std::size_t service = 0; service < service_count; ++service) {
@@ -234,9 +235,9 @@ void Machine::keep_lease() {
       router_.begin(cluster_.paths_from(*this), has_lease() ? lease_.deadline() : LeaseTime::max(), now);
   if (!attempt) return;
   lease_times_out_ = cluster_.now() + attempt->timeout;
-  if (const auto term =
+  if (const auto grant =
           cluster_.request_lease(*this, attempt->to, id + ' ' + std::to_string(boots_), *request)) {
-    lease_.on_response(*request, now, *term, now);
+    lease_.on_response(*request, now, *grant, now);
     (void)router_.end(true);
   }
 }

@@ -49,7 +49,7 @@ class Machine {
   void drain(const Placements::DrainOptions& options);
   void resume();
 
-  [[nodiscard]] bool responds() const { return is_on && !is_frozen; }
+  [[nodiscard]] bool responds() const { return is_on && !is_frozen && !is_isolated; }
   [[nodiscard]] bool is_drained() const { return drain_ && drain_->phase() == Drain::Phase::drained; }
   [[nodiscard]] bool is_moving() const;
   [[nodiscard]] DrainStage stage() const;
@@ -62,7 +62,7 @@ class Machine {
     return copies.at(service).runs && defect(service) == Defect::none;
   }
   [[nodiscard]] bool serves(std::size_t service) const {
-    return works(service) && !is_frozen && !is_drained();
+    return works(service) && !is_frozen && !is_isolated && !is_drained();
   }
   [[nodiscard]] Defect defect(std::size_t service) const;
 
@@ -71,7 +71,7 @@ class Machine {
   std::array<Copy, service_count> copies;
   std::unique_ptr<Reboot> reboot;
   Value saved_reboot;
-  bool is_on = false, is_frozen = false;
+  bool is_on = false, is_frozen = false, is_isolated = false;
   const Machine* cut_from = nullptr;  ///< the coordinator to which its path is broken
   Instant back_at{};
   Seconds start_time = 2s;

@@ -2,7 +2,8 @@
 // seed prints its history. The rules:
 //
 // 1. Planned work that reports plain success never takes the last ready copy, apart from an exclusive service's handover.
-// 2. Exclusive copies overlap only if a node is frozen, and one broken path costs no lease.
+// 2. Exclusive copies overlap only if a node is frozen, and one broken path costs no lease. Every third seed changes
+//    the failover time amid the faults.
 // 3. When faults end, every deployment that can be satisfied is ready within three minutes, and nothing moves afterwards.
 // 4. Any shortfall of over a minute is listed as a problem.
 // 5. Programs, which every fourth seed has, get their time to stop, and a rollout stops one copy at a time.
@@ -44,9 +45,16 @@ class Scenario {
     cluster.deploy(3, '1', {{"select", Value{{"nodes", Value::array({"w01", "w02"})}}}});
   }
 
+  [[nodiscard]] bool needs_quick_renewals() const {
+    return cluster.changes_failover && std::ranges::any_of(cluster.machines, [](const Machine& machine) {
+             return machine.cut_from != nullptr && !machine.copies.at(exclusive_service).installed.empty();
+           });
+  }
+
   void step() {
     constexpr Seconds long_step = CopyPlacer::leader_settles;
-    const bool is_quiet = !work_.is_busy() && cluster.now() - cluster.changed_at > long_step &&
+    const bool is_quiet = !work_.is_busy() && !needs_quick_renewals() &&
+                          cluster.now() - cluster.changed_at > long_step &&
                           (events_.empty() || events_.begin()->first > cluster.now() + long_step);
     cluster.tick(is_quiet ? long_step : 1s);
     work_.tick();
@@ -81,7 +89,26 @@ class Scenario {
                     });
   }
 
+  /// Sometimes the holder then loses all coordinators, and keeps running until its lease expires.
+  void change_failover() {
+    const Seconds time = std::array{10s, 10s, 20s, 40s}.at(cluster.draw(4));
+    cluster.disturbed_at = cluster.now();
+    if (cluster.draw(5) == 0)
+      cluster.restore(time);
+    else
+      cluster.deploy(exclusive_service, '1', {{"same_nodes", true}, {"failover_ms", time / 1ms}});
+    if (cluster.writer != nullptr && cluster.draw(3) == 0) cluster.writer->stop(10s, true, false);
+    for (Machine& machine : cluster.machines) {
+      if (!machine.works(exclusive_service) || cluster.draw(2) == 0) continue;
+      const Seconds length = cluster.draw(3s, 60s);
+      cluster.frozen_until = std::max(cluster.frozen_until, cluster.now() + length);
+      set_for(length, machine.is_isolated, true, false, machine.id + " is isolated");
+      ++cluster.counts["isolated holders"];
+    }
+  }
+
   void draw_event() {
+    if (cluster.changes_failover && cluster.draw(4) == 0) return change_failover();
     const std::size_t kind = cluster.draw(20);
     if (kind < 4) return work_.start_job();
     if (kind < 8) return work_.start_drain(draw_machine());
@@ -189,12 +216,27 @@ class Scenario {
 /// A simulation in which these never happen would prove nothing.
 bool has_met_all(Counts& counts) {
   bool has_all = true;
-  for (const std::string_view situation :
-       {"elections", "jobs", "successful restarts", "failed restarts", "complete drains", "refused drains",
-        "drains with a copy that cannot move", "seconds of waiting for another copy",
-        "outages with a warning", "moves of an exclusive copy", "moves of other copies",
-        "relayed lease requests", "expired leases", "rollbacks", "listed shortfalls",
-        "slow stops of programs", "programs stopped for an update", "programs that outlived their node"}) {
+  for (const std::string_view situation : {"elections",
+                                           "jobs",
+                                           "successful restarts",
+                                           "failed restarts",
+                                           "complete drains",
+                                           "refused drains",
+                                           "drains with a copy that cannot move",
+                                           "seconds of waiting for another copy",
+                                           "outages with a warning",
+                                           "moves of an exclusive copy",
+                                           "moves of other copies",
+                                           "relayed lease requests",
+                                           "restores",
+                                           "isolated holders",
+                                           "elections after a failover was shortened",
+                                           "expired leases",
+                                           "rollbacks",
+                                           "listed shortfalls",
+                                           "slow stops of programs",
+                                           "programs stopped for an update",
+                                           "programs that outlived their node"}) {
     fmt::print("{:8} {}\n", counts[situation], situation);
     has_all = has_all && counts[situation] > 0;
   }

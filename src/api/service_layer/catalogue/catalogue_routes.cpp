@@ -190,12 +190,14 @@ void respond_remote_method(ApiContext& api, const Request& request, HttpExchange
 }
 
 void respond_method(ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const CatalogueViewPtr view = api.node.catalogue();
+  const CatalogueViewPtr view = api.node.catalogue_for(request.path_params[0]);
   const std::string path = path_of(request).text();
   Result<const MethodEntry*> local_method = find_here(api, request);
   if (!local_method) {
     const CatalogueView::Nodes nodes = view->nodes_offering(path);
-    if (has_remote_node(nodes))
+    const RemoteRouter* const router = api.runner.remote_router();
+    const bool is_moving = router != nullptr && router->is_moving({}, request.path_params[0]);
+    if (has_remote_node(nodes) || (is_moving && !nodes.empty()))
       return respond_remote_method(api, request, exchange, *view, *view->describe(path));
     return respond_error(api, request, exchange,
                          missing_method(api, request, std::move(local_method.error()), *view));

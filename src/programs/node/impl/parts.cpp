@@ -247,6 +247,9 @@ void P2PAdminSystem::Parts::make_catalogue() {
     const ServiceSlot* slot = services->find(service);
     return slot == nullptr ? std::string() : slot->folder;
   };
+  details.is_moving = [this](std::string_view service) {
+    return router && router->is_moving({}, service) && router->moving().is_planned(service);
+  };
   details.timeout_ms = [this](const MethodEntry& method) { return runner->timeout_of(method) / 1'000'000; };
   own_catalogue.emplace(
       methods, loop, log, std::move(details), [this] { return cluster->catalogue()->nodes().size(); },

@@ -1,6 +1,7 @@
 #include "auth/bearer.hpp"
 #include "base/json.hpp"
 #include "base/write_queue.hpp"
+#include "feature/placements.hpp"
 #include "fleet/routed_broadcast.hpp"
 #include "net/http_head.hpp"
 #include "node/impl/parts.hpp"
@@ -105,6 +106,7 @@ void P2PAdminSystem::Parts::cluster_changed(const ClusterViewPtr& view,
   for (const gossip::MemberEvent& event : events)
     if (event.kind == gossip::MemberEventKind::user_event) names.push_back(event.name);
   for (const auto& feature : features) feature->cluster_changed(view, names);
+  if (!wiring->placements->exclusive_services().empty()) update_deployed_names();  // a holder may be stopping
   node_events->cluster_changed(view, events);
   stop_beside_other_coordinator(*view);
   peer_usage->forget_except([&view](std::string_view id) {
@@ -151,6 +153,10 @@ void P2PAdminSystem::Parts::make_links() {
     if (loop.on_loop()) update_deployed_names();  // the other loops use those of the last second
     return deployed->contains(service);
   };
+  const auto update_moving = [this] {
+    if (loop.on_loop()) update_deployed_names();
+    return loop.on_loop();
+  };
   router.emplace(CallRouter::Parts{loop,
                                    *load_balancer,
                                    *links,
@@ -162,7 +168,8 @@ void P2PAdminSystem::Parts::make_links() {
                                    {self, facts.role, &tags},
                                    !is_networked || facts.role == "coordinator",
                                    is_deployed,
-                                   std::bind_front(&LoadBalancer::advise_mapping, &*load_balancer)},
+                                   std::bind_front(&LoadBalancer::advise_mapping, &*load_balancer),
+                                   update_moving},
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
   peer_usage.emplace(clock, [this](const std::string& of, std::function<void(const Result<Value>&)> done) {
@@ -259,6 +266,9 @@ void P2PAdminSystem::Parts::update_deployed_names() {
   for (const auto& feature : features)
     std::ranges::move(feature->expected_services(), std::back_inserter(folders));
   deployed->update(std::move(folders), cluster->catalogue());
+  const auto exclusive = deployed->by_name(wiring->placements->exclusive_services());
+  if (router && router->moving().update(exclusive, cluster->catalogue(), clock.now()) && own_catalogue)
+    own_catalogue->schedule_update();
 }
 
 }  // namespace p2p

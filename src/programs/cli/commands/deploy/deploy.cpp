@@ -197,8 +197,9 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   if (!healthy) return fail(healthy.error());
   body.set("healthy_for_ms", healthy->count());
   if (args.has("copies")) body.set("copies", parse_amount(args.text("copies")));
-  for (const auto& [key, member] :
-       {std::pair{"replace-after", "replace_after_ms"}, {"replace-unhealthy", "replace_unhealthy_ms"}}) {
+  for (const auto& [key, member] : {std::pair{"replace-after", "replace_after_ms"},
+                                    {"replace-unhealthy", "replace_unhealthy_ms"},
+                                    {"failover", "failover_ms"}}) {
     const auto span = args.duration(key, {});
     if (!span) return fail(span.error());
     if (args.has(key)) body.set(member, span->count());
@@ -253,6 +254,8 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   Result<Value> plan = post_deployment(args, cli, client, body, true);
   if (!plan && body.find("program") != nullptr && is_refused_as_unknown(client, plan.error(), programs_level))
     return fail(too_old_for("[program] in service.toml"));
+  if (!plan && args.has("failover") && is_refused_as_unknown(client, plan.error(), databases_level))
+    return fail(too_old_for("--failover"));
   const bool needs_copies =
       args.has("copies") || args.has("replace-after") ||
       std::ranges::count(listed_names(std::as_const(body)["settings"]), exclusive_setting) > 0;
@@ -565,6 +568,10 @@ Command deploy_command() {
            {"--replace-unhealthy", "DUR",
             "with --copies N: move copies that have been unhealthy for this long, one at a time; 0 turns it "
             "off"},
+           {"--failover", "DUR",
+            "start an exclusive service elsewhere this long after its machine has died: 10s to 40s; half as "
+            "long without a writer can stop it",
+            "40s"},
            {"--batch", "N|N%", "update this many nodes at a time", "25%"},
            {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
            {"--healthy-for", "DUR",
@@ -581,6 +588,7 @@ Command deploy_command() {
       .examples = {"p2p_admin deploy services/web_check --role worker --batch 25%",
                    "p2p_admin deploy services/web_check --same-nodes",
                    "p2p_admin deploy services/alerts --copies 1 --label env=prod",
+                   "p2p_admin deploy services/billing --copies 1 --failover 10s",
                    "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",
                    "p2p_admin deploy rollback web_check"},
       .subcommands = {ls, watch, rollback, rm},
@@ -589,7 +597,7 @@ Command deploy_command() {
           "you pass --canary. Unless you select nodes, the service is installed on all nodes; if that widens "
           "an existing deployment, deploy warns, and asks on a terminal. Nodes that are "
           "off or join later are updated when they connect. Ctrl-C leaves the rollout running.\n"
-          "Later deployments of a service keep its --copies.\n"
+          "Later deployments of a service keep its --copies and --failover.\n"
           "Exits with status 7 if a node failed."};
 }
 

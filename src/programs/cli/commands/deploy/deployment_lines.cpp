@@ -12,6 +12,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "deploy/rollout.hpp"
+#include "model/failover.hpp"
 
 namespace p2p {
 namespace {
@@ -104,6 +105,9 @@ std::string plan_text(const Value& deployment) {
   if (const std::int64_t after = number_at(deployment["copies"], "replace_unhealthy_ms"); after > 0)
     text +=
         "unhealthy copies are replaced after " + text_of_duration(std::chrono::milliseconds(after)) + '\n';
+  if (const std::chrono::milliseconds time(number_at(deployment["copies"], "failover_ms"));
+      time.count() > 0 && time < default_failover)
+    text += "failover: " + text_of_duration(time) + '\n';
   text += batches_text(deployment);
   const auto edited = nodes_where(
       deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });
