@@ -27,7 +27,7 @@ slow(40 network.stranded network.simultaneous_changes)
 slow(80 network.views network.service_store)
 slow(220 network.seeded)
 slow(30 network.work_queue)
-slow(15 api.store_kits network.store_pages)
+slow(15 api.store_kits network.store_library network.store_pages)
 slow(120 api.services network.dial_out network.job_faults network.vars)
 slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.going_back network.standby network.wait_offline)
 slow(60 api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
