@@ -21,7 +21,6 @@ class StoreFollower {
 
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
-  [[nodiscard]] bool awaits_standby() const { return files_.awaits_standby(); }
   /// On the writer: whether that coordinator has just reported that all of the writer's commits are on its disk.
   [[nodiscard]] bool is_current(const std::string& node) const;
 
