@@ -31,7 +31,7 @@ constexpr std::size_t max_line_item_bytes = std::size_t{4} << 10;
 /// Output that comes in quick succession is read together, and so is the end of a short command.
 constexpr Duration pause_for_output = 2_ms;
 /// The first read waits longer, since the end would take another round trip.
-constexpr Duration pauses_for_end[] = {1_ms, 2_ms, 4_ms, 13_ms};
+constexpr Duration pauses_for_end[] = {{.ns = 250'000}, {.ns = 750'000}, 2_ms, 4_ms, 13_ms};
 constexpr Duration pause_for_access_table = 250_ms;
 constexpr int max_revocation_checks = 40;
 

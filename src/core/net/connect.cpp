@@ -31,9 +31,10 @@ class ConnectAttempt : public std::enable_shared_from_this<ConnectAttempt> {
                      fmt::format("{} did not answer within {} ms", self->server_.text(), timeout.count())));
     });
     if (server_.dial)
-      return server_.dial(loop_, [self = shared_from_this()](Result<UniqueFd> socket) {
-        socket ? self->connected(*std::move(socket)) : self->end(fail(std::move(socket.error())));
-      });
+      return server_.dial(
+          loop_, server_.socket_kind, [self = shared_from_this()](Result<StreamSocket> socket) {
+            socket ? self->connected(*std::move(socket)) : self->end(fail(std::move(socket.error())));
+          });
     tcp_.async_connect(native_endpoint(server_.endpoint), [self = shared_from_this()](const Code& error) {
       if (error) return self->end(fail(unreachable(self->server_.text(), error.message())));
       Code ignored;
@@ -45,10 +46,10 @@ class ConnectAttempt : public std::enable_shared_from_this<ConnectAttempt> {
   }
 
  private:
-  void connected(UniqueFd fd) {
+  void connected(StreamSocket plain) {
     if (!done_) return;
-    if (server_.tls == nullptr) return end(StreamSocket(std::move(fd)));
-    secured_ = std::make_shared<AsyncSocket>(loop_, server_.tls->connect(std::move(fd), server_.hello));
+    if (server_.tls == nullptr) return end(std::move(plain));
+    secured_ = std::make_shared<AsyncSocket>(loop_, server_.tls->connect(std::move(plain), server_.hello));
     continue_handshake();
   }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -15,9 +16,12 @@
 
 namespace p2p {
 
-using DialCallback = std::move_only_function<void(Result<UniqueFd>)>;
-/// Provides a connected, non-blocking socket. `done` runs at most once, in a later turn of `loop`.
-using Dial = std::function<void(Loop& loop, DialCallback done)>;
+/// Whether a connection needs a file descriptor, or may be a MemorySocket.
+enum class SocketKind : std::uint8_t { descriptor, any };
+
+using DialCallback = std::move_only_function<void(Result<StreamSocket>)>;
+/// Provides a connected, non-blocking socket without TLS. `done` runs at most once, in a later turn of `loop`.
+using Dial = std::function<void(Loop& loop, SocketKind kind, DialCallback done)>;
 
 /// A server: over TCP, with TLS or without, over a Unix socket, or wherever `dial` leads.
 struct ServerAddress {
@@ -32,6 +36,7 @@ struct ServerAddress {
   TlsHello hello{};
   Dial dial{};         ///< if set, it replaces the connection to `endpoint`
   std::string name{};  ///< with `dial`: the server's name in messages and in the Host header
+  SocketKind socket_kind = SocketKind::descriptor;
 
   [[nodiscard]] std::string text() const {
     return dial ? name : socket_path.empty() ? endpoint.text() : socket_path;

@@ -71,9 +71,12 @@ class HostDialling : public std::enable_shared_from_this<HostDialling> {
 
  private:
   void connect_directly() {
-    std::make_shared<AddressRace>(loop_, addresses_, [self = shared_from_this()](Result<UniqueFd> socket) {
-      socket ? self->done_(std::move(socket)) : self->give_up("connect", reason_of(socket.error()));
-    })->start_next();
+    std::make_shared<AddressRace>(loop_, addresses_,
+                                  [self = shared_from_this()](Result<StreamSocket> socket) {
+                                    socket ? self->done_(std::move(socket))
+                                           : self->give_up("connect", reason_of(socket.error()));
+                                  })
+        ->start_next();
   }
 
   void ask_proxy(const HttpProxy& proxy) {
@@ -126,7 +129,7 @@ ServerAddress dial_any(std::vector<Endpoint> addresses) {
   ServerAddress address(remote == addresses.end() ? addresses.front() : *remote);
   if (addresses.size() == 1) return address;
   address.name = addresses.front().text();
-  address.dial = [addresses = std::move(addresses)](Loop& loop, DialCallback done) {
+  address.dial = [addresses = std::move(addresses)](Loop& loop, SocketKind, DialCallback done) {
     std::make_shared<AddressRace>(loop, addresses, std::move(done))->start_next();
   };
   return address;
@@ -136,7 +139,7 @@ ServerAddress dial_host(const HostPort& server, const std::optional<HttpProxy>& 
   ServerAddress address{Endpoint()};
   address.name = server.text();
   address.hello.server_name = server.host;
-  address.dial = [server, proxy](Loop& loop, DialCallback done) {
+  address.dial = [server, proxy](Loop& loop, SocketKind, DialCallback done) {
     std::make_shared<HostDialling>(loop, server, proxy, std::move(done))->start();
   };
   return address;

@@ -30,8 +30,11 @@ struct TlsPeer {
   bool is_expired = false;  ///< by this machine's clock the certificate is not valid now, and it is otherwise
   bool is_early = false;    ///< also set when it will be valid later
   WallTime valid_until{};
-  std::string serial{};  ///< the bytes of the certificate's serial number
+  std::string serial{};     ///< the bytes of the certificate's serial number
+  bool is_resumed = false;  ///< the certificate is that of an earlier handshake
 };
+
+class MemorySocket;
 
 class StreamSocket {
  public:
@@ -39,28 +42,34 @@ class StreamSocket {
 
   StreamSocket() noexcept = default;
   StreamSocket(UniqueFd fd) noexcept : fd_(std::move(fd)) {}
-  StreamSocket(UniqueFd fd, Tls* tls) noexcept : fd_(std::move(fd)), tls_(tls) {}
+  explicit StreamSocket(std::shared_ptr<MemorySocket> memory) noexcept : memory_(std::move(memory)) {}
+  StreamSocket(StreamSocket plain, Tls* tls) noexcept : StreamSocket(std::move(plain)) { tls_.reset(tls); }
   StreamSocket(StreamSocket&&) noexcept = default;
   StreamSocket& operator=(StreamSocket&& other) noexcept {
     reset();
     fd_ = std::move(other.fd_);
+    memory_ = std::move(other.memory_);
     tls_ = std::move(other.tls_);
     return *this;
   }
   ~StreamSocket() { reset(); }
 
   [[nodiscard]] int fd() const noexcept { return fd_.get(); }
-  [[nodiscard]] explicit operator bool() const noexcept { return static_cast<bool>(fd_); }
+  /// If it is not null, there is no descriptor.
+  [[nodiscard]] MemorySocket* memory() const noexcept { return memory_.get(); }
+  [[nodiscard]] explicit operator bool() const noexcept { return fd_ || memory_ != nullptr; }
 
   /// Bytes read; 0 at the end of the input; -1 with errno: EAGAIN when there are none now, EPROTO when TLS
   /// has failed.
   [[nodiscard]] std::ptrdiff_t read(std::span<char> room) {
     if (tls_ != nullptr) return read_tls(room);
+    if (memory_ != nullptr) return read_memory(room);
     return ::recv(fd_.get(), room.data(), room.size(), MSG_DONTWAIT);
   }
   /// Bytes accepted; -1 with errno, as above. After EAGAIN the next call must begin with the same bytes.
   [[nodiscard]] std::ptrdiff_t write(std::string_view bytes) {
     if (tls_ != nullptr) return write_tls(bytes);
+    if (memory_ != nullptr) return write_memory(bytes);
     return ::send(fd_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   }
   /// From now on TLS moves many records with each system call, at the cost of two buffers of 256 KiB.
@@ -106,12 +115,15 @@ class StreamSocket {
   };
   [[nodiscard]] std::ptrdiff_t read_tls(std::span<char> room);
   [[nodiscard]] std::ptrdiff_t write_tls(std::string_view bytes);
+  [[nodiscard]] std::ptrdiff_t read_memory(std::span<char> room);
+  [[nodiscard]] std::ptrdiff_t write_memory(std::string_view bytes);
   [[nodiscard]] bool has_buffered_tls_input() const noexcept;
   [[nodiscard]] bool tls_is_handshaking() const noexcept;
   [[nodiscard]] bool tls_has_date_error() const noexcept;
   [[nodiscard]] const TlsPeer* read_tls_peer() const;
 
   UniqueFd fd_;
+  std::shared_ptr<MemorySocket> memory_;
   std::unique_ptr<Tls, FreeTls> tls_;  // null: no TLS
 };
 

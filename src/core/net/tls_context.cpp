@@ -7,6 +7,8 @@
 #include "base/digest.hpp"
 #include "base/endpoint.hpp"
 #include "net/impl/machine_trust.hpp"
+#include "net/impl/tls_groups.hpp"
+#include "net/impl/tls_resumption.hpp"
 #include "net/impl/tls_session.hpp"
 
 namespace p2p {
@@ -71,7 +73,7 @@ OpenSslPtr<SSL_CTX> make_context(const SSL_METHOD* method, int least_version) {
   SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                       SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_read_ahead(context.get(), 1);  // one system call for a record instead of two
-  // Sessions are not resumed: each connection shows a certificate that is valid now.
+  // Sessions are resumed only on request; see TlsResumption.
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
   SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET);
   SSL_CTX_set_num_tickets(context.get(), 0);
@@ -134,6 +136,22 @@ int verify_by_ca_key(X509_STORE_CTX* chain, void* key_hash) {
   return result;
 }
 
+/// For a client that has expected to resume a session, and so has not read its CA yet.
+int trust_and_verify(X509_STORE_CTX* chain, void* ca) {
+  const auto* const session =
+      static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  return trust(*SSL_get_SSL_CTX(session), *static_cast<const std::string*>(ca)) ? X509_verify_cert(chain) : 0;
+}
+
+void offer_protocols(SSL& session, std::initializer_list<std::string_view> protocols) {
+  std::string list;
+  for (const std::string_view protocol : protocols)
+    if (!protocol.empty()) list += static_cast<char>(protocol.size()) + std::string(protocol);
+  if (list.empty()) return;
+  SSL_set_alpn_protos(&session, reinterpret_cast<const unsigned char*>(list.data()),
+                      static_cast<unsigned>(list.size()));
+}
+
 bool is_certified_for(const SSL_CTX& context, const char* name) {
   return X509_check_host(SSL_CTX_get0_certificate(&context), name, 0, 0, nullptr) == 1;
 }
@@ -175,6 +193,7 @@ struct TlsServer::Impl {
     if (SSL_client_hello_get0_ext(session, TLSEXT_TYPE_application_layer_protocol_negotiation, &list,
                                   &size) == 1) {
       const std::string_view offered(reinterpret_cast<const char*>(list), size);
+      if (offered.contains(resumption_protocol)) allow_tickets(session);
       if (offered.contains(node_protocol) || offered.contains(tunnel_protocol))
         impl.use_internal(session);
       else if (impl.is_public_only_for_names &&
@@ -182,6 +201,13 @@ struct TlsServer::Impl {
         SSL_set_SSL_CTX(session, impl.internal.get());
     }
     return SSL_CLIENT_HELLO_SUCCESS;
+  }
+
+  /// The key of the tickets exists only in this server's memory, so a new certificate or a restart ends all sessions.
+  static void allow_tickets(SSL* session) {
+    SSL_clear_options(session, SSL_OP_NO_TICKET);
+    SSL_set_session_id_context(session, reinterpret_cast<const unsigned char*>(resumption_protocol.data()),
+                               resumption_protocol.size());
   }
 
   void use_internal(SSL* session) const {
@@ -208,23 +234,25 @@ Result<TlsServerPtr> TlsServer::make(const Settings& settings) {
   impl->is_public_only_for_names = others != nullptr && !is_certified_for_an_address(*impl->all_others);
   SSL_CTX_set_tlsext_servername_callback(impl->all_others.get(), &Impl::choose);
   SSL_CTX_set_tlsext_servername_arg(impl->all_others.get(), impl.get());
+  SSL_CTX_set_timeout(impl->all_others.get(), session_lifetime.count());
   SSL_CTX_set_client_hello_cb(impl->all_others.get(), &Impl::choose_by_protocol, impl.get());
   return TlsServerPtr(new TlsServer(std::move(impl)));
 }
 
-StreamSocket TlsServer::accept(UniqueFd socket) const {
+StreamSocket TlsServer::accept(StreamSocket socket) const {
   OpenSslPtr<SSL> session(SSL_new(impl_->all_others.get()));
   if (session == nullptr) throw std::bad_alloc();
   SSL_set_accept_state(session.get());
-  const int fd = socket.get();
-  return {std::move(socket), new StreamSocket::Tls(std::move(session), fd, impl_)};
+  auto* const tls = new StreamSocket::Tls(std::move(session), socket, impl_);
+  return {std::move(socket), tls};
 }
 
 // ---------------------------------------------------------------- client
 
 struct TlsClient::Impl {
   OpenSslPtr<SSL_CTX> context;
-  std::string server_name, ca_key_hash;
+  std::string server_name, ca_key_hash, unread_ca;
+  std::optional<TlsResumption> resumption;
   bool checks_name = true;
   std::function<void(std::string)> on_sent_ca;
 };
@@ -242,10 +270,15 @@ Result<TlsClientPtr> TlsClient::make(const Settings& settings) {
   impl->ca_key_hash = settings.ca_key_hash;
   SSL_CTX* const context = impl->context.get();
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, settings.checks_name ? nullptr : &accept_expired_ca);
+  if (!settings.checks_name) prefer_x25519(*context);
+  if (settings.sessions.load) impl->resumption.emplace(*context, settings);
   impl->on_sent_ca = settings.on_sent_ca;
   if (impl->on_sent_ca) SSL_CTX_set_cert_verify_callback(context, &report_sent_ca, &impl->on_sent_ca);
   if (!impl->ca_key_hash.empty()) {
     SSL_CTX_set_cert_verify_callback(context, &verify_by_ca_key, &impl->ca_key_hash);
+  } else if (!settings.ca.empty() && impl->resumption && impl->resumption->has_session()) {
+    impl->unread_ca = settings.ca;
+    SSL_CTX_set_cert_verify_callback(context, &trust_and_verify, &impl->unread_ca);
   } else if (!settings.ca.empty()) {
     if (auto trusted = trust(*context, settings.ca); !trusted) return fail(trusted.error());
   } else if (!trust_this_machine(*context)) {
@@ -256,14 +289,11 @@ Result<TlsClientPtr> TlsClient::make(const Settings& settings) {
   return TlsClientPtr(new TlsClient(std::move(impl)));
 }
 
-StreamSocket TlsClient::connect(UniqueFd socket, const TlsHello& hello) const {
+StreamSocket TlsClient::connect(StreamSocket socket, const TlsHello& hello) const {
   OpenSslPtr<SSL> session(SSL_new(impl_->context.get()));
   if (session == nullptr) throw std::bad_alloc();
-  if (!hello.protocol.empty()) {
-    const std::string list = static_cast<char>(hello.protocol.size()) + std::string(hello.protocol);
-    SSL_set_alpn_protos(session.get(), reinterpret_cast<const unsigned char*>(list.data()),
-                        static_cast<unsigned>(list.size()));
-  }
+  const bool may_resume = impl_->resumption && impl_->resumption->prepare(*session);
+  offer_protocols(*session, {hello.protocol, may_resume ? resumption_protocol : ""});
   const char* const name = (hello.server_name.empty() ? impl_->server_name : hello.server_name).c_str();
   const bool is_address = impl_->checks_name
                               ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session.get()), name) == 1
@@ -271,8 +301,8 @@ StreamSocket TlsClient::connect(UniqueFd socket, const TlsHello& hello) const {
   if (!is_address) SSL_set_tlsext_host_name(session.get(), name);
   if (!is_address && impl_->checks_name) SSL_set1_host(session.get(), name);
   SSL_set_connect_state(session.get());
-  const int fd = socket.get();
-  return {std::move(socket), new StreamSocket::Tls(std::move(session), fd, impl_)};
+  auto* const tls = new StreamSocket::Tls(std::move(session), socket, impl_);
+  return {std::move(socket), tls};
 }
 
 }  // namespace p2p

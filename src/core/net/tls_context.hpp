@@ -53,12 +53,18 @@ class TlsServer {
   ~TlsServer();
 
   /// The handshake takes place during the first reads.
-  [[nodiscard]] StreamSocket accept(UniqueFd socket) const;
+  [[nodiscard]] StreamSocket accept(StreamSocket socket) const;
 
  private:
   struct Impl;
   explicit TlsServer(std::shared_ptr<Impl> impl);
   std::shared_ptr<Impl> impl_;  // shared with the connections
+};
+
+/// Where a client keeps a session for the next process. Anyone who can read or replace it can pose as the server for an hour.
+struct TlsSessionStore {
+  std::function<Secret()> load{};  ///< what is empty, damaged or outdated is ignored
+  std::function<void(const Secret&)> save{};
 };
 
 class TlsClient {
@@ -78,6 +84,8 @@ class TlsClient {
     /// Gets the last certificate that a server has sent, as PEM, during the handshake. It is not verified. Not called
     /// with a `ca_key_hash`.
     std::function<void(std::string)> on_sent_ca{};
+    /// If it is set, the first connection resumes a session with a node. Not with `certificate` or `on_sent_ca`.
+    TlsSessionStore sessions{};
   };
   /// invalid_params when a certificate or key cannot be used.
   [[nodiscard]] static Result<std::shared_ptr<const TlsClient>> make(const Settings& settings);
@@ -86,7 +94,7 @@ class TlsClient {
   ~TlsClient();
 
   /// Call StreamSocket::handshake until it is complete.
-  [[nodiscard]] StreamSocket connect(UniqueFd socket, const TlsHello& hello = {}) const;
+  [[nodiscard]] StreamSocket connect(StreamSocket socket, const TlsHello& hello = {}) const;
 
  private:
   struct Impl;

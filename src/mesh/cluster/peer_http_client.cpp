@@ -148,17 +148,18 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
     return fail_later(std::move(done),
                       Error(Errc::overloaded,
                             key.first + " has not responded to the previous request (" + key.second + ")"));
-  const auto alike =
-      std::ranges::count(pending_, key.second, [](const auto& entry) { return entry.first.second; });
   const bool is_link = !request.upgrade.empty();  // at most one for each node, so without a further limit
-  if (!is_link && static_cast<std::size_t>(alike) >= max_per_purpose)
+  const auto is_alike = [&key](const auto& entry) { return entry.first.second == key.second; };
+  const auto alike = is_link ? 0 : std::ranges::count_if(pending_, is_alike);
+  if (static_cast<std::size_t>(alike) >= max_per_purpose)
     return fail_later(
         std::move(done),
         Error(Errc::overloaded,
               fmt::format("request refused: this node is already waiting for {} requests of this kind ({}) "
                           "to other nodes, which is the limit; try again in a few seconds",
                           alike, key.second)));
-  const ServerAddress server = address_of_ ? address_of_(*member) : ServerAddress(member->endpoint);
+  ServerAddress server = address_of_ ? address_of_(*member) : ServerAddress(member->endpoint);
+  server.socket_kind = request.socket_kind;
   Result<std::string> token;
   if (server.tls == nullptr)
     token = sign_({.node = key.first,
@@ -226,7 +227,7 @@ void PeerHttpClient::on_response(const Key& key, Result<HttpFetchResponse> respo
 }
 
 void PeerHttpClient::cluster_changed(const ClusterViewPtr& view) {
-  view_ = view;
+  if (std::exchange(view_, view) == view) return;
   end_lost(
       [this](const std::string& node, const PendingRequest& pending) {
         const ClusterMember* member = view_->find(node);

@@ -39,6 +39,7 @@ struct PeerHttpRequest {
   std::size_t body_limit = 1024 * 1024;
   std::chrono::milliseconds timeout{5000};
   bool keeps_connection = false;  ///< as in PeerRoute
+  SocketKind socket_kind = SocketKind::descriptor;
 };
 
 /// `loopback`: this node listens on loopback only, and sends no requests beyond it, whatever addresses gossip

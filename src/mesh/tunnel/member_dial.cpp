@@ -14,11 +14,13 @@ constexpr int head_start_round_trips = 4;  // to the hub, to the member, and som
 /// Kept alive by its pending streams and timers.
 class MemberDial : public std::enable_shared_from_this<MemberDial> {
  public:
-  MemberDial(Loop& loop, const ClusterMember& member, std::vector<HubRoute> routes, DialCallback done)
+  MemberDial(Loop& loop, const ClusterMember& member, std::vector<HubRoute> routes, SocketKind kind,
+             DialCallback done)
       : loop_(loop),
         id_(member.id),
         path_("/open/" + id_ + '/' + std::string(member.tag("inst"))),
         routes_(std::move(routes)),
+        kind_(kind),
         done_(std::move(done)) {}
 
   void try_address(const Endpoint& address) {
@@ -61,6 +63,7 @@ class MemberDial : public std::enable_shared_from_this<MemberDial> {
   void on_answer(const StreamPtr& stream, const Result<void>& accepted, const std::string& at) {
     std::erase(waiting_, stream);
     stream->listen({});
+    if (accepted && kind_ == SocketKind::any) return finish(memory_socket_for(loop_, stream));
     if (accepted) return finish(socket_for(loop_, stream));
     stream->finish();
     on_failure(at + accepted.error().message());
@@ -71,7 +74,7 @@ class MemberDial : public std::enable_shared_from_this<MemberDial> {
     try_next_hub();
   }
 
-  void finish(Result<UniqueFd> socket) {
+  void finish(Result<StreamSocket> socket) {
     loop_.cancel(timer_);
     for (const StreamPtr& stream : std::exchange(waiting_, {})) {
       stream->listen({});
@@ -83,6 +86,7 @@ class MemberDial : public std::enable_shared_from_this<MemberDial> {
   Loop& loop_;
   const std::string id_, path_;
   const std::vector<HubRoute> routes_;
+  const SocketKind kind_;
   DialCallback done_;
   std::vector<StreamPtr> waiting_;
   std::size_t next_ = 0, pending_ = 0;
@@ -93,7 +97,7 @@ class MemberDial : public std::enable_shared_from_this<MemberDial> {
 }  // namespace
 
 void dial_member(Loop& loop, const ClusterMember& member, std::vector<HubRoute> routes, bool tries_address,
-                 DialCallback done) {
+                 SocketKind kind, DialCallback done) {
   std::vector<std::pair<std::pair<bool, std::chrono::microseconds>, HubRoute>> ranked;
   for (HubRoute& route : routes) {
     const bool lacks_member = member.dials_out() && std::ranges::count(member.via, route.hub) == 0;
@@ -102,7 +106,7 @@ void dial_member(Loop& loop, const ClusterMember& member, std::vector<HubRoute> 
   std::ranges::sort(ranked, {}, [](const auto& entry) { return entry.first; });
   routes.clear();
   for (auto& [rank, route] : ranked) routes.push_back(std::move(route));
-  const auto dial = std::make_shared<MemberDial>(loop, member, std::move(routes), std::move(done));
+  const auto dial = std::make_shared<MemberDial>(loop, member, std::move(routes), kind, std::move(done));
   tries_address ? dial->try_address(member.endpoint) : dial->try_next_hub();
 }
 

@@ -20,6 +20,6 @@ struct HubRoute {
 
 /// `tries_address`: the member's own address comes first. `done` may run inside this call.
 void dial_member(Loop& loop, const ClusterMember& member, std::vector<HubRoute> routes, bool tries_address,
-                 DialCallback done);
+                 SocketKind kind, DialCallback done);
 
 }  // namespace p2p

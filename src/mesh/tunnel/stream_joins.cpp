@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "net/loop_socket.hpp"
+#include "net/memory_socket.hpp"
 
 namespace p2p {
 namespace {
@@ -15,7 +16,7 @@ constexpr std::chrono::seconds last_bytes_time{60};
 
 class SocketJoin : public std::enable_shared_from_this<SocketJoin> {
  public:
-  SocketJoin(Loop& loop, StreamPtr stream, UniqueFd socket, std::shared_ptr<const void> token)
+  SocketJoin(Loop& loop, StreamPtr stream, StreamSocket socket, std::shared_ptr<const void> token)
       : loop_(loop), stream_(std::move(stream)), socket_(loop, std::move(socket)), token_(std::move(token)) {}
 
   void start() {
@@ -134,7 +135,8 @@ Multiplexer::Stream::Events passing_to(const StreamPtr& other, const std::functi
 
 }  // namespace
 
-void join_socket(Loop& loop, const StreamPtr& stream, UniqueFd socket, std::shared_ptr<const void> token) {
+void join_socket(Loop& loop, const StreamPtr& stream, StreamSocket socket,
+                 std::shared_ptr<const void> token) {
   std::make_shared<SocketJoin>(loop, stream, std::move(socket), std::move(token))->start();
 }
 
@@ -146,6 +148,12 @@ Result<UniqueFd> socket_for(Loop& loop, const StreamPtr& stream) {
   }
   join_socket(loop, stream, std::move(ends->first));
   return std::move(ends->second);
+}
+
+StreamSocket memory_socket_for(Loop& loop, const StreamPtr& stream) {
+  std::pair<StreamSocket, StreamSocket> ends = memory_socket_pair();
+  join_socket(loop, stream, std::move(ends.first));
+  return std::move(ends.second);
 }
 
 void join_streams(const StreamPtr& first, const StreamPtr& second,

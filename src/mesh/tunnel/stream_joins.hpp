@@ -9,14 +9,17 @@
 
 #include "base/unique_fd.hpp"
 #include "net/loop.hpp"
+#include "net/stream_socket.hpp"
 #include "tunnel/multiplexer.hpp"
 
 namespace p2p {
 
-void join_socket(Loop& loop, const StreamPtr& stream, UniqueFd socket,
+void join_socket(Loop& loop, const StreamPtr& stream, StreamSocket socket,
                  std::shared_ptr<const void> token = {});
 /// Returns the socket that leads to the stream.
 [[nodiscard]] Result<UniqueFd> socket_for(Loop& loop, const StreamPtr& stream);
+/// The same without the two file descriptors.
+[[nodiscard]] StreamSocket memory_socket_for(Loop& loop, const StreamPtr& stream);
 /// `count` gets the number of bytes that pass.
 void join_streams(const StreamPtr& first, const StreamPtr& second,
                   const std::function<void(std::size_t)>& count,

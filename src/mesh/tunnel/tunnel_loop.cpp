@@ -120,7 +120,7 @@ void TunnelLoop::send_event(const TunnelEvent& event) {
     if (const TunnelPtr tunnel = uplink.tunnel()) return tunnel->send(event.document().set("type", "event"));
 }
 
-void TunnelLoop::dial(const ClusterMember& member, DialCallback done) {
+void TunnelLoop::dial(const ClusterMember& member, SocketKind kind, DialCallback done) {
   std::vector<HubRoute> routes;
   for (const Uplink& uplink : uplinks_)
     if (TunnelPtr tunnel = uplink.tunnel()) routes.push_back({uplink.hub(), std::move(tunnel)});
@@ -129,7 +129,7 @@ void TunnelLoop::dial(const ClusterMember& member, DialCallback done) {
   // In another network, the address of a machine that roams, or of its neighbours, may belong to someone else.
   const bool may_be_away = member.is_roaming() || parts_.self.is_roaming();
   const bool tries_address = is_neighbour && (!may_be_away || routes.empty());
-  dial_member(loop_, member, std::move(routes), tries_address, std::move(done));
+  dial_member(loop_, member, std::move(routes), tries_address, kind, std::move(done));
 }
 
 void TunnelLoop::probe() {

@@ -42,7 +42,7 @@ class TunnelLoop {
   void set_row(const gossip::Tags& tags, const Endpoint& address);
   void gossip_changed(ClusterViewPtr view, const std::vector<TunnelEvent>& events);
   void send_event(const TunnelEvent& event);
-  void dial(const ClusterMember& member, DialCallback done);
+  void dial(const ClusterMember& member, SocketKind kind, DialCallback done);
   void probe();
   /// Gives open streams a moment to end, and says goodbye. `done` is posted to the main loop.
   void leave(Job done);

@@ -83,14 +83,14 @@ void Tunnels::gossip_changed(const ClusterViewPtr& view, const std::vector<gossi
 void Tunnels::route(const ClusterMember& member, ServerAddress& address) {
   if (!self_.dials_out() && !member.dials_out()) return;
   address.name = member.id;
-  address.dial = [this, member](Loop& loop, DialCallback done) {
-    DialCallback on_callers_loop = [&loop, done = std::move(done)](Result<UniqueFd> socket) mutable {
+  address.dial = [this, member](Loop& loop, SocketKind kind, DialCallback done) {
+    DialCallback on_callers_loop = [&loop, done = std::move(done)](Result<StreamSocket> socket) mutable {
       loop.post([done = std::move(done), socket = std::move(socket)]() mutable { done(std::move(socket)); });
     };
     if (thread_ == nullptr)
       return on_callers_loop(fail(unreachable(member.id, "it dials out, and the cluster has no hub")));
-    post([member, dialled = std::move(on_callers_loop)](TunnelLoop& tunnels) mutable {
-      tunnels.dial(member, std::move(dialled));
+    post([member, kind, dialled = std::move(on_callers_loop)](TunnelLoop& tunnels) mutable {
+      tunnels.dial(member, kind, std::move(dialled));
     });
   };
 }

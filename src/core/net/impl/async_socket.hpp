@@ -12,6 +12,7 @@
 #include <boost/asio/post.hpp>
 
 #include "net/byte_buffer.hpp"
+#include "net/memory_socket.hpp"
 #include "net/native.hpp"
 #include "net/stream_socket.hpp"
 
@@ -19,8 +20,9 @@ namespace p2p {
 
 class AsyncSocket : public std::enable_shared_from_this<AsyncSocket> {
  public:
-  AsyncSocket(Loop& loop, StreamSocket socket)
-      : socket_(std::move(socket)), descriptor_(loop.native().io, socket_.fd()) {}
+  AsyncSocket(Loop& loop, StreamSocket socket) : socket_(std::move(socket)), descriptor_(loop.native().io) {
+    if (socket_.memory() == nullptr) descriptor_.assign(socket_.fd());
+  }
   AsyncSocket(const AsyncSocket&) = delete;
   AsyncSocket& operator=(const AsyncSocket&) = delete;
   ~AsyncSocket() { close(); }
@@ -31,6 +33,7 @@ class AsyncSocket : public std::enable_shared_from_this<AsyncSocket> {
   /// Pending operations do not call back.
   StreamSocket release() {
     if (descriptor_.is_open()) descriptor_.release();  // leaves the socket open
+    if (socket_.memory() != nullptr) socket_.memory()->cancel_waits();
     return std::move(socket_);
   }
 
@@ -39,10 +42,12 @@ class AsyncSocket : public std::enable_shared_from_this<AsyncSocket> {
     // The kernel does not report what TLS has already read.
     if (socket_.has_buffered_input())
       return boost::asio::post(descriptor_.get_executor(), guard(std::move(handler)));
+    if (socket_.memory() != nullptr) return wait_in_memory(MemorySocket::Event::readable, std::move(handler));
     descriptor_.async_wait(Wait::wait_read, guard(std::move(handler)));
   }
   template <class Handler>
   void when_writable(Handler handler) {
+    if (socket_.memory() != nullptr) return wait_in_memory(MemorySocket::Event::writable, std::move(handler));
     descriptor_.async_wait(Wait::wait_write, guard(std::move(handler)));
   }
 
@@ -76,6 +81,8 @@ class AsyncSocket : public std::enable_shared_from_this<AsyncSocket> {
 
  private:
   using Wait = boost::asio::posix::descriptor_base;
+
+  void wait_in_memory(MemorySocket::Event event, Job job);
 
   template <class Handler>
   auto guard(Handler handler) {

@@ -32,6 +32,14 @@ std::string uri_of(const X509* certificate) {
   return uri;
 }
 
+/// The ticket goes with the first response, because clients take input before their request for the end of the connection.
+/// A client with a certificate gets none: it must show one that is valid each time.
+void add_ticket_if_wanted(SSL* session) {
+  const bool is_wanted = SSL_is_server(session) == 1 && (SSL_get_options(session) & SSL_OP_NO_TICKET) == 0;
+  if (is_wanted && SSL_session_reused(session) == 0 && SSL_get0_peer_certificate(session) == nullptr)
+    (void)SSL_new_session_ticket(session);
+}
+
 }  // namespace
 
 std::string openssl_reason(std::string_view otherwise) {
@@ -40,8 +48,9 @@ std::string openssl_reason(std::string_view otherwise) {
   return reason == nullptr ? std::string(otherwise) : reason;
 }
 
-StreamSocket::Tls::Tls(OpenSslPtr<SSL> session, int fd, std::shared_ptr<const void> settings)
-    : settings_(std::move(settings)), wire_(fd), session_(std::move(session)) {
+StreamSocket::Tls::Tls(OpenSslPtr<SSL> session, const StreamSocket& plain,
+                       std::shared_ptr<const void> settings)
+    : settings_(std::move(settings)), wire_(plain), session_(std::move(session)) {
   BIO* const bio = wire_.make_bio();
   SSL_set_bio(session_.get(), bio, bio);
 }
@@ -126,6 +135,7 @@ bool StreamSocket::Tls::encrypt_batch(std::string_view bytes) {
 }
 
 std::ptrdiff_t StreamSocket::Tls::write_record(std::string_view bytes) {
+  if (!std::exchange(has_written_, true)) add_ticket_if_wanted(session_.get());
   std::size_t count = 0;
   ERR_clear_error();
   errno = 0;
@@ -155,7 +165,7 @@ void StreamSocket::Tls::close() noexcept {
 
 const TlsPeer* StreamSocket::Tls::peer() {
   if (peer_ || is_handshaking()) return peer_ ? &*peer_ : nullptr;
-  peer_.emplace();
+  peer_.emplace().is_resumed = SSL_session_reused(session_.get()) == 1;
   const X509* const certificate = SSL_get0_peer_certificate(session_.get());
   if (certificate == nullptr) return &*peer_;
   peer_->uri = uri_of(certificate);
@@ -190,6 +200,7 @@ int StreamSocket::handshake() { return tls_->handshake(); }
 bool StreamSocket::waits_for_output() const noexcept { return tls_ != nullptr && tls_->waits_for_output(); }
 
 bool StreamSocket::is_readable() const noexcept {
+  if (memory_ != nullptr) return has_buffered_input() || memory_->is_readable();
   pollfd one{.fd = fd_.get(), .events = POLLIN, .revents = 0};
   return has_buffered_input() || ::poll(&one, 1, 0) != 0;
 }
@@ -203,11 +214,13 @@ std::string StreamSocket::error_text() const {
 
 void StreamSocket::shut_down_output() {
   if (tls_ != nullptr) tls_->close();
+  if (memory_ != nullptr) return memory_->shut_down_output();
   ::shutdown(fd_.get(), SHUT_WR);
 }
 
 void StreamSocket::reset() noexcept {
   tls_.reset();  // first: it uses the socket
+  memory_.reset();
   fd_.reset();
 }
 

@@ -16,6 +16,7 @@ namespace p2p {
 struct OpenSslDeleter {
   void operator()(SSL_CTX* context) const noexcept { SSL_CTX_free(context); }
   void operator()(SSL* session) const noexcept { SSL_free(session); }
+  void operator()(SSL_SESSION* session) const noexcept { SSL_SESSION_free(session); }
   void operator()(X509* certificate) const noexcept { X509_free(certificate); }
   void operator()(EVP_PKEY* key) const noexcept { EVP_PKEY_free(key); }
   void operator()(BIO* bio) const noexcept { BIO_free(bio); }
@@ -28,8 +29,8 @@ using OpenSslPtr = std::unique_ptr<T, OpenSslDeleter>;
 
 class StreamSocket::Tls {
  public:
-  /// `fd` stays open as long as this. `settings`: kept alive for the session's callbacks.
-  Tls(OpenSslPtr<SSL> session, int fd, std::shared_ptr<const void> settings);
+  /// `plain` stays open as long as this. `settings`: kept alive for the session's callbacks.
+  Tls(OpenSslPtr<SSL> session, const StreamSocket& plain, std::shared_ptr<const void> settings);
   Tls(const Tls&) = delete;
   Tls& operator=(const Tls&) = delete;
   ~Tls() { close(); }
@@ -65,7 +66,7 @@ class StreamSocket::Tls {
   std::string error_;
   bool is_usable_ = true;    // no fatal error has occurred
   bool is_drained_ = false;  // the input that is buffered is the part of a record
-  bool waits_for_output_ = false;
+  bool waits_for_output_ = false, has_written_ = false;
 };
 
 }  // namespace p2p

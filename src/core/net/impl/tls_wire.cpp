@@ -65,10 +65,20 @@ void TlsWire::end_bulk() noexcept {
   std::string().swap(collected_);
 }
 
+std::ptrdiff_t TlsWire::receive(std::span<char> room) {
+  if (memory_ != nullptr) return memory_->read(room);
+  return ::recv(fd_, room.data(), room.size(), MSG_DONTWAIT);
+}
+
+std::ptrdiff_t TlsWire::send(std::string_view bytes) {
+  if (memory_ != nullptr) return memory_->write(bytes);
+  return ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
 std::ptrdiff_t TlsWire::read(std::span<char> room) {
-  if (!is_bulk()) return ::recv(fd_, room.data(), room.size(), MSG_DONTWAIT);
+  if (!is_bulk()) return receive(room);
   if (unread_.empty()) {
-    const std::ptrdiff_t got = ::recv(fd_, input_.get(), batch_bytes, MSG_DONTWAIT);
+    const std::ptrdiff_t got = receive({input_.get(), batch_bytes});
     if (got <= 0) return got;
     unread_ = {input_.get(), static_cast<std::size_t>(got)};
   }
@@ -82,15 +92,14 @@ std::ptrdiff_t TlsWire::write(std::string_view bytes) {
     collected_ += bytes;
     return std::ssize(bytes);
   }
-  if (collected_.empty()) return ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+  if (collected_.empty()) return send(bytes);
   errno = EAGAIN;
   return -1;
 }
 
 bool TlsWire::send_collected() {
   while (sent_ < collected_.size()) {
-    const std::ptrdiff_t count =
-        ::send(fd_, collected_.data() + sent_, collected_.size() - sent_, MSG_NOSIGNAL | MSG_DONTWAIT);
+    const std::ptrdiff_t count = send(std::string_view(collected_).substr(sent_));
     if (count < 0) return false;
     sent_ += static_cast<std::size_t>(count);
   }

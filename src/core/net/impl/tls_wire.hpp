@@ -1,7 +1,7 @@
 // TlsWire: the socket below a TLS session, as OpenSSL's BIO. By default each record is one system call. For bulk data it
 // reads and writes many records at once, which halves the kernel's work.
 //
-// Threads: one at a time. Lifetime: it outlives its BIO, and the descriptor stays open as long.
+// Threads: one at a time. Lifetime: it outlives its BIO, and the socket stays open as long.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +12,8 @@
 
 #include <openssl/bio.h>
 
+#include "net/memory_socket.hpp"
+
 namespace p2p {
 
 class TlsWire {
@@ -19,7 +21,7 @@ class TlsWire {
   /// The bytes of one system call in bulk mode. Each direction has a buffer of this size.
   static constexpr std::size_t batch_bytes = std::size_t{256} << 10;
 
-  explicit TlsWire(int fd) noexcept : fd_(fd) {}
+  explicit TlsWire(const StreamSocket& plain) noexcept : fd_(plain.fd()), memory_(plain.memory()) {}
   TlsWire(const TlsWire&) = delete;
   TlsWire& operator=(const TlsWire&) = delete;
   ~TlsWire() = default;
@@ -39,7 +41,11 @@ class TlsWire {
   [[nodiscard]] bool send_collected();
 
  private:
+  [[nodiscard]] std::ptrdiff_t receive(std::span<char> room);
+  [[nodiscard]] std::ptrdiff_t send(std::string_view bytes);
+
   const int fd_;
+  MemorySocket* const memory_;
   std::unique_ptr<char[]> input_;
   std::string_view unread_;  // of `input_`
   std::string collected_;

@@ -15,10 +15,11 @@ namespace {
 bool is_of(const Command& command, std::string_view key) {
   for (const Argument& argument : command.arguments)
     if (argument.name == key) return true;
-  for (const Option& option : command.options)  // the usual case, without building the list
+  for (const Option& option : command.options)
     if (option.key() == key) return true;
-  for (const Option* option : options_of(command))
-    if (option->key() == key) return true;
+  for (const SharedOption& entry : shared_options())
+    if ((command.option_sets & entry.option_set) == entry.option_set && entry.option.key() == key)
+      return true;
   return false;
 }
 

@@ -212,7 +212,10 @@ Result<P2PClient::Settings> connection_settings(const NodeTarget& target, const 
   const CredentialPtr& credential = *found;
   const ClusterTrust trust{.ca = target.ca,
                            .ca_key_hash = credential == nullptr ? std::string() : credential->ca_key_hash(),
-                           .may_use_socket = credential == nullptr};
+                           .may_use_socket = credential == nullptr,
+                           .sessions = credential == nullptr
+                                           ? TlsSessionStore()
+                                           : credential->tokens().tls_sessions(target.coord)};
   if (auto chosen = choose_transport(settings, trust, cli.environment); !chosen) return fail(chosen.error());
   if (credential != nullptr) use_credential(settings, credential, cli.clock);
   if (credential == nullptr) settings.token = target.token.clone();

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/digest.hpp"
 #include "base/json.hpp"
+#include "base/staged_file.hpp"
 #include "cli/connection/secret_file.hpp"
 
 namespace p2p {
@@ -19,6 +22,17 @@ std::int64_t seconds_of(WallTime time) {
 }
 
 std::string digest_of(std::string_view text) { return hex(as_text(sha256(text))).substr(0, 16); }
+
+Secret read_tls_session(const std::string& path) {
+  constexpr off_t max_bytes = 65'536;  // most of it is one certificate
+  const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  struct stat facts{};
+  if (!file || ::fstat(file.get(), &facts) != 0) return {};
+  if (facts.st_uid != ::geteuid() || (facts.st_mode & 077U) != 0 || facts.st_size > max_bytes) return {};
+  std::string bytes(static_cast<std::size_t>(facts.st_size), '\0');
+  if (::read(file.get(), bytes.data(), bytes.size()) != facts.st_size) return {};
+  return Secret(std::move(bytes));
+}
 
 }  // namespace
 
@@ -85,6 +99,15 @@ void SavedTokens::add_coordinators(std::vector<std::string> addresses) const {
   for (std::string& address : addresses)
     if (std::ranges::count(distinct, address) == 0) distinct.push_back(std::move(address));
   if (distinct != earlier) write_addresses("coordinators", distinct);
+}
+
+TlsSessionStore SavedTokens::tls_sessions(const std::string& address) const {
+  if (cache_dir_.empty()) return {};
+  const std::string file = path(address) + "-tls";
+  const auto save = [file](const Secret& session) {  // without it, the next command makes a full handshake
+    (void)write_atomically(file, session.reveal(), {.mode = 0600, .is_durable = false});
+  };
+  return {.load = [file] { return read_tls_session(file); }, .save = save};
 }
 
 void SavedTokens::remove_all() const {

@@ -11,6 +11,7 @@
 
 #include "base/clock.hpp"
 #include "base/secret.hpp"
+#include "net/tls_context.hpp"
 
 namespace p2p {
 
@@ -37,7 +38,9 @@ class SavedTokens {
   /// Adds to the addresses of the coordinators. Earlier ones stay at the end, since a context may still name one of them.
   void add_coordinators(std::vector<std::string> addresses) const;
   [[nodiscard]] std::vector<std::string> read_coordinators() const { return read_addresses("coordinators"); }
-  /// Deletes the tokens for all nodes, and their addresses.
+  /// For the node at this address. A file that another user owns or can access is ignored.
+  [[nodiscard]] TlsSessionStore tls_sessions(const std::string& address) const;
+  /// Deletes the tokens and TLS sessions for all nodes, and their addresses.
   void remove_all() const;
 
  private:

@@ -27,11 +27,12 @@ bool is_this_machine(const HostPort& place) {
 }
 
 /// TLS, with any node of the CA's cluster.
-Result<void> use_tls(P2PClient::Settings& settings, std::string ca, std::string ca_key_hash) {
+Result<void> use_tls(P2PClient::Settings& settings, std::string ca, const ClusterTrust& trust) {
   Result<TlsClientPtr> tls = TlsClient::make({.server_name = node_server_name,
                                               .ca = std::move(ca),
-                                              .ca_key_hash = std::move(ca_key_hash),
-                                              .checks_name = false});
+                                              .ca_key_hash = trust.ca_key_hash,
+                                              .checks_name = false,
+                                              .sessions = trust.sessions});
   if (!tls) return fail(std::move(tls.error()));
   settings.tls = *std::move(tls);
   settings.check_server = [](const TlsPeer& peer) -> Result<void> {
@@ -45,7 +46,7 @@ Result<void> use_tls(P2PClient::Settings& settings, std::string ca, std::string 
 
 Result<void> choose_transport(P2PClient::Settings& settings, const ClusterTrust& trust,
                               const ClientEnvironment& environment) {
-  if (!trust.ca_key_hash.empty()) return use_tls(settings, {}, trust.ca_key_hash);
+  if (!trust.ca_key_hash.empty()) return use_tls(settings, {}, trust);
   const Result<HostPort> place = split_host_port(settings.address, default_port);
   if (!place) return {};  // P2PClient reports it
   const std::filesystem::path state = find_networked_state(environment);
@@ -59,7 +60,7 @@ Result<void> choose_transport(P2PClient::Settings& settings, const ClusterTrust&
     if (trust.ca.empty()) return {};  // a node with another state directory, without TLS
   }
   const std::string authority = trust.ca.empty() ? local_authority(environment) : trust.ca;
-  return authority.empty() ? Result<void>() : use_tls(settings, authority, {});
+  return authority.empty() ? Result<void>() : use_tls(settings, authority, trust);
 }
 
 std::string local_authority(const ClientEnvironment& environment) {

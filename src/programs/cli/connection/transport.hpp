@@ -16,6 +16,7 @@ struct ClusterTrust {
   std::string ca_key_hash{};  ///< not empty: used instead, and always over TLS
   /// False for a credential that depends on the node's certificate, which a socket does not have.
   bool may_use_socket = true;
+  TlsSessionStore sessions{};
 };
 
 /// Completes `settings` for its address. invalid_params when the certificate cannot be used.

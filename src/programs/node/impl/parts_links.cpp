@@ -124,7 +124,11 @@ void P2PAdminSystem::Parts::make_links() {
     // The load balancer sees a new node before gossip's notification arrives. A refusal here would open its breaker.
     cluster->peer_client().cluster_changed(peers->machines());
     cluster->peer_client().connect(
-        {.node = to, .purpose = "link", .target = "/peer", .upgrade = "p2p-rpc/1"},
+        {.node = to,
+         .purpose = "link",
+         .target = "/peer",
+         .upgrade = "p2p-rpc/1",
+         .socket_kind = SocketKind::any},
         [this, done = std::move(done)](Result<PeerHttpClient::Connection> connection) mutable {
           if (!connection) {
             if (connection.error().detail()["certificate"] == Value(true))
