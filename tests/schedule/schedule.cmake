@@ -44,7 +44,7 @@ slow(30 api.config_set api.program_updates browser.jobs guide.watch-certificates
 slow(135 network.exclusive)
 slow(100 api.schedules network.notify network.schedules)
 slow(70 network.stalled_disk)
-slow(50 network.store_disk)
+slow(50 network.store_disk network.store_followers)
 slow(55 network.endpoints)
 slow(50 api.receivers api.notify network.disk_reserve network.large_inventory network.runbooks openapi.tools)
 slow(50 network.notify_handover network.program_rollouts)

@@ -128,7 +128,10 @@ Result<void> begin_store_run(StoreDatabase& database, const std::string& name,
 Result<void> inherit_store_lineage(StoreDatabase& database, const StoreCopy& document) {
   const Result<StoreState> state = database.state();
   if (!state) return fail(state.error());
-  return database.set_notes(StoreAncestry{document.origin, document.lineage, state->number}.notes(),
+  // Damage always has the same hash, but stores that began anew after it are not related.
+  const std::string& origin =
+      document.origin == StoreCopy(truncated_store).hash ? state->head : document.origin;
+  return database.set_notes(StoreAncestry{origin, document.lineage, state->number}.notes(),
                             StoreDatabase::Sync::now);
 }
 
@@ -172,7 +175,8 @@ MergedStore merge_store_images(const std::string& name, StoreImage own, const St
       std::ranges::copy_if(replaced, std::back_inserter(superseded),
                            [](const Member& each) { return !each.second.is_null(); });
     if (!is_related) next = {.origin = head};
-  } else if (generation > 0 || next.origin.empty()) {  // otherwise the writer has the newer copy
+  } else if (generation > 0 || next.origin.empty() || other.state.number > 0) {
+    // Only a document is known to be older than a writer that has never gone back: it was away while etcd had the store.
     superseded = differing_entries(theirs, mine);
   }
   const std::uint64_t number = std::max(own.state.number, other.state.number) + 1;

@@ -1,6 +1,7 @@
 #include "service_store/store_files.hpp"
 
 #include "base/pool_job.hpp"
+#include "database/store_snapshot.hpp"
 #include "model/method_path.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/superseded.hpp"
@@ -76,7 +77,11 @@ Result<void> StoreFiles::load(const StoreStates& databases) {
       unsaved_.insert(name);
   for (const auto& [name, copy] : copies_) share(name);
   const std::uint64_t generation = read_generation(node_.state).value_or(0);
-  has_gone_back_ = generation > 0;
+  const bool has_fallen_back = std::ranges::any_of(databases, [this](const auto& each) {
+    return node_.state.read(store_fallback_file(each.first)).has_value();
+  });
+  has_gone_back_ = generation > 0 || has_fallen_back;
+  if (has_fallen_back) awaits_standby_until_ = node_.clock.now() + time_for_standby;
   if (generation > microseconds_of(node_.clock.wall() - recent_restore) && !control_.is_shared()) {
     awaits_standby_until_ = node_.clock.now() + time_for_standby;
     // Texts from etcd have no lineage either, but the standby may have been off when they were written.
