@@ -77,6 +77,7 @@ class Local(NetworkCase):
             forbid_conversion(own)
         own.beside("worker", "--port", "8002")
         until(lambda: own.ran("health", "--coord", "127.0.0.1:8002").returncode == 0, own.text)
+        until(lambda: ask_all(own, [("epoch",)], 8002) and ask_all(own, [("epoch",)]), own.text)
         first, second = POOL.map(lambda port: ask_all(own, [("store_put", "a/b", [1], "")] * 10, port), (8001, 8002))
         self.assertEqual(outcomes(first + second), ["conflict"] * 19 + ["ok"])
         self.assertEqual((ask(own, "epoch"), ask(own, "store_keys", "a/"), ask(own, "store_get", "b")), (0, ["a/b"], [None, ""]))

@@ -187,13 +187,14 @@ class LocalMode(NetworkCase):
         own.start("coordinator")
         prepare_faults(own)
         forbid_conversion(own)
-        version, seen = ask(own, "store_put", "kept", 1), set()
+        version, seen = until(lambda: ask(own, "store_put", "kept", 1), own.text), set()
         undo = remember_documents(own)
         allow_conversion(own)
 
         def start_second():
             own.beside("worker", "--port", "8002")
             until(lambda: own.ran("health", "--coord", "127.0.0.1:8002").returncode == 0, own.text)
+            until(lambda: ask_all(own, [("epoch",)], 8002) and ask_all(own, [("epoch",)]), own.text)
 
         for step in itertools.count():
             undo()
