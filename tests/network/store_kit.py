@@ -112,7 +112,7 @@ def forbid_conversion(*coordinators: Machine) -> None:
 
 def allow_conversion(*coordinators: Machine) -> None:
     for machine in coordinators:
-        (machine.state / "format-5.allowed").touch(0o600)
+        assert machine.tool("install", "-m", "600", "/dev/null", machine.state / "format-5.allowed")[0] == 0
 
 
 def is_converted(machine: Machine, name: str = "notes") -> bool:
