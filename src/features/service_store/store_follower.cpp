@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::chrono::seconds follower_lag_reported{10};  // longer than an election
 constexpr std::chrono::seconds follower_retry_pause{3};
+/// A restored writer serves no store meanwhile, and a merge may fail again and again.
+constexpr std::chrono::seconds time_for_first_merges{50};
 
 }  // namespace
 
@@ -97,7 +99,8 @@ Value StoreFollower::synced_heads() const {
 
 void StoreFollower::tick() {
   transfers_.tick();
-  if (is_merging_) files_.await_standby_longer();
+  if ((is_merging_ || transfers_.is_sending()) && node_.clock.now() < started_at_ + time_for_first_merges)
+    files_.await_standby_longer();
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const writer =
       node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;

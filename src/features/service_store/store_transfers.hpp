@@ -27,6 +27,7 @@ class StoreTransfers {
   }
   /// This node's copy, if that is not a database yet.
   [[nodiscard]] std::optional<StoreCopy> document(const std::string& name) const;
+  [[nodiscard]] bool is_sending() const { return !outgoing_.empty(); }
   void tick();
 
  private:
