@@ -2,7 +2,7 @@
 
 Each machine is a network namespace with a node and sshd, so it needs root. The other tools get every advantage: connections
 that are already open, all machines at once, and Ansible's module `raw`, which starts no Python on the machines. p2p_admin
-opens a new TLS connection for each command. Every run's output or files are checked."""
+opens a new TLS connection for each command, and resumes the session of the first. Every run's output or files are checked."""
 import contextlib
 import filecmp
 import os
@@ -16,7 +16,7 @@ from harness import BUILD, chosen_rows, goal
 from network import Network
 
 SIZES = {True: {"machines": 100, "rounds": 3}, False: {"machines": 10, "rounds": 3}}
-ROUNDS_ON_ONE, LINES, FILE_BYTES = 51, 20_000, 1_000_000
+ROUNDS_ON_ONE, ROUNDS_WITHOUT_ANSIBLE, LINES, FILE_BYTES = 51, 21, 20_000, 1_000_000
 OURS = "p2p_admin"
 # Inside the namespace, because the time to enter it would bring all ratios closer to 1.
 STOPWATCH = 'began=$EPOCHREALTIME; "$@" >"$0" || exit; echo "$began $EPOCHREALTIME"'
@@ -84,7 +84,7 @@ def one_machine_table(fleet, rounds):
 
 
 def run_table(fleet, rounds):
-    count = len(fleet.workers)
+    count, rounds = len(fleet.workers), ROUNDS_WITHOUT_ANSIBLE if "P2P_BENCH_ROWS" in os.environ else rounds
     table = fleet.compare(f"echo hi on {count} machines", fleet.commands("echo hi"), has_lines("hi", count), rounds)
     return table | {"goals": [goal(f"clush beside run on {count} machines", table["rows"]["clush"]["ratio"], 10, "x", ">=")]}
 

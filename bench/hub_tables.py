@@ -1,7 +1,8 @@
 """What a hub costs: many light nodes behind one address, and `cp` through a hub beside a direct one. It needs root and etcd.
 
-The light nodes are p2p_bench_hub_clients. They share this machine's cores with three coordinators and the hub.
-There are 1,000, with `full` 10,000, or as many as P2P_BENCH_MACHINES says.
+The light nodes are p2p_bench_hub_clients. They share this machine's cores with three coordinators and the hubs.
+There are 1,000, with `full` 10,000, or as many as P2P_BENCH_MACHINES says. More than 5,000 are divided between two hubs;
+unlike a real machine, each has a tunnel to only one of them.
 P2P_BENCH_ROWS selects among cp, run, steps, restart and waiting."""
 import contextlib
 import json
@@ -20,23 +21,30 @@ from network import Host
 
 PROGRAM, CLIENTS = BUILD / "p2p_admin", BUILD / "p2p_bench_hub_clients"
 NODES_PER_PROCESS = 1000   # each takes eight open files
+MOST_ON_ONE_HUB = 5000
 
 
 class HubNetwork(CopyNetwork):
-    """web-1 is the hub."""
+    """web-1 is the hub, and web-2 the second one."""
 
     def __init__(self, stack, place):
         super().__init__(stack, place)
         self.hub, self.direct = self.workers(2)
-        self.rows, self.peaks = {}, {}
+        self.rows, self.peaks, self.hubs = {}, {}, []
         self.address = f"{self.hub.address}:8443"
-        self.cli("hub", "add", self.hub.name, "--address", self.address)
+        self.add_hub(self.hub)
+
+    def add_hub(self, host):
+        self.cli("hub", "add", host.name, "--address", f"{host.address}:8443")
+        self.hubs.append(host)
 
     def cli(self, *words, check=True):
         return self.client.run(PROGRAM, *words, check=check)
 
     def machines(self):
-        return json.loads(self.cli("hub", "ls", "-o", "json", check=False).stdout)["hubs"][0]["machines"]
+        """The sum over the hubs; None while one does not respond."""
+        counts = [hub["machines"] for hub in json.loads(self.cli("hub", "ls", "-o", "json", check=False).stdout)["hubs"]]
+        return None if None in counts else sum(counts)
 
     def add_edge(self):
         edge = Host(self.stack, self.place, "edge", 100, self.switch)
@@ -64,12 +72,16 @@ class HubNetwork(CopyNetwork):
         wait_until("the coordinators to vote", all_vote, 120, 0.5)
 
     def add_light_nodes(self, count):
-        self.count, self.all_machines = count, self.machines() + count
+        edges = self.machines()
+        if count > MOST_ON_ONE_HUB:
+            self.add_hub(self.direct)
+        self.count, self.all_links, self.all_machines = count, count + edges, count + edges * len(self.hubs)
         self.token = self.cli("token", "issue", "-q").stdout.strip()
         self.light, self.light_pids = Host(self.stack, self.place, "light", 101, self.switch), []
         for first in range(0, count, NODES_PER_PROCESS):
             more = min(NODES_PER_PROCESS, count - first)
-            self.light_pids.append(self.light.serve(CLIENTS, self.place / "state", self.address, first, more))
+            hub = self.hubs[len(self.light_pids) % len(self.hubs)]
+            self.light_pids.append(self.light.serve(CLIENTS, self.place / "state", f"{hub.address}:8443", first, more))
             wait_until("the light nodes", lambda: self.machines() == self.all_machines - count + first + more, 600, 0.5)
         self.wait_for_links()
 
@@ -77,7 +89,7 @@ class HubNetwork(CopyNetwork):
         def links(host):
             metrics = host.run("curl", "-sk", "-H", f"Authorization: Bearer {self.token}", "https://127.0.0.1:8001/metrics")
             return int(re.search(r'^p2p_peer_links.*"open".* (\d+)', metrics.stdout, re.M)[1])
-        wait_until("the links", lambda: all(links(host) >= self.all_machines for host in self.coordinators), 600, 1)
+        wait_until("the links", lambda: all(links(host) >= self.all_links for host in self.coordinators), 600, 1)
 
     def run_true(self, *flags):
         summary = self.cli("run", "--node", "light-*", "--yes", *flags, "--", "true").stderr
@@ -85,7 +97,8 @@ class HubNetwork(CopyNetwork):
 
     def measure(self, name, action, rounds=1):
         """Prints a row. The CPU time does not include etcd and the command line."""
-        groups = ([self.ctl.node_pid], [host.node_pid for host in self.coordinators[1:]], [self.hub.node_pid], self.light_pids)
+        groups = [[host.node_pid for host in hosts] for hosts in ([self.ctl], self.coordinators[1:], self.hubs)]
+        groups.append(self.light_pids)
 
         def counters():
             written = re.search(r"^write_bytes: (\d+)", pathlib.Path(f"/proc/{self.ctl.node_pid}/io").read_text(), re.M)
@@ -98,7 +111,7 @@ class HubNetwork(CopyNetwork):
         row = [statistics.median(column) for column in zip(*(once() for _ in range(rounds)))]
         print(f"  {name:<56}" + "".join(f"{figure:>9.2f}" for figure in row), flush=True)
         self.rows[name] = row
-        for host in (*self.coordinators, self.hub):
+        for host in (*self.coordinators, *self.hubs):
             self.peaks[host.name] = max(self.peaks.get(host.name, 0), status_kib(host.node_pid, "VmHWM")[0] / 1024)
         return row[0]
 
@@ -165,29 +178,30 @@ def light_nodes_table(network, count, rows):
     wanted = count
     _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
-    # A coordinator needs two for each, and accepts no connection beyond 90% of its limit.
-    if count > (possible := int(files * 0.9 - 1000) // 2):
+    # A hub needs one for each, and accepts no connection beyond 90% of its limit.
+    if count > (possible := int(files * 0.9 - 1000)):
         print(f"\n{count:,} light nodes: not measured, because `ulimit -Hn` allows only {files:,} open files")
         count = possible
-    print(f"\n{count:,} light nodes behind one address, on one hub, with three coordinators")
+    hubs = "two hubs" if count > MOST_ON_ONE_HUB else "one hub"
+    print(f"\n{count:,} light nodes behind one address, on {hubs}, with three coordinators")
     network.add_coordinators()
     began = time.monotonic()
     network.add_light_nodes(count)
     print(f"  all have connected, and have links to all coordinators, after {time.monotonic() - began:.0f} s")
-    print(f"  {'':<56}" + "".join(f"{head:>9}" for head in ("seconds", "CPU: ctl", "2 others", "hub", "nodes", "MB saved")))
+    print(f"  {'':<56}" + "".join(f"{head:>9}" for head in ("seconds", "CPU: ctl", "2 others", "hubs", "nodes", "MB saved")))
     goals = [each for row in rows if row is not waiting_rows for each in row(network)]
     logs = "".join(node.disk.with_suffix(".log").read_text() for node in (*network.nodes, *network.coordinators[1:]))
     deaths = len(re.findall(r"(?:ctl\d?|web-2) \(.* is dead", logs)) + logs.count("now dead")
     if waiting_rows in rows:
         waiting_rows(network)
-    print("  peak memory: " + ", ".join(f"{name} {mib:.0f} MiB" for name, mib in network.peaks.items()) + "; web-1 is the hub")
+    print("  peak memory: " + ", ".join(f"{name} {mib:.0f} MiB" for name, mib in network.peaks.items()) + "; web-* are hubs")
     etcd = [mib for host in network.coordinators for name, mib in host.peaks_mib().items() if name.startswith("etcd")]
     print(f"  no figure above includes etcd; the peak memory of its largest process is {max(etcd):.0f} MiB")
     print(f"  nodes wrongly declared dead: {deaths}")
     return {"case": "light nodes", "count": count, "rows": network.rows, "peaks_mib": network.peaks,
             "goals": [*goals, goal("light nodes that could not be measured", wanted - count, 0),
                       goal("nodes wrongly declared dead", deaths, 0),
-                      goal("memory of each coordinator and the hub", max(network.peaks.values()), 1024, " MiB")]}
+                      goal("memory of each coordinator and hub", max(network.peaks.values()), 1024, " MiB")]}
 
 
 def hub_tables(place, full):

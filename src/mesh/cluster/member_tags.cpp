@@ -10,6 +10,13 @@ std::size_t position_of(std::string_view key) {
   return position;
 }
 
+/// Only digits and punctuation sort before "@", so this reads fewer entries than a search of the tree.
+const std::string* find_at_tag(const gossip::Tags& tags, std::string_view key) {
+  for (const auto& [name, text] : tags)
+    if (name >= key) return name == key ? &text : nullptr;
+  return nullptr;
+}
+
 }  // namespace
 
 MemberTags::MemberTags(std::shared_ptr<const gossip::Tags> tags) {
@@ -28,11 +35,12 @@ const gossip::Tags& MemberTags::all() const {
 }
 
 bool MemberTags::contains(std::string_view key) const {
-  return content_ && (content_->has_at_tags || !key.starts_with('@')) && content_->all->contains(key);
+  if (!key.starts_with('@')) return all().contains(key);
+  return content_ && content_->has_at_tags && find_at_tag(all(), key) != nullptr;
 }
 
 std::string_view MemberTags::value(std::string_view key) const {
-  if (!content_) return {};
+  if (!content_ || (key.starts_with('@') && !contains(key))) return {};
   if (const std::size_t position = position_of(key); position < node_tag_keys.size())
     return content_->of_node[position];
   const auto found = find(key);
