@@ -107,10 +107,13 @@ bool Command::start() {
   const Descriptor directory(::open(request_.working_dir.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!directory) return fail_start(End::no_directory, errno);
   if (const int error = guard_.ensure_running(); error != 0) return fail_start(End::not_started, error);
+  const pid_t guard = guard_.pid();
+  pid_t announced_to = 0;
   const Descriptor to_guard = guard_.connection();
   if (!to_guard) return fail_start(End::not_started, errno);
   const auto prepare = [&] {
-    pid_ = CommandGuard::announce_self(to_guard);
+    pid_ = ::getpid();
+    if (CommandGuard::announce_self(to_guard)) announced_to = guard;
     return !request_.prepare || request_.prepare();
   };
   auto spawned =
@@ -125,7 +128,7 @@ bool Command::start() {
   }
   pid_ = spawned->pid;
   processes_ = CommandProcesses(pid_);
-  guard_.watch(pid_);
+  guard_.watch(pid_, announced_to);
   process_ = std::move(spawned->process);
   out_pipe_ = std::move(spawned->out);
   err_pipe_ = std::move(spawned->err);

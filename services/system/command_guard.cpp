@@ -54,15 +54,14 @@ Descriptor CommandGuard::connection() const {
   return Descriptor(::fcntl(socket_.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
 }
 
-pid_t CommandGuard::announce_self(const Descriptor& connection) {
-  const pid_t self = ::getpid();
-  (void)add_to_guard(connection, self);  // `watch` replaces a guard that has ended
-  return self;
+bool CommandGuard::announce_self(const Descriptor& connection) {
+  return add_to_guard(connection, ::getpid());
 }
 
-void CommandGuard::watch(pid_t group) {
+void CommandGuard::watch(pid_t group, pid_t announced_to) {
   const std::lock_guard lock(mutex_);
   groups_.insert(group);
+  if (announced_to == pid_ && send_to_guard(socket_, "")) return;
   // If no guard starts, commands continue: the node is still there to end them.
   if (!add_to_guard(socket_, group)) (void)start();
 }

@@ -29,14 +29,15 @@ class CommandGuard {
   /// Call before a command starts. Returns 0, or the errno why the guard cannot run; then no command may
   /// start.
   [[nodiscard]] int ensure_running();
-  /// A child announces itself before exec, so that its program never runs unguarded, whenever the node dies. This returns
-  /// the child's pid, which the parent then passes to `watch` or `forget`.
-  static pid_t announce_self(const Descriptor& connection);
+  /// A child announces itself before exec, so that its program never runs unguarded, whenever the node dies. The parent
+  /// then calls `watch` or `forget`, also if this has failed.
+  static bool announce_self(const Descriptor& connection);
   [[nodiscard]] Descriptor connection() const;
-  void watch(pid_t group);
+  /// `announced_to`: the `pid` of a guard that knows the group already.
+  void watch(pid_t group, pid_t announced_to = 0);
   /// Call as soon as the group is empty, since its number may be reused then.
   void forget(pid_t group);
-  /// For tests; -1 when no guard runs.
+  /// -1 when no guard runs.
   [[nodiscard]] pid_t pid() const;
 
  private:

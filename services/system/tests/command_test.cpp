@@ -354,7 +354,7 @@ TEST(Command, is_killed_if_the_node_dies_before_it_has_told_the_guard) {
     ASSERT_EQ(guard.ensure_running(), 0);
     const Descriptor connection = guard.connection();
     const auto spawned = spawn_process(shell_command("sleep 60"), root, command_environment, -1,
-                                       [&] { return CommandGuard::announce_self(connection) > 0; });
+                                       [&] { return CommandGuard::announce_self(connection); });
     ASSERT_TRUE(spawned);
     pid = spawned->pid;
     guard.forget(pid * 10);  // another command ends meanwhile

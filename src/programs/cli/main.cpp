@@ -54,6 +54,7 @@ int run_main(int argc, char** argv) {
     std::signal(SIGXFSZ, SIG_IGN);  // EFBIG, at the limit of file sizes
     return_freed_memory();
     skip_openssl_cleanup();
+    if (!words.empty() && words.front() == "run") skip_openssl_cipher_names();
     const ClientEnvironment environment = read_client_environment();
     const SystemClock clock;
     Terminal terminal(Terminal::detect(environment.columns));
