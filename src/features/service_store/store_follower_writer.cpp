@@ -79,7 +79,7 @@ bool StoreFollower::is_current(const std::string& node) const {
   const auto report = reports_.find(node);
   return std::ranges::all_of(heads.as_object(), [&](const Member& each) {
     return report != reports_.end() && node_.clock.now() < report->second.at + follower_report_lifetime &&
-           each.second.is_string() && report->second.heads[each.first] == each.second;
+           (each.second.is_null() || report->second.heads[each.first] == each.second);
   });
 }
 
