@@ -21,11 +21,17 @@ def timed_out(*_):
     return 503, {"message": "etcdserver: request timed out"}
 
 
+def notes_of(machine):
+    with contextlib.closing(sqlite3.connect(machine.state / "stores/notes.db")) as database:
+        return dict(database.execute("SELECT name, text FROM notes"))
+
+
 class Entries(QuorumCase):
     def test_no_fault_loses_repeats_or_revives_a_write(self):
         self.tap = start_tapped(self, "web")
         self.web = self.net["web"]
         deploy(self.hub, "--node", "web")
+        ask(self.web, "store_put", "first", 1)
         for machine in self.hubs[1:]:
             self.add(machine)
         self.wait_for_all()
@@ -95,7 +101,7 @@ class Entries(QuorumCase):
                                    for row in each["response_range"].get("kvs", ()) if "value" in row)
             return status, document
         keys = ask(self.web, "scan_keys")
-        expected = saved(writer)
+        expected, notes = saved(writer), notes_of(writer)
         with self.tap.using(hide):
             self.assertEqual(ask(self.web, "store_put", "never", 1)["reason"], "outcome_unknown")
             follower.start("coordinator")
@@ -105,6 +111,8 @@ class Entries(QuorumCase):
             self.assertEqual(ask(self.web, "scan_keys"), keys)
         self.assertEqual(saved(follower), expected)
         until(lambda: all(saved(each) == expected for each in self.hubs), self.logs)
+        self.assertEqual([file for each in self.hubs for file in each.state.glob("superseded/*")], [], "nothing was lost")
+        self.assertEqual(notes_of(follower), notes)
         return len(values_read)
 
     def elect_a_follower_that_has_missed_deletions(self):

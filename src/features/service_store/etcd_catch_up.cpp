@@ -56,7 +56,11 @@ class EtcdCatchUp : public std::enable_shared_from_this<EtcdCatchUp> {
     } else if (copy.error().code() != Errc::not_found && !is_store_damage(copy.error())) {
       return done_(fail(copy.error()));
     }
-    list_after("");
+    keys_.read_notes(head_, [this, self = shared_from_this()](Result<StoreNotes> notes) {
+      if (!notes) return done_(fail(notes.error()));
+      commit_.notes = *std::move(notes);
+      list_after("");
+    });
   }
 
   void list_after(const std::string& key) {

@@ -51,7 +51,13 @@ void EtcdImport::continue_pass() {
   for (; !unsent_.empty() && batch.rows.size() < store_commit_limit.keys; unsent_.pop_front())
     batch.rows.push_back(std::move(unsent_.front()));
   if (!has_read_all_ || !unsent_.empty()) return send(batch, false, [this] { continue_pass(); });
-  send(batch, first_state_.head == last_state_.head, [this] { end_pass({}); });
+  databases_.run(
+      keys_.name(), std::mem_fn(&StoreDatabase::notes),
+      [this, self = shared_from_this(), batch = std::move(batch)](Result<StoreNotes> notes) mutable {
+        if (!notes) return end_pass(fail(notes.error()));
+        batch.notes = *std::move(notes);
+        send(batch, first_state_.head == last_state_.head, [this] { end_pass({}); });
+      });
 }
 
 void EtcdImport::send(const StoreCommit& commit, bool is_complete, Job then) {

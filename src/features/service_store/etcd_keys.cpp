@@ -130,12 +130,27 @@ void EtcdKeys::read(const EtcdHead& at, std::span<const Range> ranges,
   query(if_head_is(at, std::move(operations)), std::move(arrived));
 }
 
+Value EtcdKeys::all_notes() const { return etcd_key_range(note_key(""), "n/" + name_ + '0'); }
+
+void EtcdKeys::read_notes(const EtcdHead& at, Done<StoreNotes> done) const {
+  auto arrived = [*this, done = std::move(done)](const Result<Value>& response) mutable {
+    if (!response) return done(fail(response.error()));
+    const Value& rows = (*response)["responses"][0]["response_range"]["kvs"];
+    StoreNotes notes;
+    for (std::size_t i = 0; i < rows.size(); ++i) notes[key_of(rows[i])] = etcd_bytes(rows[i]["value"]);
+    done(std::move(notes));
+  };
+  query(if_head_is(at, Array(1, Value{{"request_range", all_notes()}})), std::move(arrived));
+}
+
 void EtcdKeys::change(const EtcdHead& at, const StoreCommit& commit, bool is_complete,
                       Done<EtcdHead> done) const {
   Array operations(1,
                    etcd_put(head_key(), is_complete ? fmt::format("{} {}", commit.number, commit.head) : ""));
   if (commit.clears)
     operations.push_back(Value{{"request_delete_range", etcd_key_range(entry_key(""), end_of_entries())}});
+  if (commit.clears && !is_complete) operations.push_back(Value{{"request_delete_range", all_notes()}});
+  for (const auto& [note, text] : commit.notes) operations.push_back(etcd_put(note_key(note), text));
   std::size_t bytes = 0;
   for (const StoreRow& row : commit.rows) {
     const std::string key = entry_key(row.key);

@@ -2,6 +2,7 @@
 //
 //   h/SERVICE       "NUMBER HEAD" of its last commit; empty during an import
 //   e/SERVICE/KEY   "NUMBER VERSION_LENGTH VERSIONVALUE"
+//   n/SERVICE/NAME  a note
 //
 // Every change writes the head, on the condition that nothing else has done so. So it happens at most once, and never after a
 // later change.
@@ -51,6 +52,7 @@ class EtcdKeys {
   /// These fail unless the head is still `at`.
   void list(const EtcdHead& at, const std::string& after, Done<Listing> done) const;
   void read(const EtcdHead& at, std::span<const Range> ranges, Done<std::vector<StoreRow>> done) const;
+  void read_notes(const EtcdHead& at, Done<StoreNotes> done) const;
   /// The commit names each key once, and has no rows if it `clears`. Only this call can have an unknown outcome.
   void change(const EtcdHead& at, const StoreCommit& commit, bool is_complete, Done<EtcdHead> done) const;
   /// For a store that etcd lacks, or has in an unknown form.
@@ -60,6 +62,8 @@ class EtcdKeys {
   [[nodiscard]] std::string head_key() const { return "h/" + name_; }
   [[nodiscard]] std::string entry_key(const std::string& key) const { return "e/" + name_ + '/' + key; }
   [[nodiscard]] std::string end_of_entries() const { return "e/" + name_ + '0'; }  // follows the slash
+  [[nodiscard]] std::string note_key(const std::string& note) const { return "n/" + name_ + '/' + note; }
+  [[nodiscard]] Value all_notes() const;
   [[nodiscard]] std::string key_of(const Value& entry) const;
   [[nodiscard]] Array head_query() const;
   [[nodiscard]] Value if_head_is(const EtcdHead& at, Array operations) const;
