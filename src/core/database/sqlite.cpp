@@ -104,7 +104,9 @@ void Sqlite::check(int code, bool is_commit) {
   // The statements are fixed, so only the file can make one invalid.
   if (kind == SQLITE_CORRUPT || kind == SQLITE_NOTADB || kind == SQLITE_ERROR || kind == SQLITE_CONSTRAINT)
     return abort_as_damaged(sqlite.errstr(code));
-  const int number = kind == SQLITE_IOERR || kind == SQLITE_CANTOPEN ? sqlite.system_errno(connection_) : 0;
+  int number = 0;
+  if (kind == SQLITE_IOERR || kind == SQLITE_CANTOPEN)
+    number = is_commit ? errno : sqlite.system_errno(connection_);  // SQLite does not record a commit's
   const bool is_full = kind == SQLITE_FULL || number == ENOSPC || number == EDQUOT;
   std::string why = name_ + (is_commit || is_full ? " cannot be saved: " : " cannot be used: ");
   why += is_full ? "disk full (No space left on device)" : sqlite.errstr(code);
@@ -176,6 +178,7 @@ void Sqlite::set_access(Access access) {
 void Sqlite::commit(Access access) {
   if (error_ || access == Access::read) return run("COMMIT");
   const DiskWait wait(file());
+  errno = 0;
   check(sqlite.exec(connection_, "COMMIT", nullptr, nullptr, nullptr), true);
 }
 
@@ -237,6 +240,7 @@ Result<void> Sqlite::assign(Sqlite& source) {
   sqlite3_backup* const copy = sqlite.backup_init(connection_, "main", source.connection_, "main");
   if (copy == nullptr)
     return fail(database_error(name_ + " cannot be replaced: " + sqlite.errstr(sqlite.errcode(connection_))));
+  errno = 0;
   const int code = sqlite.backup_step(copy, -1);
   sqlite.backup_finish(copy);
   check(code, true);
