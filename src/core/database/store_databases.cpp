@@ -49,9 +49,14 @@ void StoreDatabases::serve(const std::stop_token& stop) {
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
   ::pthread_setname_np(::pthread_self(), "stores");
+  // condition_variable_any would do this, but it notifies under a lock, which costs each request two context switches.
+  const std::stop_callback wake(stop, [this] {
+    const std::lock_guard lock(mutex_);
+    has_steps_.notify_one();
+  });
   for (;;) {
     std::unique_lock lock(mutex_);
-    has_steps_.wait(lock, stop, [this] { return !steps_.empty(); });
+    has_steps_.wait(lock, [&] { return !steps_.empty() || stop.stop_requested(); });
     if (stop.stop_requested()) return;
     Step step = std::move(steps_.front());
     steps_.pop_front();

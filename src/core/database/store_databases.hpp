@@ -62,7 +62,7 @@ class StoreDatabases {
   StoreStates states_;
   std::size_t unfinished_ = 0;
   std::mutex mutex_;  // for steps_
-  std::condition_variable_any has_steps_;
+  std::condition_variable has_steps_;
   std::deque<Step> steps_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
   std::jthread thread_;
