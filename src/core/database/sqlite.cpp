@@ -180,6 +180,23 @@ void Sqlite::commit(Access access) {
   const DiskWait wait(file());
   errno = 0;
   check(sqlite.exec(connection_, "COMMIT", nullptr, nullptr, nullptr), true);
+  trim_wal();
+}
+
+/// SQLite shortens the WAL only at the next commit, which may never come. If a reader is in the way, it is left to that.
+void Sqlite::trim_wal() {
+  constexpr unsigned large_commit_pages = 1000;
+  const unsigned before = std::exchange(pages_before_commit_, pages_written());
+  if (error_ || pages_before_commit_ - before < large_commit_pages) return;
+  sqlite.busy_timeout(connection_, 0);
+  sqlite.exec(connection_, "PRAGMA wal_checkpoint(TRUNCATE)", nullptr, nullptr, nullptr);
+  sqlite.busy_timeout(connection_, lock_timeout_ms);
+}
+
+unsigned Sqlite::pages_written() const {
+  int pages = 0, ignored = 0;
+  sqlite.db_status(connection_, SQLITE_DBSTATUS_CACHE_WRITE, &pages, &ignored, 0);
+  return static_cast<unsigned>(pages);
 }
 
 Result<void> Sqlite::transaction(Access access, const std::function<void()>& work) {
@@ -199,11 +216,10 @@ Result<void> Sqlite::transaction(Access access, const std::function<void()>& wor
 }
 
 std::pair<std::size_t, std::size_t> Sqlite::work_done() const {
-  int steps = 0, pages = 0, ignored = 0;
+  int steps = 0;
   for (const auto& [sql, statement] : statements_)
     if (statement != nullptr) steps += sqlite.stmt_status(statement, SQLITE_STMTSTATUS_VM_STEP, 0);
-  sqlite.db_status(connection_, SQLITE_DBSTATUS_CACHE_WRITE, &pages, &ignored, 0);
-  return {steps, pages};
+  return {steps, pages_written()};
 }
 
 // ---------------------------------------------------------------- whole databases
@@ -244,6 +260,7 @@ Result<void> Sqlite::assign(Sqlite& source) {
   const int code = sqlite.backup_step(copy, -1);
   sqlite.backup_finish(copy);
   check(code, true);
+  trim_wal();
   return take_outcome();
 }
 

@@ -63,6 +63,8 @@ class Sqlite {
   void check(int code, bool is_commit = false);
   void set_access(Access access);
   void commit(Access access);
+  void trim_wal();
+  [[nodiscard]] unsigned pages_written() const;
   [[nodiscard]] Result<void> take_outcome();
 
   std::string name_;
@@ -70,6 +72,7 @@ class Sqlite {
   std::map<const char*, sqlite3_stmt*> statements_;
   std::optional<Error> error_, damage_;
   std::optional<Access> last_write_;
+  unsigned pages_before_commit_ = 0;
   bool is_durable_ = false;
   bool is_in_transaction_ = false;
 };

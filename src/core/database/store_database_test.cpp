@@ -96,7 +96,7 @@ TEST_F(Database, a_nearly_full_store_does_about_the_work_of_an_empty_one) {
   EXPECT_LT(fs::file_size(file + "-wal"), 6U << 20);
   ASSERT_TRUE(shop().apply({.number = ++number, .clears = true}));
   EXPECT_EQ(shop().state().value(), (StoreState{.number = number, .forgotten = number}));
-  EXPECT_LT(shop().serialize().value().size(), 100'000U);
+  EXPECT_LT(fs::file_size(file) + fs::file_size(file + "-wal"), 100'000U);
 }
 
 TEST_F(Database, a_crash_at_any_write_leaves_all_of_a_commit_or_replacement_or_nothing) {
@@ -151,7 +151,7 @@ TEST_F(Database, a_truncated_file_is_damaged_and_is_kept_when_it_is_replaced) {
     ASSERT_TRUE(folder.replace("other", shop()));
     EXPECT_EQ(content(other + ".damaged"), bad);
     EXPECT_EQ(rows_of(*folder.open("other").value()), rows_of(shop()));
-    ASSERT_TRUE(folder.remove("other"));
+    for (const char* suffix : {"", "-wal", "-shm"}) fs::remove(other + suffix);
   }
 }
 

@@ -33,17 +33,6 @@ Result<void> set_damaged_file_aside(const std::string& path) {
 
 }  // namespace
 
-Result<std::vector<std::string>> StoreFolder::names(const StateDir& state) {
-  const auto files = state.names_in("stores");
-  if (!files) return fail(files.error());
-  std::vector<std::string> all;
-  for (const std::string& file : *files)
-    if (std::string name = std::filesystem::path(file).stem();
-        is_service_name(name) && file == store_database_file(name))
-      all.push_back(std::move(name));
-  return all;
-}
-
 void StoreFolder::close(const std::string& name) {
   damaged_.erase(name);
   open_.remove_if([&](const OpenFile& each) { return each.name == name; });
@@ -127,14 +116,6 @@ Result<void> StoreFolder::replace(const std::string& name, StoreDatabase& source
   Result<void> copied = old ? (*old)->assign(source) : fail(old.error());
   if (copied || (copied.error().code() != Errc::not_found && !is_store_damage(copied.error()))) return copied;
   return write_file(name, source);
-}
-
-Result<void> StoreFolder::remove(const std::string& name) {
-  used_.insert(name);
-  close(name);
-  const FileChange removal{store_database_file(name), std::nullopt};
-  if (auto removed = state_.write_together({&removal, 1}); !removed) return removed;
-  return remove_with_suffixes(path_of(name), {"-wal", "-shm"});
 }
 
 Result<StoreDatabase*> StoreFolder::draft(const std::string& name) {

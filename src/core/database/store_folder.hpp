@@ -1,7 +1,7 @@
 // StoreFolder: the files stores/NAME.db of a state directory. It keeps the most recently used ones open.
 //
 // Threads:  one at a time; all calls block. Several processes may share the folder.
-// Lifetime: a pointer from `open` is valid until that store is replaced or removed, or `max_open` others have been opened.
+// Lifetime: a pointer from `open` is valid until that store is replaced, or `max_open` others have been opened.
 #pragma once
 
 #include <list>
@@ -29,13 +29,10 @@ class StoreFolder {
 
   StoreFolder(const StateDir& state, const Clock& clock) : state_(state), clock_(clock) {}
 
-  /// The stores that have a file. It needs no SQLite.
-  [[nodiscard]] static Result<std::vector<std::string>> names(const StateDir& state);
   /// Once damage has been met, it fails until the file is replaced.
   [[nodiscard]] Result<StoreDatabase*> open(const std::string& name, IfMissing missing = IfMissing::fail);
   /// Atomic and durable, also if the file is missing. A damaged one is kept as NAME.db.damaged.
   [[nodiscard]] Result<void> replace(const std::string& name, StoreDatabase& source);
-  [[nodiscard]] Result<void> remove(const std::string& name);
 
   /// A replacement that is built in several steps; empty at first. A crash leaves nothing of it.
   [[nodiscard]] Result<StoreDatabase*> draft(const std::string& name);
