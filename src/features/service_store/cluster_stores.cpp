@@ -22,12 +22,8 @@ Result<StoreRound> commit_as_sole_writer(StoreDatabase& database, WriterRun& run
 /// Writes to the disk, and leaves the store as it is.
 Result<void> touch_store(StoreDatabase& database) {
   return database.transact([&]() -> Result<void> {
-    const Result<StoreState> state = database.state();
-    if (!state) return fail(state.error());
-    StoreCommit commit{.number = state->number, .head = state->head, .notes = {{"probe", "written"}}};
-    if (auto added = database.apply(commit); !added) return added;
-    commit.notes["probe"].clear();
-    return database.apply(commit);
+    if (auto added = database.set_notes({{"probe", "written"}}); !added) return added;
+    return database.set_notes({{"probe", ""}});
   });
 }
 
