@@ -163,10 +163,13 @@ class OneCoordinator(HubCase):
 
 
 class Coordinators(QuorumCase):
+    state_format = 4
+
     def setUp(self) -> None:
         self.start_single("web")
         self.web = self.workers[0]
-        forbid_conversion(self.hub)
+        if self.state_format == 4:
+            forbid_conversion(self.hub)
         deploy(self.hub, "--node", "web")
         self.first = ask(self.web, "store_put", "first", 1)
 
@@ -177,7 +180,7 @@ class Coordinators(QuorumCase):
 
     def wait_for_copy(self, machine: Machine, writer: Machine) -> None:
         until(lambda: saved(machine) == saved(writer), machine.text)
-        self.assertEqual(json.loads((machine.state / "cluster.json").read_text())["format"], 4)
+        self.assertEqual(json.loads((machine.state / "cluster.json").read_text())["format"], self.state_format)
 
     def stall_etcd(self, writer: Machine) -> None:
         etcd, = etcd_of(writer)
@@ -298,6 +301,14 @@ class Coordinators(QuorumCase):
             follower.start("coordinator", ready=False)
             until(lambda: follower.ran("coordinators", "recover", "--yes").returncode in (0, 7), follower.text)
             until(lambda: ask(self.web, "store_keys") == keys, follower.text, 60)
+
+
+if IS_LONG:
+    class ConvertedCoordinators(Coordinators):
+        state_format = 5
+        # These two stall and damage a document's file; store_disk_test.py does that to a database.
+        test_a_lost_response_is_reported_and_a_backup_repairs_damage = None
+        test_a_stall_is_reported_etcd_stays_small_and_a_followers_backup_has_the_store = None
 
 
 if __name__ == "__main__":

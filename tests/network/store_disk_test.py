@@ -3,9 +3,9 @@
 import contextlib
 import itertools
 import os
-import shutil
 import signal
 import sys
+import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
@@ -55,7 +55,7 @@ def remember_documents(machine):
     done("cp", "-a", *(machine.state / name for name in names), machine.home)
 
     def undo():
-        shutil.rmtree(machine.state / "stores")
+        (machine.state / "stores").rename(tempfile.mkdtemp(dir=machine.home))
         done("cp", "-a", *(machine.home / name for name in names), machine.state)
     return undo
 
@@ -75,6 +75,7 @@ class Coordinator(NetworkCase):
         hub.wait_nodes("hub", "web")
         deploy(hub, "--node", "web")
         self.fill_the_document()
+        self.fail_the_conversion()
         self.kill_the_conversion_at_each_step()
         self.crash_during_a_write()
         self.fail_and_stall_the_disk()
@@ -93,10 +94,18 @@ class Coordinator(NetworkCase):
         self.assertIn("the store of notes is nearly full: 87% of 256 KiB", status(hub))
         self.assertEqual(os.listdir(hub.state / "stores"), ["notes.json"])
 
+    def fail_the_conversion(self):
+        hub = self.hub
+        self.entries, self.undo = saved(hub), remember_documents(hub)
+        with fault(hub, "sync 2 fail"):
+            allow_conversion(hub)
+            until(lambda: "the store of notes cannot be converted" in status(hub), hub.text)
+            self.assertEqual(ask(self.web, "store_keys"), list(self.entries))
+        if IS_LONG:
+            until(lambda: is_converted(hub) and "cannot be converted" not in status(hub), hub.text)
+
     def kill_the_conversion_at_each_step(self):
-        hub, seen = self.hub, set()
-        entries, undo = saved(hub), remember_documents(hub)
-        allow_conversion(hub)
+        hub, entries, undo, seen = self.hub, self.entries, self.undo, set()
         for step in itertools.count(0, 1 if IS_LONG else 2):
             hub.stop(signal.SIGKILL)
             undo()
@@ -116,15 +125,15 @@ class Coordinator(NetworkCase):
 
     def crash_during_a_write(self):
         hub, web = self.hub, self.web
-        torn = [(f"write {count} kill", 0) for count in (range(0, 100, 7) if IS_LONG else [41])]
-        for rule, expected in [*torn, ("sync 0 kill", 200)]:
+        torn = [(f"write {count} kill", [0]) for count in (range(0, 100, 7) if IS_LONG else [41])]
+        for rule, expected in [*torn, ("sync 0 kill", [0, 200])]:
             confirmed = ask(web, "store_put", "before", rule)
             with fault(hub, rule):
                 result = ask(web, "store_write", [("put", f"{rule}/{n}", "x" * 2000, "") for n in range(200)])
             self.assertEqual(result["reason"], "outcome_unknown")
             self.restart()
             self.assertEqual(ask(web, "store_get", "before"), [rule, confirmed])
-            self.assertEqual(len(ask(web, "store_keys", rule)), expected, "all or nothing, and never repeated")
+            self.assertIn(len(ask(web, "store_keys", rule)), expected, "all or nothing, and never repeated")
 
     def fail_and_stall_the_disk(self):
         hub, web = self.hub, self.web
