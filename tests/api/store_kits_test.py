@@ -54,7 +54,8 @@ class Scenario(NodeCase):
         for stale in (("Put", "b", 2, ""), ("Put", "b", 2, "stale"), ("Delete", "b", ""), ("Delete", "absent", b)):
             self.assertEqual(self.ask("store_write", ("Delete", "a", a), stale, ("Put", "c", 3)),
                              {"error": "conflict", "key": stale[1], "reason": None})
-        for invalid in (("Delete", "c"), ("Put", "", 1), ("Delete", "a\n"), ("Put", "d", LARGEST + "x"), ("Delete", "a", "v" * 65)):
+        for invalid in (("Delete", "c"), ("Put", "", 1), ("Delete", "a\n"), ("Put", "d", LARGEST + "x"),
+                        ("Delete", "a", "v" * 65)):
             self.refuse(("Put", "c", 3), invalid)
         self.refuse(*(("Put", str(n), n) for n in range(257)))
         self.assertEqual(self.ask("store_scan", "", "", 2), {"next": None, "entries": [

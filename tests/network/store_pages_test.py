@@ -59,7 +59,8 @@ class Pages(NetworkCase):
             page = self.get(path + "?limit=2").json
             self.assertEqual((len(page["entries"]), page["next"]), (2, prefix + "000001"))
             self.assertEqual(self.get(path + "?after=z").json["entries"], [])
-            self.assertEqual([self.get(f"{path}?{query}").status for query in ("limit=0", "limit=257", "after=%0A")], [400, 400, 422])
+            for query, status in (("limit=0", 400), ("limit=257", 400), ("after=%0A", 422)):
+                self.assertEqual(self.get(f"{path}?{query}").status, status)
         self.assertEqual(self.get("/stores/notes/values?key=a&limit=1").status, 422)
 
     def check_full_store(self):

@@ -18,6 +18,10 @@ UNCLAIMED = {"claim": "0" * 16, "deadline": 1_000_000_000, "attempts": 0}
 
 
 class Run(BaseService):
+    def __init__(self, service_name: str, proxy_client: Any = None) -> None:
+        super().__init__(service_name, proxy_client)
+        self.info.description = "A queue that all its copies work on"
+
     async def initialize(self) -> None:
         for _ in range(self.config["workers"]):
             self.every(random.uniform(0.5, 1.5), self.work_until_idle)

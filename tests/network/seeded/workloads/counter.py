@@ -49,7 +49,8 @@ class Run(BaseService):
             entry = entries.get("list", cluster.Entry([], ""))
             odd = cluster.Delete("odd") if len(entry.value) % 2 else cluster.Put("odd", name)
             self.record("sent", name)
-            await cluster.store_write(self, [cluster.Put("last", name), odd, cluster.Put("list", [*entry.value, name], entry.version)])
+            await cluster.store_write(self, [cluster.Put("last", name), odd,
+                                             cluster.Put("list", [*entry.value, name], entry.version)])
             self.record("confirmed", name)
         except RpcError as error:
             if error.code != Errc.timeout and "outcome_unknown" not in str(error.data):
