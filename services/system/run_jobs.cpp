@@ -227,7 +227,7 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   const auto is_known = [&] { return job_commands_.find(job) != nullptr || detached_for(job) != nullptr; };
   const Value owner = std::move(credential).value_or(Value());
   if (restart && is_command && !is_known()) started.set("warning", co_await check_restart(*restart));
-  if (!owner.is_null() && !is_known()) co_await refuse_if_revoked(owner);
+  if (!owner.is_null() && jobs().is_revoked(owner) && !is_known()) co_await refuse_if_revoked(owner);
   if (is_known()) co_return known;
   const AdminWork::Entry entry = admin_work_.begin(Role::admin);
   const Value values = std::move(env).value_or(Value());

@@ -59,7 +59,7 @@ slow(15 api.vars api.cache api.cluster_logs api.config api.framing api.logs brow
 slow(35 network.store_backup)
 slow(25 network.large_packages)
 slow(10 api.isolated_calls network.isolated_calls)
-slow(10 api.host_hostile network.python_failover)
+slow(10 network.connections api.host_hostile network.python_failover)
 
 # With five coordinators, a change misses its time limit on a small share of a core.
 set_tests_properties(network.quorum PROPERTIES PROCESSORS 2)

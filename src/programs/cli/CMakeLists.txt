@@ -9,8 +9,16 @@ endif()
 
 # The program. The built-in service is linked in; the SDK lies beside it, as drop-in services are compiled against it.
 add_executable(p2p_admin main.cpp)
-# The loader searches the libraries in this order, and most of the symbols that it looks up are those of libcrypto.
-target_link_libraries(p2p_admin PRIVATE OpenSSL::Crypto p2p_cli p2p_system)
+# The loader searches the libraries in this order, and most of the symbols that it looks up are those of libcrypto and libstdc++.
+target_link_libraries(p2p_admin PRIVATE OpenSSL::Crypto)
+if(P2P_RELEASE)
+  include(CheckCXXSymbolExists)
+  check_cxx_symbol_exists(DT_RELR elf.h P2P_HAS_RELR)   # glibc 2.36, so not in the portable build
+  if(P2P_HAS_RELR)
+    target_link_libraries(p2p_admin PRIVATE -l:libstdc++.so.6)
+  endif()
+endif()
+target_link_libraries(p2p_admin PRIVATE p2p_cli p2p_system)
 set_target_properties(p2p_admin PROPERTIES BUILD_RPATH "$ORIGIN")
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/sdk)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/cpp/include ${CMAKE_BINARY_DIR}/sdk/include SYMBOLIC)
@@ -30,8 +38,6 @@ if(P2P_RELEASE)
     target_link_options(p2p_admin PRIVATE LINKER:--icf=safe,--symbol-ordering-file=${order},--no-warn-symbol-ordering)
     set_property(TARGET p2p_admin APPEND PROPERTY LINK_DEPENDS ${order})
   endif()
-  include(CheckCXXSymbolExists)
-  check_cxx_symbol_exists(DT_RELR elf.h P2P_HAS_RELR)   # glibc 2.36, so not in the portable build
   if(P2P_HAS_RELR)
     target_link_options(p2p_admin PRIVATE LINKER:-z,pack-relative-relocs)
   endif()

@@ -134,7 +134,8 @@ const Command* find_command(std::string_view full) {
   return nullptr;
 }
 
-std::string_view Option::key() const noexcept {
+/// Every command calls this thousands of times.
+[[gnu::flatten]] std::string_view Option::key() const noexcept {
   const auto at = names.find("--");
   const std::string_view rest = at == names.npos ? names : names.substr(at + 2);
   return rest.substr(0, rest.find(','));

@@ -25,8 +25,8 @@ namespace {
 
 std::vector<Command> make_command_table() {
   std::vector<Command> table;
-  const auto add = [&table](Group group, std::initializer_list<Command> members) {
-    for (Command command : members) {
+  const auto add = [&table]<std::size_t count>(Group group, Command(&&members)[count]) {
+    for (Command& command : members) {
       command.group = group;
       for (Command& subcommand : command.subcommands) subcommand.group = group;
       table.push_back(std::move(command));
