@@ -36,6 +36,7 @@ class Entries(QuorumCase):
             self.add(machine)
         self.wait_for_all()
         self.assertEqual(ask(self.web, "fill", "row/", 2500, 20), 2500)
+        self.count_requests()
         self.lose_responses()
         self.delay_a_transaction()
         self.fail_the_file_after_a_commit()
@@ -46,6 +47,25 @@ class Entries(QuorumCase):
 
     def stored(self, key):
         return etcd(self.hub, "kv/range", key=encoded(key)).get("kvs", [None])[0]
+
+    def count_requests(self):
+        requests = []
+
+        def record(machine, path, body):
+            requests.append((machine, body))
+            return etcd_response(machine, path, body)
+
+        def is_frugal():
+            requests.clear()
+            writes = 0
+            while any(sum(sender is each and "min_mod_revision" in body for sender, body in requests) < 2 for each in self.hubs):
+                writes += ask(self.web, "put_each", "counted", 10, 1)
+                self.assertLess(writes, 10_000)
+            bodies = [body for _, body in requests]
+            self.assertEqual(sum("h/notes" in keys_of(body) for body in bodies), writes)
+            return bodies.count({"key": encoded("writer")}) < writes and not any(keys_of(each, "request_range") for each in bodies)
+        with self.tap.using(record):
+            until(is_frugal, "writes need no read of the term, and make no coordinator read the documents")
 
     def lose_responses(self):
         term = self.stored("writer")

@@ -36,6 +36,11 @@ def removes_coordinator(body):
     return "d/access" in keys_of(body)
 
 
+def kill_after(machine, path, body):
+    etcd_response(machine, path, body)
+    machine.stop(signal.SIGKILL)
+
+
 ALL_STEPS = [(step, arrives) for step in (clears, copies, completes, writes_marker) for arrives in (False, True)]
 
 
@@ -61,7 +66,7 @@ class Moves(QuorumCase):
             self.exceed_limits(writer)
         self.grow(writer, removed)
         if IS_LONG:
-            self.shrink(kills=[(removes_coordinator, False)])
+            self.shrink(is_interrupted=True)
 
     def kill_at(self, steps, begin, observe=lambda body: None):
         """Kills the sender of each of these transactions in turn, before or after it arrives, and starts it again."""
@@ -84,16 +89,19 @@ class Moves(QuorumCase):
                 machine.node = machine.launch(("coordinator",), {})
         self.wait_for_all()
 
-    def shrink(self, kills=()):
+    def shrink(self, is_interrupted=False):
         large = saved(self.writer(), "large")
-        with writing(self.web, f"out{len(kills)}/") as results:
-            if kills:
-                self.kill_at(kills, lambda: self.writer().ran("coordinators", "rm", self.others(self.writer())[0].name, "--yes"))
+        with writing(self.web, f"out{is_interrupted}/") as results:
+            if is_interrupted:
+                self.kill_at([(removes_coordinator, False)],
+                             lambda: self.writer().ran("coordinators", "rm", self.others(self.writer())[0].name, "--yes"))
             writer = self.writer()
             removed, standby = self.others(writer)
             until(lambda: len(results) > 10, self.logs)
             confirmed = {key for key, result in list(results.items()) if isinstance(result, list)}
-            writer.run("coordinators", "rm", removed.name, "--yes")
+            with self.tap.once(removes_coordinator, kill_after if is_interrupted else etcd_response):
+                status = writer.ran("coordinators", "rm", removed.name, "--yes").returncode
+            self.assertEqual(status in (0, 7), not is_interrupted, self.logs())
             writer.stop(signal.SIGKILL)
             self.assertLessEqual(confirmed, set(saved(standby)))
             writer.start("coordinator")
