@@ -25,7 +25,7 @@ const t = texts({
     removeEffect: 'The service {service} will be stopped and its folder removed from these nodes. Calls to it will fail.',
     noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
-    unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after',
+    unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after', failover: 'Failover time',
     edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}',
   },
   ru: {
@@ -34,7 +34,7 @@ const t = texts({
     removeEffect: 'Сервис {service} остановится, его папка будет удалена с этих узлов. Его вызовы перестанут работать.',
     noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
-    unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через',
+    unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через', failover: 'Время переключения',
     edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}',
   },
 });
@@ -135,6 +135,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
         <dl class="facts">
           <div><dt>{t('where')}</dt><dd>{select || t('everywhere')}</dd></div>
           {copies && <div><dt>{t('copies')}</dt><dd>{copies.wanted === 'all' ? t('onEach') : t('of', { n: copies.running, total: copies.wanted })}</dd></div>}
+          {copies?.failover_ms ? <div><dt>{t('failover')}</dt><dd>{duration(copies.failover_ms / 1000)}</dd></div> : null}
           {copies?.replace_unhealthy_ms ? <div><dt>{t('replace')}</dt><dd>{duration(copies.replace_unhealthy_ms / 1000)}</dd></div> : null}
           <div><dt>{t('before')}</dt><dd><code>{shortHash(deployment.previous)}</code></dd></div>
         </dl>
