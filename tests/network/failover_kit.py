@@ -38,22 +38,22 @@ class Run(BaseService):
 
 
 class FailoverCase(QuorumCase):
+    numbers, versions = itertools.count(1), itertools.count(1)
+
     def start_cluster(self):
         self.start_three("web1", "web2")
         self.solo = Solo(self.net.folder, self.logs)
-        self.numbers, self.versions = itertools.count(1), itertools.count(1)
 
     def logs(self):
         return "".join(f"\n--- {machine.name}\n{machine.text()[-2500:]}" for machine in self.net.all.values()
                        if machine.log.exists())
 
-    def deploy(self, *options, via=None, is_new=False, status=0):
-        via = via or self.hub
+    def deploy(self, *options, is_new=False, status=0):
         folder = self.net.folder / "solo"
         if is_new or not folder.exists():
             main = self.solo.write(self.net.folder) / "main.py"
             main.write_text(f"{main.read_text()}{NOTE}# version {next(self.versions)}\n")
-        ran = via.ran("deploy", folder, "--copies", "1", "--healthy-for", "0s", *options)
+        ran = self.hub.ran("deploy", folder, "--copies", "1", "--healthy-for", "0s", *options)
         self.assertEqual(ran.returncode, status, f"{ran}{self.logs()}")
         return ran.stdout + ran.stderr
 

@@ -9,6 +9,8 @@ import unittest
 
 sys.dont_write_bytecode = True
 from failover_kit import FailoverCase
+from programs import program_files
+from quorum import IS_LONG
 from wire import until
 
 
@@ -21,6 +23,8 @@ class Failover(FailoverCase):
         self.power_cut()
         self.power_cut_of_the_writer()
         self.faults_while_the_setting_changes()
+        if IS_LONG:
+            self.power_cut_of_a_program()
 
     @contextlib.contextmanager
     def losing_nothing(self, successor, *callers):
@@ -34,7 +38,7 @@ class Failover(FailoverCase):
     def newcomers(self, machine):
         """Its calls begin at every stage of a move, instead of waiting for the first one that is held."""
         def call(number):
-            time.sleep(number % 7 * 0.3)
+            time.sleep(max(number, 0) % 4 * 0.3)
             return by_command(number)
         by_command = self.by_command(machine)
         return call
@@ -61,7 +65,7 @@ class Failover(FailoverCase):
         self.hub.run("resume", "web1")
         with self.losing_nothing(self.web2, *third, *services, *on_web2):
             self.deploy(is_new=True)
-        with self.losing_nothing(self.web2, *third, *services, *on_web2):
+            self.solo.next_run()
             self.hub.run("service", "restart", "solo", "--node", "web2", "--yes")
         with self.losing_nothing(self.web1, *third, *services, *on_web2):
             self.deploy("--node", "web1")
@@ -102,6 +106,20 @@ class Failover(FailoverCase):
         run = self.solo.next_run(45)
         self.assertEqual(run.node, "web1")
         self.assertGreater(run.first - cut_at, 17)
+
+    def power_cut_of_a_program(self):
+        def has_started(machine):
+            return any("started" in file.read_text() for file in machine.state.glob("**/till/events"))
+        self.net.unplug("web2", out=False)
+        self.wait_for_all()
+        (folder := self.net.folder / "till").mkdir()
+        for file, text in program_files('linger = "0s"', "exclusive = true").items():
+            (folder / file).write_text(text)
+        self.hub.run("deploy", folder, "--copies", "1", "--role", "worker", "--failover", "10s", "--healthy-for", "0s")
+        spare, holder = sorted(self.workers, key=has_started)
+        self.assertFalse(has_started(spare))
+        self.power_off(holder)
+        until(lambda: has_started(spare), self.logs, 20)
 
 
 if __name__ == "__main__":

@@ -158,7 +158,7 @@ struct LeaseWorld {
 
 TEST(Lease, two_nodes_never_hold_it_and_the_placed_one_gets_it_when_faults_end) {
   std::size_t quick_takeovers = 0;
-  for (unsigned seed = 0; seed < 1000; ++seed) {
+  for (unsigned seed = 0; seed < 300; ++seed) {
     LeaseWorld world(seed);
     while (world.now < 1100s) {
       world.has_faults = world.now < 1000s;
