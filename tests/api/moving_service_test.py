@@ -65,7 +65,7 @@ class MovingService(ClusterCase):
             names = self.folders.state / f"nodes/{node.port}/service-names.json"
             until(names.exists, f"{node.id} has heard that the first rollout has ended")
 
-    def test_no_caller_gets_not_found_during_a_handover(self) -> None:
+    def test_no_call_fails_during_a_handover(self) -> None:
         write(self.source / "service.toml", "exclusive = true\n")
         self.deploy("--copies", "1", "--node", "w1,w2")
         old = self.first.call("shop/where")
@@ -75,7 +75,8 @@ class MovingService(ClusterCase):
             seen = {}
             while not has_moved.wait(0.005):
                 response = node.rpc("shop/where")
-                seen[response.status] = response.body
+                if node.id != old or b"accepts no new calls" not in response.body:
+                    seen[response.status] = response.body
             return seen
 
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
@@ -86,7 +87,7 @@ class MovingService(ClusterCase):
             finally:
                 has_moved.set()
         for seen in callers:
-            self.assertEqual(set(seen) - {200}, {503}, seen)
+            self.assertEqual(set(seen), {200}, seen)
 
     def test_it_is_unavailable_until_its_deployment_is_removed(self) -> None:
         self.deploy("--node", "w1")
