@@ -54,6 +54,7 @@ class Sqlite {
   [[nodiscard]] Result<void> deserialize(std::string_view bytes);
   [[nodiscard]] Result<void> assign(Sqlite& source);
 
+  [[nodiscard]] const std::string& name() const { return name_; }
   /// Empty in memory.
   [[nodiscard]] std::string file() const;
   [[nodiscard]] const std::optional<Error>& damage() const { return damage_; }

@@ -84,7 +84,7 @@ class StoreDatabase final : public StoreRows {
   /// The time of the following commits, by which marks age.
   void set_time(WallTime now) { now_ = now; }
 
-  /// A consistent image, which is a database file by itself.
+  /// A consistent image, which is a database file by itself and has passed `check`.
   [[nodiscard]] Result<std::string> serialize();
   /// Reads everything: the file's structure, the totals, and each value's JSON.
   [[nodiscard]] Result<void> check();

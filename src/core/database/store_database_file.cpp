@@ -115,6 +115,8 @@ Result<std::string> StoreDatabase::serialize() {
     if (state()) bytes = sql_->serialize();
   });
   if (!copied) return fail(copied.error());
+  // SQLite gives zeros for a page that it cannot read, and reports nothing.
+  if (auto checked = deserialize(bytes, sql_->name()); !checked) return fail(checked.error());
   return bytes;
 }
 

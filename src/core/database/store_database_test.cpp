@@ -8,7 +8,7 @@
 
 namespace {
 /// They return an error number, or 0 to let SQLite's call pass.
-std::function<int()> before_write, before_sync;
+std::function<int()> before_read, before_write, before_sync;
 
 bool is_refused(const std::function<int()>& hook) {
   const int error = hook ? hook() : 0;
@@ -24,6 +24,9 @@ extern "C" [[gnu::visibility("default")]] int fdatasync(int fd) {
 extern "C" [[gnu::visibility("default")]] ssize_t pwrite64(int fd, const void* bytes, size_t size,
                                                            off64_t at) {
   return is_refused(before_write) ? -1 : ::syscall(SYS_pwrite64, fd, bytes, size, at);
+}
+extern "C" [[gnu::visibility("default")]] ssize_t pread64(int fd, void* bytes, size_t size, off64_t at) {
+  return is_refused(before_read) ? -1 : ::syscall(SYS_pread64, fd, bytes, size, at);
 }
 // NOLINTEND(readability-inconsistent-declaration-parameter-name)
 
@@ -41,6 +44,9 @@ StoreCommit commit_of(std::uint64_t number, std::size_t first, std::size_t count
         {std::to_string(1'000'000 + i), bytes == 0 ? "" : commit.head, '"' + std::string(bytes, 'x') + '"'});
   return commit;
 }
+auto applying(const StoreCommit& commit) {
+  return [commit](StoreDatabase& database) { return database.apply(commit); };
+}
 std::vector<StoreRow> rows_of(StoreDatabase& database) {
   return database.rows_after("", {SIZE_MAX, SIZE_MAX}).value().rows;
 }
@@ -51,8 +57,11 @@ std::string reason_of(const auto& result) {
 }
 
 struct Database : testing::Test {
-  void TearDown() override { before_write = before_sync = nullptr; }
-  StoreDatabase& shop() { return *folder.open("shop", IfMissing::create).value(); }
+  void TearDown() override { before_read = before_write = before_sync = nullptr; }
+  StoreDatabase& shop() {
+    if (!fs::exists(file)) folder.rebuild("shop", applying({})).value();
+    return *folder.open("shop").value();
+  }
 
   TempFolder temp;
   TestClock clock;
@@ -101,14 +110,13 @@ TEST_F(Database, a_nearly_full_store_does_about_the_work_of_an_empty_one) {
 
 TEST_F(Database, a_crash_at_any_write_leaves_all_of_a_commit_or_replacement_or_nothing) {
   ASSERT_TRUE(shop().apply(commit_of(1, 0, 30)));
-  ASSERT_TRUE(folder.draft("shop").value()->apply(commit_of(3, 0, 30)));
   std::vector<std::pair<std::string, std::string>> crashes;
   before_write = before_sync = [&] {
     crashes.emplace_back(content(file), content(file + "-wal"));
     return 0;
   };
   ASSERT_TRUE(shop().apply(commit_of(2, 0, 30)));
-  ASSERT_EQ(reason_of(folder.publish_draft("shop")), "success");
+  ASSERT_EQ(reason_of(folder.rebuild("shop", applying(commit_of(3, 0, 30)))), "success");
   TearDown();
   std::set<std::string> heads;
   for (const auto& [main, wal] : crashes) {
@@ -147,12 +155,20 @@ TEST_F(Database, a_truncated_file_is_damaged_and_is_kept_when_it_is_replaced) {
                                  image.substr(0, image.size() - 4096), std::string(8192, 'x')}) {
     EXPECT_EQ(reason_of(StoreDatabase::deserialize(bad, "it")), "store_damaged");
     put(other, bad);
-    EXPECT_EQ(reason_of(folder.open("other", IfMissing::create)), "store_damaged");
+    EXPECT_EQ(reason_of(folder.open("other", IfMissing::empty)), "store_damaged");
     ASSERT_TRUE(folder.replace("other", shop()));
     EXPECT_EQ(content(other + ".damaged"), bad);
     EXPECT_EQ(rows_of(*folder.open("other").value()), rows_of(shop()));
     for (const char* suffix : {"", "-wal", "-shm"}) fs::remove(other + suffix);
   }
+}
+
+TEST_F(Database, a_page_that_cannot_be_read_gives_no_image) {
+  ASSERT_TRUE(shop().apply(commit_of(1, 0, 300)));
+  StoreDatabase reader = StoreDatabase::open(file).value();
+  before_read = [left = 10]() mutable { return --left == 0 ? EIO : 0; };
+  EXPECT_FALSE(reader.serialize());
+  EXPECT_TRUE(reader.serialize());
 }
 
 TEST_F(Database, an_image_with_another_schema_or_wrong_content_is_refused) {
@@ -227,10 +243,9 @@ TEST_F(Database, work_runs_in_order_with_a_bounded_number_of_open_files) {
   HandExecutor loop(clock);
   StoreDatabases databases(loop, state);
   for (std::size_t i = 0; i < count; ++i)
-    databases.run(
-        "s" + std::to_string(i), [](StoreDatabase& each) { return each.apply(commit_of(1, 0, 1)); },
-        [&, i](const Result<void>&) { EXPECT_EQ(databases.size_of_others("s0").keys, i); },
-        IfMissing::create);
+    databases.run_on_folder(
+        [i](StoreFolder& all) { return all.rebuild("s" + std::to_string(i), applying(commit_of(1, 0, 1))); },
+        [&, i](const Result<void>&) { EXPECT_EQ(databases.size_of_others("s0").keys, i); });
   ASSERT_TRUE(loop.run_until([&] { return databases.is_idle(); }));
   EXPECT_LE(descriptors(), before + 3 * StoreFolder::max_open);
   StoreDatabases restarted(loop, state);

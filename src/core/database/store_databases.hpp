@@ -30,11 +30,11 @@ class StoreDatabases {
 
   /// `work(StoreDatabase&)` returns a Result. `done` gets that, or the error of opening the store.
   template <class Work, class Done>
-  void run(std::string name, Work work, Done done, IfMissing missing = IfMissing::fail) {
+  void run(std::string name, Work work, Done done) {
     run_on_folder(
-        [name = std::move(name), work = std::move(work),
-         missing](StoreFolder& folder) mutable -> std::invoke_result_t<Work&, StoreDatabase&> {
-          const Result<StoreDatabase*> database = folder.open(name, missing);
+        [name = std::move(name),
+         work = std::move(work)](StoreFolder& folder) mutable -> std::invoke_result_t<Work&, StoreDatabase&> {
+          const Result<StoreDatabase*> database = folder.open(name);
           if (!database) return fail(database.error());
           return work(**database);
         },

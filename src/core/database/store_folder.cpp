@@ -68,19 +68,12 @@ Result<StoreDatabase*> StoreFolder::open_file(const std::string& name) {
 }
 
 Result<StoreDatabase*> StoreFolder::open(const std::string& name, IfMissing missing) {
-  const auto is_missing = [](const Result<StoreDatabase*>& file) {
-    return !file && file.error().code() == Errc::not_found;
-  };
   used_.insert(name);
-  if (auto found = open_file(name); !is_missing(found) || missing == IfMissing::fail) return found;
+  Result<StoreDatabase*> found = open_file(name);
+  if (found || found.error().code() != Errc::not_found || missing == IfMissing::fail) return found;
   Result<StoreDatabase> empty = StoreDatabase::in_memory();
   if (!empty) return fail(empty.error());
-  if (missing == IfMissing::empty) return &empty_.emplace(*std::move(empty));
-  const Result<UniqueFd> held = lock();
-  if (!held) return fail(held.error());
-  if (auto found = open_file(name); !is_missing(found)) return found;  // another process was faster
-  if (auto written = write_file(name, *empty); !written) return fail(written.error());
-  return open_file(name);
+  return &empty_.emplace(*std::move(empty));
 }
 
 /// Not the lock of StateDir, which a caller may hold. It creates the folder.
@@ -118,21 +111,14 @@ Result<void> StoreFolder::replace(const std::string& name, StoreDatabase& source
   return write_file(name, source);
 }
 
-Result<StoreDatabase*> StoreFolder::draft(const std::string& name) {
-  if (!drafts_.contains(name)) {
-    const auto folder = state_.directory("stores");
-    Result<StoreDatabase> made = folder ? StoreDatabase::temporary(*folder) : fail(folder.error());
-    if (!made) return fail(made.error());
-    drafts_.emplace(name, *std::move(made));
-  }
-  drafts_.at(name).set_time(clock_.wall());
-  return &drafts_.at(name);
-}
-
-Result<void> StoreFolder::publish_draft(const std::string& name) {
-  const auto taken = drafts_.extract(name);
-  if (!taken) return fail(Errc::internal, "the store of " + name + " has no copy to replace it");
-  return replace(name, taken.mapped());
+Result<void> StoreFolder::rebuild(const std::string& name,
+                                  const std::function<Result<void>(StoreDatabase&)>& fill) {
+  const auto folder = state_.directory("stores");
+  Result<StoreDatabase> draft = folder ? StoreDatabase::temporary(*folder) : fail(folder.error());
+  if (!draft) return fail(draft.error());
+  draft->set_time(clock_.wall());
+  if (auto filled = fill(*draft); !filled) return filled;
+  return replace(name, *draft);
 }
 
 StoreStates StoreFolder::take_states() {

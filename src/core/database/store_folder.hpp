@@ -12,8 +12,8 @@
 
 namespace p2p {
 
-/// For a store without a file: not_found; a new file; or an empty store in memory, which must only be read.
-enum class IfMissing { fail, create, empty };
+/// For a store without a file: not_found, or an empty store in memory, which must only be read.
+enum class IfMissing { fail, empty };
 
 /// By name. An error says why the file cannot be used.
 using StoreStates = std::map<std::string, Result<StoreState>, std::less<>>;
@@ -33,12 +33,9 @@ class StoreFolder {
   [[nodiscard]] Result<StoreDatabase*> open(const std::string& name, IfMissing missing = IfMissing::fail);
   /// Atomic and durable, also if the file is missing. A damaged one is kept as NAME.db.damaged.
   [[nodiscard]] Result<void> replace(const std::string& name, StoreDatabase& source);
-
-  /// A replacement that is built in several steps; empty at first. A crash leaves nothing of it.
-  [[nodiscard]] Result<StoreDatabase*> draft(const std::string& name);
-  void drop_draft(const std::string& name) { drafts_.erase(name); }
-  /// Replaces the store by its draft, which is dropped in any case.
-  [[nodiscard]] Result<void> publish_draft(const std::string& name);
+  /// The same with what `fill` puts into an empty database. Its failure changes nothing.
+  [[nodiscard]] Result<void> rebuild(const std::string& name,
+                                     const std::function<Result<void>(StoreDatabase&)>& fill);
 
   /// Of the stores that were used since the last call; not_found for those without a file.
   [[nodiscard]] StoreStates take_states();
@@ -62,7 +59,6 @@ class StoreFolder {
   const Clock& clock_;
   std::list<OpenFile> open_;                                // the most recently used first
   std::map<std::string, std::pair<ino_t, Error>> damaged_;  // also after they have been closed
-  std::map<std::string, StoreDatabase> drafts_;
   std::optional<StoreDatabase> empty_;
   std::set<std::string> used_;
 };

@@ -19,10 +19,11 @@ std::filesystem::path snapshot_path(const StateDir& state, const std::string& na
 Result<std::string> image_for_snapshot(const std::filesystem::path& file) {
   Result<StoreDatabase> database = StoreDatabase::open(file);
   if (!database) return fail(database.error());
-  Result<void> ready = database->check();
+  Result<std::string> image = database->serialize();
+  if (!image) return image;
   // A copy without the WAL passes every check, so the file alone must not be far behind.
-  if (ready) ready = database->checkpoint();
-  return ready ? database->serialize() : fail(ready.error());
+  if (auto moved = database->checkpoint(); !moved) return fail(moved.error());
+  return image;
 }
 
 Result<void> use_snapshot(const StateDir& state, StoreFolder& folder, const std::string& name,

@@ -20,7 +20,8 @@ struct StoreSnapshotTest : testing::Test {
     StoreCommit all{.number = 2, .head = {digit}};
     for (const char* key : {"a", "b", "c"})
       all.rows.push_back({key, {digit}, '"' + std::string(5000, digit) + '"'});
-    EXPECT_TRUE(StoreFolder(state, clock).open("shop", IfMissing::create).value()->apply(all));
+    EXPECT_TRUE(
+        StoreFolder(state, clock).rebuild("shop", [&](StoreDatabase& empty) { return empty.apply(all); }));
     return test_state::content(file);
   }
   /// The digits in all values, after the check at a start.

@@ -110,10 +110,10 @@ class EtcdCatchUp : public std::enable_shared_from_this<EtcdCatchUp> {
     for (const std::string& key : unlisted_) commit_.rows.push_back({.key = key});
     commit_.clears = !commit_.previous_head;
     auto work = [name = keys_.name(), commit = std::move(commit_)](StoreFolder& folder) -> Result<void> {
-      const Result<StoreDatabase*> database = commit.clears ? folder.draft(name) : folder.open(name);
-      if (!database) return fail(database.error());
-      if (auto applied = (*database)->apply(commit); !applied) return applied;
-      return commit.clears ? folder.publish_draft(name) : Result<void>();
+      const auto fill = [&commit](StoreDatabase& each) { return each.apply(commit); };
+      if (commit.clears) return folder.rebuild(name, fill);
+      const Result<StoreDatabase*> database = folder.open(name);
+      return database ? fill(**database) : fail(database.error());
     };
     databases_.run_on_folder(std::move(work), [this, self = shared_from_this()](const Result<void>& applied) {
       if (applied) return done_({});

@@ -55,20 +55,17 @@ Result<StoreImage> StoreImage::read(StoreDatabase& database, std::optional<std::
 
 Result<void> StoreImage::save(StoreFolder& folder, const std::string& name, const std::string& head) && {
   StoreCommit commit{.number = state.number, .head = state.head, .rows = std::move(rows), .notes = notes};
-  const Result<StoreDatabase*> database = is_whole ? folder.draft(name) : folder.open(name);
-  if (!database) return fail(database.error());
-  if (!is_whole) {
-    commit.previous_head = head;
-    const Result<void> applied = apply_store_changes(**database, commit, state.size);
-    return applied && head == state.head ? (*database)->sync()
-                                         : applied;  // SQLite syncs only if something changes
+  const auto fill = [&](StoreDatabase& each) { return apply_store_changes(each, commit, state.size); };
+  if (is_whole) {
+    commit.clears = true;
+    commit.forgotten = state.forgotten;
+    return folder.rebuild(name, fill);
   }
-  commit.clears = true;
-  commit.forgotten = state.forgotten;
-  Result<void> saved = apply_store_changes(**database, commit, state.size);
-  if (saved) return folder.publish_draft(name);
-  folder.drop_draft(name);
-  return saved;
+  const Result<StoreDatabase*> database = folder.open(name);
+  if (!database) return fail(database.error());
+  commit.previous_head = head;
+  if (auto applied = fill(**database); !applied || head != state.head) return applied;
+  return (*database)->sync();  // SQLite syncs only if something changes
 }
 
 Value StoreImage::page(std::size_t offset) const {

@@ -262,13 +262,11 @@ Result<StoreRound> plan_store_round(StoreRows& rows, std::span<const StoreReques
 }
 
 Result<StoreRound> commit_store_round(StoreDatabase& database, std::span<const StoreRequest> requests,
-                                      const StoreRoom& room,
-                                      const std::function<Result<void>(StoreRound&)>& amend) {
+                                      const StoreRoom& room) {
   Result<StoreRound> round;
   const auto work = [&]() -> Result<void> {
     round = plan_store_round(database, requests, room);
     if (!round) return fail(round.error());
-    if (auto amended = amend ? amend(*round) : Result<void>(); !amended) return amended;
     const std::optional<StoreCommit>& commit = round->commit;
     return commit ? database.apply(*commit) : Result<void>();
   };

@@ -33,9 +33,9 @@ struct StoreRoom {
 /// Changes nothing. It takes requests in their order, until the commit or the responses are full.
 [[nodiscard]] Result<StoreRound> plan_store_round(StoreRows& rows, std::span<const StoreRequest> requests,
                                                   const StoreRoom& room);
-/// Plans a round and applies it, in one synced transaction. `amend` may change the round in between, for example add notes.
-[[nodiscard]] Result<StoreRound> commit_store_round(
-    StoreDatabase& database, std::span<const StoreRequest> requests, const StoreRoom& room,
-    const std::function<Result<void>(StoreRound&)>& amend = {});
+/// Plans a round and applies it, in one synced transaction.
+[[nodiscard]] Result<StoreRound> commit_store_round(StoreDatabase& database,
+                                                    std::span<const StoreRequest> requests,
+                                                    const StoreRoom& room);
 
 }  // namespace p2p

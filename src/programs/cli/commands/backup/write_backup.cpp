@@ -37,7 +37,6 @@ std::string database_of(const Entry& entry) {
 Result<std::string> image_of_database(const std::string& path) {
   Result<StoreDatabase> database = StoreDatabase::open(path);
   if (!database) return fail(database.error());
-  if (auto checked = database->check(); !checked) return fail(checked.error());
   return database->serialize();
 }
 
