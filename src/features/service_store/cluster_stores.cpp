@@ -72,6 +72,7 @@ Result<void> ClusterStores::admit(const StoreRequest& request) const {
 }
 
 bool ClusterStores::is_busy(const std::string& name) const {
+  if (catching_up_.contains(name)) return true;
   if (control_.is_shared()) return node_.clock.now() < held_until_ || files_.is_committing();
   // Until the marker is on disk, a crash would bring the document back.
   return files_.is_committing() || (files_.is_converted(name) && !files_.is_saved(name));
@@ -83,24 +84,30 @@ void ClusterStores::run(StoreRequests requests, Ended done) {
   const std::string name = requests.front().store;
   (void)files_.current();
   if (!files_.is_converted(name)) {
-    if (std::ranges::any_of(requests, &is_write_of_service) && conversion_obstacle(name).empty())
-      return convert(name, preparing(std::move(done)));
-    return run_on_document(requests, std::move(done));
+    if (std::ranges::none_of(requests, &is_write_of_service) || !conversion_obstacle(name).empty())
+      return run_on_document(requests, std::move(done));
+    return convert(name, [done = std::move(done)]() mutable { done({}, {}); });
   }
   Ended ended = requests.front().empties_store() ? repairing(name, std::move(done)) : std::move(done);
   if (!control_.is_shared()) return run_on_database(std::move(requests), std::move(ended));
-  if (!etcd_.is_current(name)) return etcd_.make_current(name, preparing(std::move(ended)));
+  if (!etcd_.is_current(name)) return catch_up(name, std::move(ended));
   run_in_etcd(std::move(requests), std::move(ended));
 }
 
-ControlStore::Written ClusterStores::preparing(Ended done) {
-  is_preparing_ = true;
-  return [this, done = std::move(done)](const Result<void>& ready) mutable {
-    is_preparing_ = false;
-    done({}, ready || is_store_damage(ready.error()) || may_resend_to_store(ready.error())
-                 ? ready
-                 : fail(store_not_reached(ready.error().message())));
-  };
+/// It can take seconds, so it runs beside the rounds of other stores. The requests wait, and their next round gets its failure.
+void ClusterStores::catch_up(const std::string& name, Ended done) {
+  if (const auto failed = not_caught_up_.extract(name)) {
+    const Error& error = failed.mapped();
+    return done(
+        {}, fail(is_store_damage(error) || may_resend_to_store(error) ? error
+                                                                      : store_not_reached(error.message())));
+  }
+  catching_up_.insert(name);
+  etcd_.make_current(name, [this, name](const Result<void>& current) {
+    catching_up_.erase(name);
+    if (!current) not_caught_up_.insert_or_assign(name, current.error());
+  });
+  done({}, {});
 }
 
 void ClusterStores::run_on_document(const StoreRequests& requests, Ended done) {
@@ -168,6 +175,7 @@ void ClusterStores::run_in_etcd(StoreRequests requests, Ended done) {
 // ---------------------------------------------------------------- reports
 
 void ClusterStores::tick() {
+  not_caught_up_.clear();
   std::erase_if(unconverted_, [this](const auto& each) {
     return files_.is_converted(each.first) || !node_.leadership.check_may_write();
   });

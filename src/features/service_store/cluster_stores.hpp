@@ -35,8 +35,7 @@ class ClusterStores final : public StoreBackend {
   void run_on_document(const StoreRequests& requests, Ended done);
   void run_on_database(StoreRequests requests, Ended done);
   void run_in_etcd(StoreRequests requests, Ended done);
-  /// The round ends without results.
-  [[nodiscard]] Written preparing(Ended done);
+  void catch_up(const std::string& name, Ended done);
   void list_after(const std::string& last, Listed done);
   void probe_disk(const std::string& name);
   [[nodiscard]] Result<void> leave_etcd();
@@ -47,8 +46,8 @@ class ClusterStores final : public StoreBackend {
   /// Empty if the store can be converted now.
   [[nodiscard]] std::string conversion_obstacle(const std::string& name) const;
   void convert_next();
-  /// It always succeeds, because after a failure the document still serves.
-  void convert(const std::string& name, Written done);
+  /// After a failure, the document still serves.
+  void convert(const std::string& name, Job done);
   /// Empties the store if the round meets damage.
   [[nodiscard]] Ended repairing(const std::string& name, Ended done);
   void install_database(const std::string& name, StoreCopy content, Written done);
@@ -62,6 +61,8 @@ class ClusterStores final : public StoreBackend {
   EtcdEntries& etcd_;
   const std::shared_ptr<WriterRun> run_;  // belongs to the thread of the databases
   std::map<std::string, Failure> unconverted_, unwritable_;
+  std::set<std::string> catching_up_;
+  std::map<std::string, Error> not_caught_up_;  // until the next round or tick
   Instant held_until_{};
   bool is_preparing_ = false;
 };

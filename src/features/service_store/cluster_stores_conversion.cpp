@@ -3,6 +3,7 @@
 
 #include "service_store/cluster_stores.hpp"
 #include "service_store/store_conversion.hpp"
+#include "state/cluster_keys.hpp"
 
 namespace p2p {
 
@@ -30,21 +31,26 @@ void ClusterStores::convert_next() {
     if (!check_may_convert_stores(node_)) return;
     if (!conversion_obstacle(name).empty()) continue;
     pauses_.begin_round();
-    return convert(name, [this](const Result<void>&) { pauses_.end_round(); });
+    return convert(name, [this] { pauses_.end_round(); });
   }
 }
 
-void ClusterStores::convert(const std::string& name, Written done) {
-  install_database(
-      name, document(name), [this, name, done = std::move(done)](const Result<void>& installed) mutable {
-        unconverted_.erase(name);
-        if (installed)
-          node_.log.info("Store", "the store of {} is now the database {}", name, store_database_file(name));
-        else if (installed.error().code() != Errc::conflict)
-          unconverted_[name] = {store_not_converted(name, installed.error()),
-                                node_.clock.now() + retry_pause};
-        done({});
-      });
+void ClusterStores::convert(const std::string& name, Job done) {
+  is_preparing_ = true;
+  Written ended = [this, name, done = std::move(done)](const Result<void>& installed) mutable {
+    is_preparing_ = false;
+    unconverted_.erase(name);
+    if (installed)
+      node_.log.info("Store", "the store of {} is now the database {}", name, store_database_file(name));
+    else if (installed.error().code() != Errc::conflict)
+      unconverted_[name] = {store_not_converted(name, installed.error()), node_.clock.now() + retry_pause};
+    done();
+  };
+  // In the turn that has checked the permit, so that no unprepared coordinator joins in between. Only the first raise writes.
+  Result<void> ready = load_sqlite();
+  if (ready) ready = raise_format_for_databases(node_.state);
+  if (!ready) return ended(ready);
+  install_database(name, document(name), std::move(ended));
 }
 
 StoreBackend::Ended ClusterStores::repairing(const std::string& name, Ended done) {
