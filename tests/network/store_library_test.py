@@ -24,6 +24,7 @@ class Library(NetworkCase):
             hub.env["LD_LIBRARY_PATH"] = str(hub.home)
             hub.start(*START)
             web.joins(hub)
+            hub.wait_nodes("hub", "web")
             deploy(hub, "--node", "web")
             self.assertFalse(has_sqlite(hub))
 
