@@ -29,7 +29,7 @@ class Finishing(UpgradeCase):
 
         self.upgrade("finish --yes")
         wait_for("the conversion", lambda: ctl.succeeds(f"test -e {STATE}/stores/counter.snapshot"))
-        self.assertEqual(ctl.run("p2p_admin call counter.add").out, "2")
+        self.assertEqual(ctl.run("p2p_admin call counter.add").out, "2\n")
         ctl.run(f'p2p_admin backup /root/state.tar.gz && test -z "$(find {STATE}/stores -user root)"')
 
         installed = version_of(ctl)
@@ -37,7 +37,7 @@ class Finishing(UpgradeCase):
         ctl.put("/root/old.deb", package("1.3.0", {"DEBIAN/preinst": check}))
         self.assertIn("format 5; this one reads up to 4", ctl.run("dpkg --install /root/old.deb 2>&1", code=1).out)
         self.assertEqual(version_of(ctl), installed)
-        wait_for("the store", lambda: ctl.run("p2p_admin store get counter count", code=None).out == "2")
+        wait_for("the store", lambda: ctl.run("p2p_admin store get counter count", code=None).out == "2\n")
 
 
 if __name__ == "__main__":

@@ -154,6 +154,23 @@ class Backups(QuorumCase):
         self.assertEqual(len(list(self.hub.state.glob("earlier/*/stores/notes.db"))), 1)
 
     if IS_LONG:
+        def test_the_backup_of_one_of_three_coordinators_recovers_the_store_alone(self):
+            for machine in self.hubs[1:]:
+                self.add(machine)
+            self.wait_for_all()
+            self.elect(self.hub2)
+            last = self.served()
+            with self.load():
+                until(lambda: saved(self.hub)[ROWS[0]][0] != self.versions[last], self.logs)
+                self.back_up_as_root()
+            for machine in self.hubs:
+                machine.forget_state()
+            self.hub.run("restore", "root.tar.gz")
+            self.hub.start("coordinator", ready=False)
+            until(lambda: "recent writes" in self.hub.ran("coordinators", "recover", "--yes").stderr, self.logs, 90)
+            self.assertGreater(self.served(), last)
+            self.assertEqual(self.commit(), self.served())
+
         def test_full_stores_are_restored_through_a_pipe_and_from_their_snapshots(self):
             shapes = {"notes": (49_000, 630), "medium": (15_500, 2100), "large": (1600, 20_000), "huge": (130, 250_000)}
             for name, (count, size) in shapes.items():
