@@ -8,6 +8,7 @@ import signal
 import sqlite3
 import sys
 import unittest
+import zlib
 
 sys.dont_write_bytecode = True
 from etcd_tap import encoded, etcd, etcd_response, keys_of, start_tapped
@@ -110,19 +111,21 @@ class Moves(QuorumCase):
         return writer, removed
 
     def exceed_limits(self, writer):
-        """As a merge after a restore can."""
         writer.stop()
         value = json.dumps("x" * 680)
         size = len("000000") + len(value) + 33
         with contextlib.closing(sqlite3.connect(writer.state / "stores/large.db")) as database, database:
             database.execute("UPDATE state SET keys = keys + 50100, bytes = bytes + ?, number = number + 1, head = 'merged'",
                              (50100 * size,))
+            database.execute("UPDATE state SET checksum = checksum + ?",
+                             (sum(zlib.crc32(f"{n:06}v{value}".encode()) for n in range(50100)),))
             database.executemany("INSERT INTO entries SELECT ?, 'v', number, ?, 0, ? FROM state",
                                  [(f"{n:06}", size, value) for n in range(50100)])
         writer.start("coordinator")
 
     def grow(self, writer, third):
         large = saved(writer, "large")
+        self.assertEqual(len(large), 50101 if IS_LONG else 1)
         third.forget_state()
 
         def delete_a_copied_key(body):
