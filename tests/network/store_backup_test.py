@@ -86,7 +86,8 @@ class Backups(QuorumCase):
             for archive in archives:
                 self.tar(archive, "--checkpoint=10", "--checkpoint-action=exec=sleep 0.02")
         with tarfile.open(self.hub.home / "root.tar.gz") as archive:
-            self.assertEqual([name.split("/")[-1] for name in archive.getnames() if "/stores/" in name], ["notes.db", "notes.json"])
+            self.assertEqual([name.split("/")[-1] for name in archive.getnames() if "/stores/" in name],
+                             ["notes.db", "notes.json"])
         self.assertNotIn("snapshot", self.restore("root.tar.gz"))
         self.assertGreaterEqual(self.served(), confirmed)
         last = self.commit()

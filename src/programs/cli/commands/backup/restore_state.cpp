@@ -276,10 +276,10 @@ Result<void> check_restored_stores(const fs::path& old, const StateDir& state, R
     if (Result<StoreDatabase> database = StoreDatabase::open(own); database && database->check())
       return fail(Errc::invalid_params, what + ", while " + own.native() + " is intact",
                   Value{{"hint", "use another backup, or move that file away, restore, and put it back"}});
-    restored.warnings.push_back(
-        what +
-        "; unless another coordinator has it, use another backup, or empty it with 'p2p_admin store rm " +
-        name + "'");
+    restored.warnings.push_back(what +
+                                "; copy its .snapshot file from another coordinator, use another backup, or "
+                                "empty it with 'p2p_admin store rm " +
+                                name + "'");
   }
   return {};
 }
