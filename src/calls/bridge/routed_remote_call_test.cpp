@@ -87,6 +87,11 @@ class RoutedRemoteCallTest : public testing::Test {
   BridgeRuntime runtime_{service_.runtime(), bridge_};
 };
 
+struct ShopWithPrivateMethod : BaseService {
+  SERVICE_METHOD(hidden, (x));
+  Task<int> hidden(int x) { co_return x + 1; }
+};
+
 /// shop is exclusive, and runs on web-1.
 class HeldCalls : public RoutedRemoteCallTest {
  protected:
@@ -157,6 +162,20 @@ TEST_F(HeldCalls, their_number_and_size_are_limited_and_cancelled_ones_make_room
     for (FakeCall& each : calls) node_.rpc.cancel(each, Errc::cancelled);
     pause();
   }
+}
+
+TEST_F(HeldCalls, a_service_reaches_a_private_method_of_a_copy_that_starts_on_its_node) {
+  withdraw();
+  ServiceEntry starting;
+  starting.name = "shop";
+  starting.status = ServiceStatus::starting;
+  node_.registry.publish(std::move(starting));
+  FakeCall receiver;
+  node_.rpc.call(FakeNode::request("asker/ask", Value{{"method", "hidden"}}), receiver);
+  wait(200ms);
+  const FakeService<ShopWithPrivateMethod> shop{node_.registry, node_.runner, node_.log, "shop"};
+  wait(200ms);
+  EXPECT_TRUE(receiver.response.contains("ok 2")) << receiver.response;
 }
 
 TEST_F(HeldCalls, an_outage_that_is_unplanned_or_has_lasted_a_minute_holds_nothing) {

@@ -477,7 +477,9 @@ std::coroutine_handle<> CallRunner::look_up(CallRecord& record, Instant wait_unt
   }
   if (entry->generation == nullptr) [[unlikely]] {
     if (const MethodEntry* held = held_method(record, *entry)) return invoke(record, *held);
-    if (entry->holds_calls() && waits_here(*entry, call.target))
+    // The router knows the timeouts of public methods only, and cannot deliver a call of another one.
+    const auto is_private = [&] { return remote_router()->timeout_ns({call.service, call.method}) == 0; };
+    if (entry->holds_calls() && (waits_here(*entry, call.target) || is_private()))
       return wait_for_service(record, *entry, wait_until);
     if (outstanding_.may_be_offered_remotely(call)) return send_to_node(record);
     return fail_missing(not_running(*entry));
