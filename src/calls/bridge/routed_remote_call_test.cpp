@@ -88,7 +88,7 @@ class RoutedRemoteCallTest : public testing::Test {
 };
 
 struct ShopWithPrivateMethod : BaseService {
-  SERVICE_METHOD(hidden, (x));
+  SERVICE_METHOD(hidden, (x), role = "viewer");
   Task<int> hidden(int x) { co_return x + 1; }
 };
 
