@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 import shutil
 import signal
 import sys
@@ -14,7 +15,7 @@ from machines import IP, PATH, done
 from quorum import IS_LONG, QuorumCase
 from service_store_test import as_node
 from store_disk_test import fault, prepare_faults, status
-from store_kit import POOL, allow_conversion, ask, deploy, forbid_conversion, is_converted, saved
+from store_kit import POOL, ask, deploy, forbid_conversion, is_converted, saved
 from wire import until
 
 ROWS = 49_000 if IS_LONG else 2000
@@ -145,17 +146,16 @@ class Followers(QuorumCase):
         for value, converts in ((2, False), (3, True)):
             self.write(both=value, later=value, gone=None)
             self.wait_for_copy()
-            if converts:
-                allow_conversion(standby)
             standby.stop(signal.SIGKILL)
             hub.stop()
             done("cp", "-a", hub.home / "stores", hub.home / "store-lineage", hub.state)  # like a disk snapshot
-            if converts:
-                allow_conversion(hub)
+            if converts:  # as if another store had been converted before the standby went off
+                file = hub.state / "cluster.json"
+                file.write_text(json.dumps(json.loads(file.read_text()) | {"format": 5}))
             hub.start("coordinator")
             self.write(both=0)
+            self.assertEqual((is_converted(hub), is_converted(standby)), (converts, False))
             standby.start("coordinator")
-            until(lambda wanted=converts: is_converted(hub) == wanted, self.logs)
             self.wait_for_copy()
             self.assertEqual((values(hub), self.take_superseded()), ({"both": 0, "later": value}, {"both": value}))
 

@@ -67,7 +67,7 @@ Result<Value> StoreFollower::serve_heads(const PeerCall& call) {
   for (const auto& [name, head] : reported.as_object()) {
     if (const StoreState* const own = own_state(name); own != nullptr && heads[name] == head)
       transfers_.remember(call.from.subject, name, *own);
-    else
+    else if (own != nullptr || !files_.is_converted(name))  // a damaged store is not merged
       has_nothing_newer = false;
   }
   if (has_nothing_newer && reported.size() == heads.size()) files_.note_databases_merged();
