@@ -1,4 +1,4 @@
-"""The copies of converted stores on a standby and on etcd's followers. P2P_LONG_TESTS=1 fills the store, and slows the network."""
+"""The copies of converted stores on a standby and on etcd's followers. P2P_LONG_TESTS=1 fills the store and slows the network."""
 
 import contextlib
 import itertools

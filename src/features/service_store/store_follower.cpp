@@ -118,8 +118,8 @@ void StoreFollower::tick() {
   Value heads = Value::object();
   for (const std::string& name : files_.converted())
     if (const StoreState* const own = own_state(name)) heads.set(name, own->head);
-  const bool is_synced = files_.is_saved() && heads.size() == synced_heads().size();
-  node_.peers.request(heads_route, {.node = writer_, .body = {{"heads", heads}, {"synced", is_synced}}},
+  const Value synced = files_.is_saved() ? synced_heads() : Value::object();
+  node_.peers.request(heads_route, {.node = writer_, .body = {{"heads", heads}, {"synced", synced}}},
                       std::bind_front(&StoreFollower::compare, this));
 }
 

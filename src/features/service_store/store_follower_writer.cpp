@@ -61,7 +61,7 @@ Result<Value> StoreFollower::serve_heads(const PeerCall& call) {
     return fail(Errc::conflict, node_.peers.self() + " is not the writer");
   const Value& reported = call.body["heads"];
   if (!reported.is_object()) return fail(Errc::invalid_request, "heads: expected an object");
-  reports_[call.from.subject] = {call.body["synced"] == Value(true) ? reported : Value(), node_.clock.now()};
+  reports_[call.from.subject] = {call.body["synced"], node_.clock.now()};
   const Value heads = writers_heads();
   bool has_nothing_newer = true;
   for (const auto& [name, head] : reported.as_object()) {
