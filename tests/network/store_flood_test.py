@@ -3,6 +3,7 @@
 With --long it takes an hour (or --long=SECONDS), and 99% of the administrative commits must take at most 250 ms."""
 
 import contextlib
+import itertools
 import pathlib
 import re
 import sys
@@ -20,8 +21,9 @@ from wire import UnixConnection, exchange, until
 LONG = next((word for word in sys.argv if word.startswith("--long")), "")
 SECONDS = int(LONG.partition("=")[2] or 3600) if LONG else 12
 # For each of two stores: a loop of store_kit, its number of keys, the size of a value, and the concurrent callers.
-FLOODS = {"small": (("put_each", 1000, 100, 100), ("fill", 20_000 if LONG else 2000, 100)),
+FLOODS = {"small": (("put_each", 1000, 100, 100), ("fill", 2000, 100)),
           "large": (("put_each", 8, 250_000, 4), ("fill", 100, 20_000))}
+PREFIXES = {"small": 10, "large": 1}   # sets of keys, written in turns
 STORES = ("notes", "other")
 MIB = 1 << 20
 
@@ -74,8 +76,10 @@ class Flood(QuorumCase):
         stop, written, latencies = threading.Event(), [], []
 
         def write(name, loop, count, size, *callers):
+            turns = itertools.count()
             while not stop.is_set():
-                self.assertEqual(ask(self.web, loop, kind, count, size, *callers, name=name), count)
+                prefix = f"{kind}{next(turns) % PREFIXES[kind]}/"
+                self.assertEqual(ask(self.web, loop, prefix, count, size, *callers, name=name), count)
                 written.append((count, count * size))
         began = reported = time.monotonic()
         writers = [POOL.submit(write, name, *loop) for name, loop in zip(STORES, FLOODS[kind])]
