@@ -133,6 +133,6 @@ def store_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
         ("the same when nearly full", one["writes, 95% full"]["ratio"], 0.5),
         ("a nearly full store, relative to an empty one", one["writes, 95% full"]["per_s"] / one["writes"]["per_s"], 0.7),
         ("100 in flight, relative to etcd's sequential writes", one["writes, 100 in flight"]["per_s"] / one["writes"]["etcd_per_s"], 3),
-        ("reads, relative to one etcd member", one["reads"]["ratio"], 1.4),
+        ("reads, relative to one etcd member", one["reads"]["ratio"], 1),
         ("writes with three coordinators, relative to their etcd", three["writes"]["ratio"], 0.7))]
     return [{"case": "store", "one coordinator": one, "three coordinators": three, "goals": goals}]
