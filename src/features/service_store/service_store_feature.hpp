@@ -1,4 +1,4 @@
-// The feature `service_store`: a small store with compare-and-set for each service (docs/reference/store.md).
+// The feature `service_store`: a store with compare-and-set for each service (docs/reference/store.md).
 #pragma once
 
 #include "service_store/service_store_context.hpp"
