@@ -1,4 +1,4 @@
-"""Stands between coordinators and their real etcd, so that a test can delay a transaction, lose its response, or kill its sender."""
+"""A proxy before the real etcd, with which a test can delay a transaction, lose its response, or kill its sender."""
 
 import base64
 import contextlib

@@ -61,9 +61,9 @@ class Entries(QuorumCase):
             while any(sum(sender is each and "min_mod_revision" in body for sender, body in requests) < 2 for each in self.hubs):
                 writes += ask(self.web, "put_each", "counted", 10, 1)
                 self.assertLess(writes, 10_000)
-            bodies = [body for _, body in requests]
-            self.assertEqual(sum("h/notes" in keys_of(body) for body in bodies), writes)
-            return bodies.count({"key": encoded("writer")}) < writes and not any(keys_of(each, "request_range") for each in bodies)
+            sent = [body for _, body in requests]
+            self.assertEqual(sum("h/notes" in keys_of(body) for body in sent), writes)
+            return sent.count({"key": encoded("writer")}) < writes and not any(keys_of(each, "request_range") for each in sent)
         with self.tap.using(record):
             until(is_frugal, "writes need no read of the term, and make no coordinator read the documents")
 

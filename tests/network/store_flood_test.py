@@ -1,4 +1,4 @@
-"""Stores flood etcd, first with small values and then with large ones, while an exclusive service runs and an administrator works.
+"""Stores flood etcd, first with small values then large ones, while an exclusive service runs and an administrator works.
 
 With --long it takes an hour (or --long=SECONDS), and 99% of the administrative commits must take at most 250 ms."""
 
