@@ -41,8 +41,8 @@ class Scenario(NodeCase):
         self.assertEqual([len(each) for each in versions], [24 * (kind == "Put") for kind, *_ in changes])
         return versions
 
-    def refuse(self, *changes):
-        self.assertEqual(self.ask("store_write", *changes), INVALID)
+    def refuse(self, *changes, reason=None):
+        self.assertEqual(self.ask("store_write", *changes), INVALID | {"reason": reason})
 
     def scan(self, prefix="", after="", limit=256):
         page = self.ask("store_scan", prefix, after, limit)
@@ -81,14 +81,14 @@ class Scenario(NodeCase):
     def check_limit_of_bytes(self):
         for n in range(128):
             self.write(("Put", f"{n:03}", LARGEST[3 + 33:]))
-        self.refuse(("Delete", "000"), ("Put", "four", LARGEST[3 + 33:]))
+        self.refuse(("Delete", "000"), ("Put", "four", LARGEST[3 + 33:]), reason="store_full")
         self.write(("Put", "128", LARGEST[3 + 33:]), ("Delete", "000"))
         self.write(*(("Delete", f"{n:03}") for n in range(129)))
 
     def check_limit_of_keys(self):
         for first in range(0, 50_000, 250):
             self.write(*(("Put", f"{n:021}", 0) for n in range(first, first + 250)))
-        self.refuse(("Put", "more", 0))
+        self.refuse(("Put", "more", 0), reason="store_full")
         self.write(("Put", "more", 0), ("Delete", "0" * 21))
         self.assertEqual(self.ask("store_keys", ""), INVALID | {"reason": "needs_paging"})
         self.assertEqual(self.ask("store_keys", "0" * 17), 9999)

@@ -162,10 +162,11 @@ Value SimulatedStore::apply(const std::vector<Change>& changes, bool names_confl
     size.keys = size.keys + (json.empty() ? 0 : 1) - entries_.count(key);
     size.bytes = size.bytes + bytes_in_store(key, json) - bytes_in_store(key, old.json);
   }
-  require_valid(size.bytes <= store_size_limit.bytes,
-                fmt::format("the store would have {} bytes, but its limit is 32 MiB", size.bytes));
-  require_valid(size.keys <= store_size_limit.keys,
-                fmt::format("the store would have {} keys, but its limit is 50,000", size.keys));
+  if (size.bytes > store_size_limit.bytes || size.keys > store_size_limit.keys)
+    throw Error(Errc::invalid_params,
+                fmt::format("the store would have {} bytes and {} keys, but its limits are 32 MiB and 50,000",
+                            size.bytes, size.keys),
+                Value{{"reason", "store_full"}});
   bytes_ = size.bytes;
   const std::string version = fmt::format("{:08x}{:08x}{:08x}", random_(), random_(), random_());
   Value versions = Value::array();

@@ -88,8 +88,8 @@ class Store(MutableMapping[str, Any]):
             added = bool(text) - bool(old)
             keys += added
             size += len(text) - len(old) + added * (len(key.encode()) + KEY_OVERHEAD)
-        require(size <= MOST_STORE_BYTES, f"the store would have {size} bytes, but its limit is 32 MiB")
-        require(keys <= MOST_STORE_KEYS, f"the store would have {keys} keys, but its limit is 50,000")
+        require(size <= MOST_STORE_BYTES, f"the store would have {size} bytes, but its limit is 32 MiB", reason="store_full")
+        require(keys <= MOST_STORE_KEYS, f"the store would have {keys} keys, but its limit is 50,000", reason="store_full")
         self._bytes, version = size, secrets.token_hex(12)
         for key, text, _ in changes:
             if self._entries.pop(key, None):
@@ -104,9 +104,9 @@ def node_error(code: Errc, message: str, **data: Any) -> RpcError:
     return RpcError(code, message, {**data, "code": code.name})
 
 
-def require(is_valid: bool, message: str) -> None:
+def require(is_valid: bool, message: str, **data: Any) -> None:
     if not is_valid:
-        raise node_error(Errc.invalid_params, message)
+        raise node_error(Errc.invalid_params, message, **data)
 
 
 def read_key(what: str, key: Any) -> str:

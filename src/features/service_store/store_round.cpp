@@ -215,12 +215,15 @@ class RoundPlanner {
       return fail(
           Errc::invalid_params,
           fmt::format("the store of {} would have {} {}, but its limit is {}; delete keys, or store less",
-                      store, count, unit, limit));
+                      store, count, unit, limit),
+          Value{{"reason", "store_full"}});
     };
     const auto all_are_full = [](const char* limit) {
-      return fail(Errc::invalid_params, fmt::format("the stores of all services would exceed their limit of "
-                                                    "{}; find unused ones with `p2p_admin store ls`",
-                                                    limit));
+      return fail(Errc::invalid_params,
+                  fmt::format("the stores of all services would exceed their limit of "
+                              "{}; find unused ones with `p2p_admin store ls`",
+                              limit),
+                  Value{{"reason", "store_full"}});
     };
     if (room_.no_puts) return fail(*room_.no_puts);
     const bool adds_bytes = size.bytes > size_.bytes, adds_keys = size.keys > size_.keys;
