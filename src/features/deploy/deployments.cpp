@@ -22,6 +22,7 @@
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
 #include "service_layer/live_events.hpp"
+#include "state/cluster_keys.hpp"
 
 namespace p2p {
 namespace {
@@ -52,6 +53,19 @@ FailedWork failed_rollout(const Deployment& deployment) {
                       deployment.rollout.is_rolling_back ? "is being rolled back" : "has stopped",
                       first_line(deployment.rollout.error)),
           {{"kind", "deployment"}, {"service", deployment.service}, {"by", deployment.by}}};
+}
+
+/// --replace-after outlasts the deployment that gave it, so a later --failover could seem to work and have no effect.
+std::optional<std::string> late_replacement_warning(const Deployment& planned) {
+  if (!planned.copies || !planned.copies->failover ||
+      planned.copies->replace_after <= *planned.copies->failover)
+    return std::nullopt;
+  constexpr std::chrono::seconds second(1);
+  return fmt::format(
+      "{}: despite --failover, a lost copy is replaced only after the {} s of its --replace-after; "
+      "deploy it with --replace-after {}s",
+      planned.service, planned.copies->replace_after / second,
+      lease_length(*planned.copies->failover) / second);
 }
 
 }  // namespace
@@ -435,14 +449,15 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
     return fail(checked.error());
   if (auto checked = check_program(*planned, nodes); !checked) return fail(checked.error());
   std::vector<std::string> warnings = warn_of_program(*planned, nodes);
-  if (planned->copies && table_.snapshot().last_epoch == 0)
+  if (planned->copies && table_.snapshot().last_epoch == 0 && state_format(node_.state) < databases_format)
     warnings.emplace_back(
         "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "
         "1.2.0 or earlier");
-  if (planned->has_short_failover() && !has_failover_format_)
+  if (planned->has_short_failover() && state_format(node_.state) < databases_format)
     warnings.emplace_back(
         "--failover requires state format 5 on the coordinators, which earlier releases cannot read");
   if (auto permitted = permit_failover(*planned, is_dry_run); !permitted) return fail(permitted.error());
+  if (auto warning = late_replacement_warning(*planned)) warnings.push_back(*std::move(warning));
   if (planned->has_short_failover() && node_.leadership.is_networked())
     warnings.push_back(fmt::format(
         "{} is exclusive, and with this --failover, {} s without a writer (the coordinator that makes "
