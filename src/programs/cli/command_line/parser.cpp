@@ -322,7 +322,12 @@ ParsedCommandLine CommandLineParser::parse(std::vector<std::string> words) {
   for (const CommandApp* level : path)
     if (auto collected = collect_values(args, *level); !collected && !result.error)
       result.error = collected.error();
-  const std::vector<std::string> extras = app_.remaining(true);
+  std::vector<std::string> extras = app_.remaining(true);
+  // CLI11 reads what follows `--` as arguments, but lists the dashes as unused. A list of arguments would swallow a
+  // later --dry-run, so there they remain an error.
+  if (!extras.empty() && extras.front() == "--" && !at.arguments.empty() &&
+      !at.arguments.back().first->takes_rest)
+    extras.erase(extras.begin());
   if (!extras.empty())
     result.error = extras.front().starts_with('-') ? unknown_option(at, extras.front())
                                                    : unknown_word(at, extras.front());

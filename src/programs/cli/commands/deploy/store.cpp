@@ -93,7 +93,8 @@ Result<int> remove_from_store(const Invocation& args, CliContext& cli, NodeSessi
 
 Command store_command() {
   const Argument service{.name = "SERVICE", .purpose = "the name of the service's folder", .required = true};
-  const Argument key{.name = "KEY", .purpose = "the key; without it, all keys"};
+  const Argument key{.name = "KEY",
+                     .purpose = "the key (after -- if it begins with a dash); without it, all keys"};
   const Command ls{.name = "ls",
                    .purpose = "list the stores, or the keys of one",
                    .run = &connected<list_store>,
