@@ -162,6 +162,13 @@ void Sqlite::run(const char* sql, std::initializer_list<Argument> arguments,
   sqlite.reset(statement);
 }
 
+void Sqlite::truncate(const char* sql) {
+  check(sqlite.exec(connection_, "PRAGMA secure_delete = FAST", nullptr, nullptr, nullptr));
+  run(sql);
+  check(sqlite.exec(connection_, "PRAGMA secure_delete = ON", nullptr, nullptr, nullptr));
+  has_truncated_ = true;
+}
+
 Result<void> Sqlite::use_wal() {
   is_durable_ = true;
   return script("PRAGMA journal_mode = WAL");
@@ -187,7 +194,9 @@ void Sqlite::commit(Access access) {
 void Sqlite::trim_wal() {
   constexpr unsigned large_commit_pages = 1000;
   const unsigned before = std::exchange(pages_before_commit_, pages_written());
-  if (error_ || pages_before_commit_ - before < large_commit_pages) return;
+  const bool frees_space =
+      std::exchange(has_truncated_, false) || pages_before_commit_ - before >= large_commit_pages;
+  if (error_ || !frees_space) return;
   sqlite.busy_timeout(connection_, 0);
   sqlite.exec(connection_, "PRAGMA wal_checkpoint(TRUNCATE)", nullptr, nullptr, nullptr);
   sqlite.busy_timeout(connection_, lock_timeout_ms);

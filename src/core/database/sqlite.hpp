@@ -44,6 +44,9 @@ class Sqlite {
   /// Inside a transaction. `sql` is a literal, which is prepared once. `each` returns whether it wants another row.
   void run(const char* sql, std::initializer_list<Argument> arguments = {},
            const std::function<bool(Row)>& each = {});
+  /// Runs a statement that empties a table, and needs only a few pages of the WAL. The commit cuts the freed pages off the file, so they
+  /// are not overwritten first, and the transaction must not reuse them.
+  void truncate(const char* sql);
   void abort(Error error);
   void abort_as_damaged(const std::string& why);
   [[nodiscard]] std::string serialize();
@@ -76,6 +79,7 @@ class Sqlite {
   unsigned pages_before_commit_ = 0;
   bool is_durable_ = false;
   bool is_in_transaction_ = false;
+  bool has_truncated_ = false;
 };
 
 }  // namespace p2p

@@ -201,8 +201,12 @@ Result<void> StoreDatabase::apply(const StoreCommit& commit, Sync sync) {
     StoreState& state = totals.state;
     if (commit.previous_head && *commit.previous_head != state.head)
       return fail(Errc::conflict, "store: the commit does not follow the last one of this copy");
+    if (auto noted = set_notes(commit.notes); !noted) return noted;
     if (commit.clears) {
-      sql_->run("DELETE FROM entries");
+      if (commit.rows.empty())
+        sql_->truncate("DELETE FROM entries");
+      else
+        sql_->run("DELETE FROM entries");
       totals = {};
     }
     state.number = commit.number;
@@ -213,7 +217,7 @@ Result<void> StoreDatabase::apply(const StoreCommit& commit, Sync sync) {
         "UPDATE state SET keys = ?, bytes = ?, number = ?, head = ?, forgotten = ?, marks = ?, checksum = ?",
         {state.size.keys, state.size.bytes, state.number, commit.head, state.forgotten, totals.marks,
          totals.checksum});
-    return set_notes(commit.notes);
+    return {};
   };
   return transact(write, sync);
 }

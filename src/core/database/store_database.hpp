@@ -81,6 +81,8 @@ class StoreDatabase final : public StoreRows {
   [[nodiscard]] Result<void> checkpoint() { return sql_->script("PRAGMA wal_checkpoint(PASSIVE)"); }
   /// Takes the whole content of `source`, in one synced transaction.
   [[nodiscard]] Result<void> assign(StoreDatabase& source) { return sql_->assign(*source.sql_); }
+  /// It was opened on a full disk, and other connections wait until it is closed.
+  [[nodiscard]] bool excludes_others() const { return excludes_others_; }
   /// The time of the following commits, by which marks age.
   void set_time(WallTime now) { now_ = now; }
 
@@ -98,6 +100,7 @@ class StoreDatabase final : public StoreRows {
   [[nodiscard]] static Result<StoreDatabase> create(Result<std::unique_ptr<Sqlite>> sql);
 
   std::unique_ptr<Sqlite> sql_;
+  bool excludes_others_ = false;
   WallTime now_{};
 };
 

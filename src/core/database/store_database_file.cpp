@@ -52,6 +52,16 @@ Result<void> accept_schema(Sqlite& sql) {
   });
 }
 
+Result<std::unique_ptr<Sqlite>> connect_to_store(const std::string& file, const std::string& name,
+                                                 const char* locking) {
+  auto sql = Sqlite::open(file, name);
+  Result<void> ready = sql ? (*sql)->script(locking) : fail(sql.error());
+  if (ready) ready = accept_schema(**sql);
+  if (ready) ready = (*sql)->use_wal();
+  if (!ready) return fail(ready.error());
+  return sql;
+}
+
 }  // namespace
 
 Result<StoreDatabase> StoreDatabase::create(Result<std::unique_ptr<Sqlite>> sql) {
@@ -86,14 +96,15 @@ Result<StoreDatabase> StoreDatabase::open(const std::filesystem::path& file) {
   // SQLite takes an empty file for a new database, and fills a partial page with zeros. A WAL completes an interrupted checkpoint.
   if (facts.st_size < store_page_bytes || (facts.st_size % store_page_bytes != 0 && !has_wal))
     return fail(damaged_database(name, "it is truncated"));
-  auto sql = Sqlite::open(file, name);
+  auto sql = connect_to_store(file, name, "PRAGMA locking_mode = NORMAL");
+  // Shared use needs a new file for the index of the WAL. A sole user keeps that in memory (https://sqlite.org/wal.html#noshm).
+  const bool lacks_space = !sql && sql.error().detail()["reason"] == Value("disk_full");
+  if (lacks_space) sql = connect_to_store(file, name, "PRAGMA locking_mode = EXCLUSIVE");
   if (!sql) return fail(sql.error());
   StoreDatabase database(*std::move(sql));
-  Result<void> ready = accept_schema(*database.sql_);
-  if (ready) ready = database.sql_->use_wal();
-  if (ready && has_wal)
-    ready = database.sync();  // a killed process may have left a commit that reads will now show
-  if (!ready) return fail(ready.error());
+  database.excludes_others_ = lacks_space;
+  // A killed process may have left a commit that reads will now show.
+  if (auto synced = has_wal ? database.sync() : Result<void>(); !synced) return fail(synced.error());
   return database;
 }
 

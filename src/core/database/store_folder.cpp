@@ -127,6 +127,7 @@ StoreStates StoreFolder::take_states() {
     const Result<StoreDatabase*> database = open_file(name);
     states.emplace(name, database ? (*database)->state() : fail(database.error()));
   }
+  open_.remove_if([](const OpenFile& each) { return each.database.excludes_others(); });
   return states;
 }
 

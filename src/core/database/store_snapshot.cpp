@@ -5,6 +5,7 @@
 
 #include "base/staged_file.hpp"
 #include "model/method_path.hpp"
+#include "state/disk_space.hpp"
 
 namespace p2p {
 namespace {
@@ -16,7 +17,18 @@ std::filesystem::path snapshot_path(const StateDir& state, const std::string& na
   return state.path() / "stores" / (name + ".snapshot");
 }
 
+/// A snapshot that fills the disk, even for a moment, would make commits, etcd and the audit log fail.
+Result<void> check_room_for_snapshot(const std::filesystem::path& file) {
+  struct stat facts{};
+  if (::stat(file.c_str(), &facts) != 0) return {};  // opening it will say why
+  if (DiskSpace::of(file).available >= 2 * static_cast<std::uint64_t>(facts.st_size)) return {};
+  return fail(Errc::unavailable,
+              "the disk has less room than twice the size of " + file.native() + "; free some space",
+              Value{{"reason", "disk_full"}});
+}
+
 Result<std::string> image_for_snapshot(const std::filesystem::path& file) {
+  if (auto has_room = check_room_for_snapshot(file); !has_room) return fail(has_room.error());
   Result<StoreDatabase> database = StoreDatabase::open(file);
   if (!database) return fail(database.error());
   Result<std::string> image = database->serialize();

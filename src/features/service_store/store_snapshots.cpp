@@ -6,6 +6,8 @@
 namespace p2p {
 namespace {
 
+constexpr std::chrono::seconds snapshot_space_retry{5};
+
 /// A snapshot costs the whole store, so a full one gets one every five minutes.
 std::chrono::seconds snapshot_interval(const StoreSize& size) {
   return std::chrono::seconds(60 + 240 * size.bytes / store_size_limit.bytes);
@@ -20,7 +22,8 @@ void StoreSnapshots::tick() {
     if (!state || state->head == last.state.head) continue;
     const bool was_emptied =
         state->size.keys == 0 && state->forgotten == state->number && last.error.empty();  // by `store rm`
-    if (was_emptied || !last.tried_at || node_.clock.now() - *last.tried_at >= snapshot_interval(state->size))
+    const auto interval = last.lacked_space ? snapshot_space_retry : snapshot_interval(state->size);
+    if (was_emptied || !last.tried_at || node_.clock.now() - *last.tried_at >= interval)
       return write(name, *state);
   }
 }
@@ -32,7 +35,8 @@ void StoreSnapshots::write(const std::string& name, const StoreState& state) {
       [this, name, state](const Result<void>& written) {
         is_writing_ = false;
         last_[name] = {written ? state : StoreState(), node_.clock.now(),
-                       written ? "" : written.error().message()};
+                       written ? "" : written.error().message(),
+                       !written && written.error().detail()["reason"] == Value("disk_full")};
         if (!written && is_store_damage(written.error()))  // so that it is no longer served or copied
           databases_.run(
               name, [](StoreDatabase& database) { return database.check(); }, [](const Result<void>&) {});

@@ -21,6 +21,7 @@ class StoreSnapshots {
     StoreState state;  // that was saved
     std::optional<Instant> tried_at;
     std::string error;
+    bool lacked_space = false;
   };
 
   void write(const std::string& name, const StoreState& state);
