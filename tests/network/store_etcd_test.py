@@ -43,6 +43,7 @@ class Entries(QuorumCase):
         self.fill_half_of_the_quota()
         self.elect_a_follower_that_has_missed_deletions()
         self.elect_a_follower_with_a_damaged_file()
+        self.keep_the_writer_from_saving()
         self.lose_the_store_in_etcd()
 
     def stored(self, key):
@@ -151,6 +152,15 @@ class Entries(QuorumCase):
         for file in follower.state.glob("stores/notes.[ds]*"):
             file.write_bytes(b"damaged!" * 1000)
         self.assertGreater(self.replace_writer_by(follower), 2300)
+
+    def keep_the_writer_from_saving(self):
+        writer = self.writer()
+        with contextlib.closing(sqlite3.connect(writer.state / "stores/notes.db", isolation_level=None)) as database:
+            database.execute("BEGIN IMMEDIATE")
+            version = ask(self.web, "store_put", "handed over", 1)
+            until(lambda: ask(self.web, "store_get", "handed over") == [1, version], self.logs)
+            self.assertIsNot(self.writer(), writer)
+        until(lambda: all("handed over" in saved(each) for each in self.hubs), self.logs)
 
     def lose_the_store_in_etcd(self):
         writer = self.writer()

@@ -7,6 +7,8 @@
 namespace p2p {
 namespace {
 
+constexpr std::size_t failed_saves_to_hand_over = 2;
+
 Error store_behind_etcd() { return store_not_reached("the writer has not read the store from etcd yet"); }
 
 }  // namespace
@@ -19,13 +21,21 @@ EtcdEntries::EtcdEntries(NodeContext& node, StoreFiles& files, StorePauses& paus
       pauses_(pauses),
       databases_(databases),
       moves_({node, files, pauses, databases, std::bind_front(&EtcdEntries::has_caught_up, this),
-              std::move(follower_is_current)}) {}
+              std::move(follower_is_current)}) {
+  control_.can_save_entries = [this] {
+    return std::ranges::all_of(
+        stores_, [](const auto& each) { return each.second.failed_saves < failed_saves_to_hand_over; });
+  };
+}
 
 /// Followers and backups also need the stores that get no requests.
 void EtcdEntries::tick() {
   moves_.tick();
   if (control_.term().empty()) {
-    for (auto& [name, store] : stores_) store.error.reset();
+    for (auto& [name, store] : stores_) {
+      store.error.reset();
+      store.failed_saves = 0;
+    }
     return;
   }
   for (const std::string& name : files_.converted())
@@ -84,6 +94,7 @@ void EtcdEntries::end_catching_up(const std::string& name, const Result<void>& r
   Store& store = stores_[name];
   store.error.reset();
   if (!result && !may_resend_to_store(result.error())) store.error = result.error();
+  store.failed_saves = store.error && !is_store_damage(*store.error) ? store.failed_saves + 1 : 0;
   if (result && files_.is_converted(name)) files_.mark_converted(name);
   for (Done& done : std::exchange(store.waiting, {})) done(result);
 }

@@ -40,6 +40,7 @@ class EtcdEntries {
     std::size_t unapplied = 0;     ///< commits on their way to the database
     std::vector<Done> waiting;     ///< for make_current
     std::optional<Error> error;
+    std::size_t failed_saves = 0;  ///< in a row
   };
 
   [[nodiscard]] bool has_caught_up(const std::string& name);

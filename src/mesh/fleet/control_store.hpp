@@ -140,6 +140,8 @@ class ControlStore {
   }
   /// Half of etcd's quota is reserved for documents and records.
   [[nodiscard]] virtual bool has_room_for_entries() const { return true; }
+  /// While it is false, the writer tries to hand over.
+  std::function<bool()> can_save_entries = [] { return true; };
   /// Called several times per second on the node whose files count, once a new group runs. When it returns true, the store
   /// becomes shared in the same turn of the loop.
   std::function<bool(const std::string& group)> prepare_entries = [](const std::string&) { return true; };

@@ -56,14 +56,16 @@ std::string EtcdStore::objection() const {
                      writer(), check_.fault);
 }
 
-/// A writer with a stalled disk objects to itself. It does not step down, since leases need a writer even if all disks stall.
+/// A writer with a stalled or failing disk objects to itself. It does not step down, since leases need a writer even if all disks fail.
 void EtcdStore::yield_to_objectors() {
-  if (now() >= yield_at_ && !check_disk_responds()) {
+  if (now() >= yield_at_ && (!check_disk_responds() || !can_save_entries())) {
     std::vector<std::string> others = voters();
     std::erase_if(others, [this](const std::string& node) { return node == self() || !reaches(node); });
     if (others.empty()) return;
     yield_at_ = now() + pause_after_stall;
-    parts_.member.log.warn("Store", "this node hands over, because its disk is stalled");
+    parts_.member.log.warn(
+        "Store", "this node hands over, because {}",
+        can_save_entries() ? "its disk is stalled" : "it cannot save the store of a service");
     return member_->transfer_to(others[parts_.random.next() % others.size()]);
   }
   if (now() < yield_at_ || !is_writer_rejected(voters(), objectors_)) return;
