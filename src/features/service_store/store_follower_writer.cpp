@@ -62,7 +62,7 @@ Result<Value> StoreFollower::serve_heads(const PeerCall& call) {
   const Value& reported = call.body["heads"];
   if (!reported.is_object()) return fail(Errc::invalid_request, "heads: expected an object");
   reports_[call.from.subject] = {call.body["synced"], node_.clock.now()};
-  const Value heads = writers_heads();
+  Value heads = writers_heads();
   bool has_nothing_newer = true;
   for (const auto& [name, head] : reported.as_object()) {
     if (const StoreState* const own = own_state(name); own != nullptr && heads[name] == head)
@@ -75,7 +75,7 @@ Result<Value> StoreFollower::serve_heads(const PeerCall& call) {
 }
 
 bool StoreFollower::is_current(const std::string& node) const {
-  const Value heads = writers_heads();
+  Value heads = writers_heads();
   const auto report = reports_.find(node);
   return std::ranges::all_of(heads.as_object(), [&](const Member& each) {
     return report != reports_.end() && node_.clock.now() < report->second.at + follower_report_lifetime &&
