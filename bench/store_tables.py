@@ -1,8 +1,8 @@
-"""Conditional writes and reads of 100 bytes in a service's store, in turns with the same requests straight to etcd. It needs root.
+"""Conditional writes and reads of 100 bytes in a service's store, in turns with the same requests to etcd. It needs root.
 
 A Python service on a worker uses the store. One coordinator is compared with one etcd member on the same disk, and three with
-their own etcd, at the writer. etcd is asked as a node asks it, with JSON on its Unix socket; its gRPC API is faster. Each write in
-flight has its own key. The machines are network namespaces that share cores and disk."""
+their own etcd, at the writer. etcd is asked as a node asks it, with JSON on its Unix socket; its gRPC API is faster. Each write
+in flight has its own key. The machines are network namespaces that share cores and disk."""
 import asyncio
 import base64
 import contextlib
@@ -75,8 +75,9 @@ def use_store(net: Any, work: Work) -> Figures:
 
 @contextlib.contextmanager
 def single_etcd(place: pathlib.Path) -> Iterator[None]:
-    argv = ["etcd", "--listen-client-urls=unix://client:0", "--advertise-client-urls=unix://client:0", "--listen-peer-urls=unix://peer:0",
-            "--initial-advertise-peer-urls=unix://peer:0", "--initial-cluster=default=unix://peer:0", "--logger=zap", "--log-level=error"]
+    argv = ["etcd", "--listen-client-urls=unix://client:0", "--advertise-client-urls=unix://client:0",
+            "--listen-peer-urls=unix://peer:0", "--initial-advertise-peer-urls=unix://peer:0",
+            "--initial-cluster=default=unix://peer:0", "--logger=zap", "--log-level=error"]
     with contextlib.chdir(place), process(argv, CORES, stderr=subprocess.DEVNULL):
         wait_until("etcd", (place / "client:0").exists)
         yield
@@ -99,12 +100,14 @@ def rate(figures: Figures) -> float:
 
 def compare(title: str, net: Any, rounds: int) -> dict[str, Figures]:
     """With the etcd whose socket is in the current directory. A first round warms up."""
-    turns = [{name: (use_store(net, work), asyncio.run(use_etcd(work))) for name, work in WORK.items()} for _ in range(1 + rounds)][1:]
+    turns = [{name: (use_store(net, work), asyncio.run(use_etcd(work))) for name, work in WORK.items()}
+             for _ in range(1 + rounds)][1:]
     print(f"  {title:<24}{'1/s':>8}{'p50 ms':>8}{'CPU of nodes, µs':>18}{'etcd 1/s':>10}{'p50 ms':>8}{'ratio':>8}")
     rows = {}
     for name in WORK:
         pairs = [{"per_s": rate(ours), "p50_ms": ours["p50_us"] / 1000, "cpu_us": ours["cpu_us"], "etcd_per_s": rate(etcd),
-                  "etcd_p50_ms": etcd["p50_us"] / 1000, "ratio": rate(ours) / rate(etcd)} for ours, etcd in (turn[name] for turn in turns)]
+                  "etcd_p50_ms": etcd["p50_us"] / 1000, "ratio": rate(ours) / rate(etcd)}
+                 for ours, etcd in (turn[name] for turn in turns)]
         row = rows[name] = {key: statistics.median(pair[key] for pair in pairs) for key in pairs[0]}
         print(f"    {name:<22}{row['per_s']:>8.0f}{row['p50_ms']:>8.2f}{row['cpu_us']:>18.0f}{row['etcd_per_s']:>10.0f}"
               f"{row['etcd_p50_ms']:>8.2f}{row['ratio']:>8.2f}", flush=True)
@@ -132,7 +135,8 @@ def store_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
         ("writes, relative to one etcd member", one["writes"]["ratio"], 0.5),
         ("the same when nearly full", one["writes, 95% full"]["ratio"], 0.5),
         ("a nearly full store, relative to an empty one", one["writes, 95% full"]["per_s"] / one["writes"]["per_s"], 0.7),
-        ("100 in flight, relative to etcd's sequential writes", one["writes, 100 in flight"]["per_s"] / one["writes"]["etcd_per_s"], 3),
+        ("100 in flight, relative to etcd's sequential writes",
+         one["writes, 100 in flight"]["per_s"] / one["writes"]["etcd_per_s"], 3),
         ("reads, relative to one etcd member", one["reads"]["ratio"], 1),
         ("writes with three coordinators, relative to their etcd", three["writes"]["ratio"], 0.7))]
     return [{"case": "store", "one coordinator": one, "three coordinators": three, "goals": goals}]

@@ -49,7 +49,8 @@ def exercise(traced: pathlib.Path) -> set[int]:
         laptop.run(*ctl.run("user", "add", "ann", "--role", "admin").split()[1:])
         for path in traced.parent.glob("trace.*"):   # set-up is rare, and the nodes write theirs when they exit
             path.unlink()
-        for command in ("nodes", "run --node web -- echo hi", "run --node * --yes -- echo hi", f"cp /etc/passwd web:{web.home}/copy"):
+        for command in ("nodes", "run --node web -- echo hi", "run --node * --yes -- echo hi",
+                        f"cp /etc/passwd web:{web.home}/copy"):
             laptop.run(*command.split())
         time.sleep(IDLE_SECONDS)
         return {machine.node.pid for machine in (ctl, web, alone)}
