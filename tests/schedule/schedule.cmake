@@ -64,8 +64,8 @@ slow(25 network.large_packages)
 slow(10 api.isolated_calls network.isolated_calls)
 slow(10 network.connections api.host_hostile network.python_failover)
 
-# With five coordinators, a change misses its time limit on a small share of a core.
-set_tests_properties(network.quorum PROPERTIES PROCESSORS 2)
+# On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
+set_tests_properties(network.quorum network.failover PROPERTIES PROCESSORS 2)
 
 # Estimates, for the order within the part `machines` and for the time budget of --ci.
 takes(400 machines.ansible machines.availability machines.availability_fixed)
