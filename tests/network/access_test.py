@@ -27,6 +27,7 @@ OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/acces
                 ("POST", "/peer/config/probe"), ("POST", "/peer/leases"), ("POST", "/peer/stores/ticket"),
                 ("POST", "/peer/stores/requests"), ("POST", "/peer/leases/batch"), ("POST", "/peer/reservations"),
                 ("POST", "/peer/endpoints")}
+BETWEEN_COORDINATORS = {"/peer/notify/queue", "/peer/stores/heads", "/peer/stores/rows", "/peer/stores/merge"}
 
 
 class Access(NetworkCase):
@@ -92,7 +93,7 @@ class Access(NetworkCase):
             for route, status in self.statuses(at, peers, options).items():
                 with self.subTest(coordinator=is_coordinator, route=route):
                     needs_ticket = route == ("POST", "/peer/pieces")
-                    needs_two_coordinators = route == ("POST", "/peer/notify/queue")
+                    needs_two_coordinators = route[1] in BETWEEN_COORDINATORS
                     if (is_coordinator or route in OF_ALL_NODES) and not needs_ticket and not needs_two_coordinators:
                         self.assertNotIn(status, (0, 401, 403))
                     else:
