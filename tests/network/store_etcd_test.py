@@ -158,7 +158,8 @@ class Entries(QuorumCase):
         with contextlib.closing(sqlite3.connect(writer.state / "stores/notes.db", isolation_level=None)) as database:
             database.execute("BEGIN IMMEDIATE")
             version = ask(self.web, "store_put", "handed over", 1)
-            until(lambda: ask(self.web, "store_get", "handed over") == [1, version], self.logs)
+            # Two attempts to save wait 10 s each for the lock, and only then is another writer elected.
+            until(lambda: ask(self.web, "store_get", "handed over") == [1, version], self.logs, 60)
             self.assertIsNot(self.writer(), writer)
         until(lambda: all("handed over" in saved(each) for each in self.hubs), self.logs)
 

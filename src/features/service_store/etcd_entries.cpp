@@ -135,6 +135,7 @@ void EtcdEntries::apply(const std::string& name, StoreCommit commit) {
         --store.unapplied;
         if (applied) return;
         store.term.clear();
+        if (store.failed_saves == 0) store.failed_saves = 1;  // commits that fail together count once
         node_.log.warn("Store", "{}; reading the commit from etcd again", applied.error().message());
       });
 }
