@@ -17,6 +17,7 @@ COPIES = {
     "sdk/ansible/plugins/plugin_utils/p2p_client/__init__.py": PYTHON,
     "sdk/client/p2p_client/__init__.py": PYTHON,
     "sdk/cpp/include/p2p/service.hpp": '^#define P2P_SDK_VERSION "(.*)"$',
+    "sdk/node/package.json": '^  "version": "(.*)",$',
     "sdk/python/service_framework/__init__.py": PYTHON,
 }
 
