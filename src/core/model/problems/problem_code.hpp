@@ -51,6 +51,8 @@ enum class ProblemCode : std::uint8_t {
   process_left_behind,
   service_versions_differ,
   services_folder_invalid,
+  service_raised,
+  raised_problems_not_saved,
   // Deployments and stores
   deployed_files_edited,
   deployments_not_saved,
