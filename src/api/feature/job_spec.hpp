@@ -111,6 +111,8 @@ struct JobOrigin {
   AuditEvent request{};                  ///< the peer and trace for the audit record
   std::function<bool()> is_abandoned{};  ///< asked after a long preparation; then the job does not start
   bool is_for_dry_run = false;  ///< it checks the machines for a plan, so its failure notifies nobody
+  /// Asked just before a new job is reserved, so not for a repeated key. Its error refuses the job.
+  std::function<Result<void>()> admit{};
 };
 
 class JobSubmitter {

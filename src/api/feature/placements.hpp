@@ -28,6 +28,17 @@ class Placements {
   [[nodiscard]] virtual std::optional<std::uint64_t> epoch(std::string_view folder,
                                                            std::string_view node) const = 0;
 
+  /// How a deployment chooses its machines.
+  enum class Choice {
+    never_deployed,
+    removed,
+    claimed,  ///< by something that a machine says about itself, such as a tag
+    assigned  ///< by exact names, `*` or labels
+  };
+  [[nodiscard]] virtual Choice choice(std::string_view /*folder*/) const { return Choice::never_deployed; }
+  /// Whether a deployment has installed the folder on this node.
+  [[nodiscard]] virtual bool has_installed(const std::string& /*folder*/) const { return false; }
+
   /// Whether it is deployed with a number of copies.
   [[nodiscard]] virtual bool has_number(std::string_view /*folder*/) const { return false; }
   /// The result tells whether a folder may have had an epoch at any time before this call.

@@ -10,7 +10,7 @@ namespace p2p {
 /// Services, schedules and notifications repeat their work, so they would use up any reserve, whatever their role.
 [[nodiscard]] inline bool is_unattended(std::string_view subject) {
   return subject.starts_with("service:") || subject.starts_with("schedule:") ||
-         subject.starts_with("notify:");
+         subject.starts_with("notify:") || subject.starts_with("for:");
 }
 
 [[nodiscard]] inline bool may_use_whole_reserve(const AuditRecord& record) {

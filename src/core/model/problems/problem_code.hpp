@@ -79,6 +79,8 @@ enum class ProblemCode : std::uint8_t {
   schedules_not_saved,
   schedule_blocked,
   scheduled_run_failed,
+  grant_paused,
+  starts_limited,
   receiver_failing,
   notifications_not_saved,
   // Coordinators
