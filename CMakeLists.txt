@@ -64,6 +64,7 @@ foreach(i RANGE ${last})
 endforeach()
 add_subdirectory(services/system)
 add_subdirectory(sdk/python/native)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/node ${CMAKE_BINARY_DIR}/sdk/node SYMBOLIC)   # a node looks for it beside sdk/python
 if(P2P_PORTABLE)   # only the programs; packaging/portable/build takes the other files from the release tree
   return()
 endif()

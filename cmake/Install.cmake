@@ -2,7 +2,7 @@
 # those of packaging/, make the Debian packages p2p-admin and p2p-admin-dev (`./run package`).
 #
 #   bin/                     p2p_admin, p2p_as_root
-#   lib/p2p_admin/           what the program starts and loads: libp2psdk.so, the host of isolated services, python/
+#   lib/p2p_admin/           what the program starts and loads: libp2psdk.so, the host of isolated services, python/, node/
 #   lib/python3/dist-packages/  the Python client, where Debian's python3 finds it if the prefix is /usr
 #   include/p2p_admin/       the SDK for C++: component p2p-admin-dev, like the next
 #   lib/cmake/p2p/           find_package(p2p)
@@ -58,6 +58,8 @@ p2p_install_binary(p2p_runner_program ${private} "$ORIGIN" PERMISSIONS OWNER_REA
 p2p_install_binary(p2psdk ${private} "")
 p2p_install_binary(p2p_codec ${private}/python "")
 install(DIRECTORY ${sdk}/python/service_framework DESTINATION ${private}/python PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY ${sdk}/node/dist DESTINATION ${private}/node)
+install(FILES ${sdk}/node/package.json DESTINATION ${private}/node)
 install(DIRECTORY ${sdk}/client/p2p_client DESTINATION lib/python3/dist-packages PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_collections/p2p_admin/cluster
   PATTERN __pycache__ EXCLUDE PATTERN tests EXCLUDE)

@@ -18,7 +18,7 @@ NODE_SETTINGS = {"services.health_interval": (1, 3), "services.retry_failed": (1
                  "endpoints.write": (1, 4), "endpoints.dir": (1, 4), "endpoints.expect": (1, 4)}
 SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 3), "events": (1, 3), "health": (1, 3),
                     "health.warm_up": (1, 4), "limits.tasks": (1, 4), 'isolation = "account"': (1, 4),
-                    'isolation = "auto"': (1, 4)}
+                    'isolation = "auto"': (1, 4), "nodejs": (1, 4)}
 MAX_NAMES = 10  # in one line
 
 

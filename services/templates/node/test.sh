@@ -1,25 +1,15 @@
 #!/bin/sh
-# Calls @NAME@ on a running node and checks the result; exit code 0 on success. P2P_COORD is the node's address
-# (default: 127.0.0.1:8001), P2P_ADMIN the program to use (default: p2p_admin).
+# Runs the tests of @NAME@, without a node. They use the SDK of the program P2P_ADMIN (default: p2p_admin).
+# Arguments go to `node --test`.
 set -eu
-program=${P2P_ADMIN:-p2p_admin}
+program=$(command -v "${P2P_ADMIN:-p2p_admin}") || {
+  echo "${P2P_ADMIN:-p2p_admin} was not found; set P2P_ADMIN to the path of p2p_admin" >&2
+  exit 2
+}
+bin=$(dirname "$(readlink -f "$program")")
+sdk=$bin/sdk/node                               # in a build tree
+[ -d "$sdk" ] || sdk=$bin/../lib/p2p_admin/node # installed
 
-# Waits up to 30 s, because the node may still be compiling or starting the service.
-tries=0
-until "$program" call @NAME@.health_check >/dev/null 2>&1; do
-  tries=$((tries + 1))
-  if [ "$tries" -ge 30 ]; then
-    "$program" call @NAME@.health_check # prints the error
-    exit 1
-  fi
-  sleep 1
-done
-
-answer=$("$program" call @NAME@.greet name=test -o json)
-case $answer in
-  *'"greeting":"hello, test"'*) echo "@NAME@: ok" ;;
-  *)
-    echo "@NAME@: unexpected result of greet: $answer" >&2
-    exit 1
-    ;;
-esac
+cd "$(dirname "$0")"
+node --require "$sdk/dist/register.js" --test "$@"
+echo "@NAME@: ok"

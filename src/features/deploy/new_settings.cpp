@@ -19,7 +19,8 @@ constexpr std::pair<std::string_view, int> new_setting_keys[] = {
     {"vars", 10},           {"events", 10},
     {"exclusive", 10},      {"health.warm_up", 11},
     {"limits.tasks", 12},   {"isolation=account", 12},
-    {"isolation=auto", 12}, {"program", programs_level}};
+    {"isolation=auto", 12}, {"program", programs_level},
+    {"nodejs", 15}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
   if (const std::size_t equals = key.find('='); equals != std::string_view::npos) {

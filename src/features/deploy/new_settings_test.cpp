@@ -48,6 +48,15 @@ TEST(NewSettings, a_large_package_is_refused_for_older_nodes) {
               testing::HasSubstr("on a is too old for more than 64 MiB or 10000 files"));
 }
 
+TEST(NewSettings, a_service_for_the_nodejs_sdk_needs_nodes_that_have_it) {
+  const TempFolder temp;
+  put(temp / "service.toml", "nodejs = 'node'");
+  const NodeRows rows{{.id = "a", .metadata = {.protocol_level = 14}},
+                      {.id = "b", .metadata = {.protocol_level = 15}}};
+  EXPECT_THAT(message_of(check_settings_known(new_settings_in(packed(temp.path()).archive), rows)),
+              testing::HasSubstr("on a is too old for 'nodejs'"));
+}
+
 TEST(NewSettings, are_read_through_symbolic_links) {
   const TempFolder temp;
   put(temp / "prod/service.toml", "[health]");

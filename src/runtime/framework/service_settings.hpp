@@ -52,6 +52,7 @@ struct ProcessSettings {
   bool manual = false;               ///< the process is started manually, for example under a debugger
   std::vector<std::string> command;  ///< for a host in another language; starts with the program
   std::string python = "python3";
+  std::string nodejs{};          ///< the interpreter of a service for the Node.js SDK; empty: it is none
   std::vector<std::string> env;  ///< names of variables that are passed on from the node's environment
   Limits limits;
   Isolation isolation = Isolation::shared;  ///< the others imply `own_process`

@@ -6,8 +6,12 @@ p2p_embed_text(p2p_hosting cpp_template_files ${templates}/cpp/main.cpp ${templa
   ${templates}/cpp/test.sh ${templates}/cpp/tests/main_test.cpp ${shared} ${templates}/cpp/README.md)
 p2p_embed_text(p2p_hosting python_template_files ${templates}/python/main.py ${templates}/python/service.toml
   ${templates}/python/test.sh ${templates}/python/test_NAME.py ${shared} ${templates}/python/README.md)
-p2p_embed_text(p2p_hosting node_template_files ${templates}/node/main.js
-  ${PROJECT_SOURCE_DIR}/services/examples/node_clock/host.js ${templates}/node/service.toml ${templates}/node/test.sh ${shared})
+p2p_embed_text(p2p_hosting node_template_files ${templates}/node/main.js ${templates}/node/service.toml
+  ${templates}/node/package.json ${templates}/node/test.sh ${templates}/node/main.test.js ${shared} ${templates}/node/README.md)
+set(typescript main.ts package.json tsconfig.json .deployignore .gitignore test.sh main.test.ts)
+list(TRANSFORM typescript PREPEND ${templates}/typescript/)
+p2p_embed_text(p2p_hosting typescript_template_files ${typescript} ${templates}/node/service.toml ${shared}
+  ${templates}/node/README.md ${templates}/typescript/README.md)
 p2p_embed_text(p2p_hosting program_template_files ${templates}/program/server.py ${templates}/program/service.toml
   ${templates}/program/README.md)
 

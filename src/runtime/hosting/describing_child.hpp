@@ -14,6 +14,7 @@
 
 #include "host/service_host.hpp"
 #include "hosting/hosting_result.hpp"
+#include "hosting/service_source.hpp"
 
 namespace p2p {
 
@@ -28,13 +29,13 @@ class DescribingChild {
   /// messages.
   [[nodiscard]] HostingResult<Value> of_library(std::vector<std::string> describer,
                                                 const std::string& library, const std::string& shown);
-  /// Gets the description from the SDK for Python, with the command of `order`.
-  [[nodiscard]] HostingResult<Value> of_python(const HostLaunch& launch);
+  /// Gets the description from the SDK for Python or Node.js, with the command of `launch`.
+  [[nodiscard]] HostingResult<Value> of_script(const HostLaunch& launch, ServiceSource::Kind kind);
   /// Starts the process as a node does, until it has sent `hello`.
   [[nodiscard]] HostingResult<Value> of_host(HostLaunch launch);
 
  private:
-  [[nodiscard]] HostingResult<ChildResult> run(ChildSpec spec);
+  [[nodiscard]] HostingResult<ChildResult> run(ChildSpec spec, ServiceSource::Kind kind);
   /// `output`: the description it has written; `printed`: its other output.
   [[nodiscard]] HostingResult<Value> parse_result(const ChildResult& end, const std::string& output,
                                                   const std::string& printed) const;

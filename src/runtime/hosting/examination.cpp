@@ -135,6 +135,13 @@ bool is_of_page(const FolderListing& listing, std::string_view file) {
   return listing.has_page() && file.starts_with("ui/") && !file.ends_with(".py");
 }
 
+/// node_modules is not watched, so its lock file stands for it.
+bool is_code(ServiceSource::Kind kind, std::string_view file) {
+  if (is_program_file(file)) return true;
+  return kind == ServiceSource::Kind::nodejs && (file.ends_with(".mts") || file == "package-lock.json" ||
+                                                 file == "pnpm-lock.yaml" || file == "yarn.lock");
+}
+
 ExaminationResult with_environment(ExaminationResult done, const ExaminationRequest& request,
                                    const ServiceAccount& account, std::string_view requirements,
                                    const PipInputs& inputs) {
@@ -164,7 +171,7 @@ ExaminationResult examine_script(const ExaminationRequest& request, const Servic
   Sha256 digest;
   for (const std::string& file : request.listing.files) {
     const bool is_in_command = std::ranges::find(command, file) != command.end();
-    if (!is_program_file(file) && !is_in_command) continue;
+    if (!is_code(kind, file) && !is_in_command) continue;
     if (kind == ServiceSource::Kind::python && is_build_output(file)) continue;
     if (is_of_page(request.listing, file) && !is_in_command) continue;
     auto snapshot = Snapshot::of_file(request.services_dir, request.listing, file, std::move(files_so_far));
@@ -325,6 +332,9 @@ ExaminationResult examine_program(const ExaminationRequest& request, const Servi
   if (!settings.process.command.empty())
     return examine_script(request, account, ServiceSource::Kind::command, std::move(settings),
                           std::move(files_so_far));
+  if (!settings.process.nodejs.empty())
+    return examine_script(request, account, ServiceSource::Kind::nodejs, std::move(settings),
+                          std::move(files_so_far));
   auto source = detect_source(listing.name, listing.files, settings.entry);
   if (!source) return failed(std::move(source.error()));
   if (source->kind == ServiceSource::Kind::python)
@@ -352,7 +362,7 @@ ExaminationResult examine_program(const ExaminationRequest& request, const Servi
     return failed({"load",
                    "there is nothing to run: add a main.cpp, a main.py, a .so, or a `command` or [program] "
                    "in service.toml" +
-                       (misnamed.empty() ? misnamed : " (" + misnamed + ')'),
+                       (misnamed.empty() ? misnamed : " (" + misnamed + ')') + nodejs_advice(listing.files),
                    listing.name,
                    0,
                    0,

@@ -96,7 +96,7 @@ struct ExaminationResult {
   }
   [[nodiscard]] bool own_process() const noexcept {
     return settings.process.own_process || kind == ServiceSource::Kind::python ||
-           kind == ServiceSource::Kind::command;
+           kind == ServiceSource::Kind::nodejs || kind == ServiceSource::Kind::command;
   }
 };
 

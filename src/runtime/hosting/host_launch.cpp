@@ -39,6 +39,8 @@ std::vector<std::string> command_of(const HostPaths& paths, ServiceSource::Kind 
   if (kind == ServiceSource::Kind::program)
     return {std::filesystem::path(paths.program).replace_filename("p2p_runner"), "--program"};
   if (kind == ServiceSource::Kind::python) return {runs, "-s", "-c", run_framework};
+  if (kind == ServiceSource::Kind::nodejs)
+    return {process.nodejs, std::filesystem::path(paths.python_sdk).replace_filename("node/dist/main.js")};
   return {paths.program, runs};
 }
 
@@ -144,8 +146,11 @@ FailureReason start_failure_reason(const Error& error) {
   return reason;
 }
 
-std::string_view program_hint(const Error& error) {
+std::string_view start_hint(ServiceSource::Kind kind, const Error& error) {
   if (error.detail()["message"].is_string()) return {};  // it has sent `failed`, so it knows the protocol
+  if (kind == ServiceSource::Kind::nodejs && error.code() == Errc::not_found)
+    return "; install Node.js 18.19 or later, or set `nodejs` in service.toml to its path";
+  if (kind != ServiceSource::Kind::command) return {};
   if (error.code() != Errc::timeout && error.code() != Errc::unavailable) return {};
   return "; for an ordinary program, replace `command` with `run` in a [program] table";
 }

@@ -19,7 +19,7 @@ inline constexpr const char* default_path = "/usr/local/bin:/usr/bin:/bin";
 
 struct HostPaths {
   std::string run_dir;       ///< private; for sockets
-  std::string python_sdk;    ///< folder with the Python package service_framework
+  std::string python_sdk;    ///< folder with the Python package service_framework; `node` is beside it
   std::string environments;  ///< folder for virtual environments of Python services
   std::string program;       ///< path of p2p_service_host; p2p_runner is beside it
   std::map<std::string, std::string, std::less<>> variables{};  ///< the node's environment variables
@@ -58,7 +58,7 @@ struct HostPaths {
 
 /// Converts the error of a failed start, with the file and line that the process has reported.
 [[nodiscard]] FailureReason start_failure_reason(const Error& error);
-/// What to append to the error of a `command` that has ended or timed out before `hello`; otherwise empty.
-[[nodiscard]] std::string_view program_hint(const Error& error);
+/// What to append to that error if a `command` has ended or timed out before `hello`, or if Node.js is missing; otherwise empty.
+[[nodiscard]] std::string_view start_hint(ServiceSource::Kind kind, const Error& error);
 
 }  // namespace p2p

@@ -120,6 +120,7 @@ class Linter {
   HostingResult<Kind> program_kind() const {
     if (settings_.process.program) return Kind::program;
     if (!settings_.process.command.empty()) return Kind::command;
+    if (!settings_.process.nodejs.empty()) return Kind::nodejs;
     const auto source = detect_source(name_, listing_.files, settings_.entry);
     if (!source) return failed_step(source.error());
     return source->kind;
@@ -198,7 +199,7 @@ class Linter {
         "there is nothing to run: a service has a main.cpp, a main.py, one .so, or a `command` in "
         "service.toml" +
         (inside.empty()
-             ? std::string()
+             ? nodejs_advice(listing_.files)
              : "; did you mean p2p_admin lint " + quoted_for_shell((place_ / inside).string()) + "?"));
   }
 
@@ -282,11 +283,12 @@ class Linter {
   HostingResult<Value> describe_service(const ExaminationResult& found) {
     DescribingChild child(loop_, name_, temporary_.path(), request_.load_limit);
     if (found.kind == Kind::command) return child.of_host(launch_for(found));
+    if (found.kind == Kind::nodejs) return child.of_script(launch_for(found), found.kind);
     if (found.kind != Kind::python)
       return child.of_library(request_.describer, found.staged_library, found.shown);
     script_ = read_text(place_ / "main.py");
     sources_.push_back({shown(name_ + "/main.py"), script_});
-    return child.of_python(launch_for(found));
+    return child.of_script(launch_for(found), found.kind);
   }
 
   /// As a node would start the process, but ignoring `start = "manual"`.
@@ -306,6 +308,7 @@ class Linter {
     check_method_overrides();
     check_events();
     check_hand_over(description);
+    check_copied_host(description);
     for (LintFinding& finding : find_description_problems(description, name_, other_services(), sources_))
       report_.findings.push_back(std::move(finding));
   }
@@ -316,6 +319,18 @@ class Linter {
     finding.level = Level::warning;
     finding.message = ignored_hand_over_text;
     report_.findings.push_back(std::move(finding));
+  }
+
+  /// The host.js of earlier templates calls only the methods that are declared.
+  void check_copied_host(const Value& description) {
+    if (std::ranges::count(settings_.process.command, "host.js") == 0) return;
+    if (!read_text(place_ / "main.js").contains(" health_check(")) return;
+    for (const Value& method : description["methods"].as_array())
+      if (method["name"] == Value("health_check") && !method["inherited"].as_bool()) return;
+    warn(
+        "host.js never calls health_check(), so the service always counts as healthy; in service.toml, "
+        "replace `command` with `nodejs = \"node\"`",
+        shown(name_ + "/main.js"));
   }
 
   void check_method_overrides() {

@@ -53,7 +53,7 @@ class DescriptionChecker {
     if (declared == 0)
       return add_finding(
           "no method is declared: write SERVICE_METHOD(name, (parameters), ...) before each method, or "
-          "@service_method(...) in Python");
+          "@service_method(...) in Python, or `static methods` in Node.js");
     if (public_count == 0)
       add_finding(
           "no method is public: only services on the same node can call this service; add public = true "
@@ -75,7 +75,7 @@ class DescriptionChecker {
     if (method["description"].as_string().empty())
       add_method_finding(name, " has no description", Level::warning);
     if (const Value& warning = description_["warnings"][name];
-        warning.is_string())  // from the SDK for Python
+        warning.is_string())  // from the SDK for Python or Node.js
       add_method_finding(name, ' ' + warning.as_string(), Level::warning);
     if (method["public"].as_bool() && method["role"].as_string() == "admin")
       add_method_finding(

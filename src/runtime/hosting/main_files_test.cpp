@@ -28,6 +28,7 @@ TEST(MainFiles, a_replaced_program_is_not_missing) {
   EXPECT_EQ(missing_main_file({"main.cpp"}, with({"util.cpp"})), "main.cpp");
   EXPECT_EQ(missing_main_file({"service.toml", "main.py"}, with({"main.py"})), "service.toml");
   EXPECT_EQ(missing_main_file({"service.toml", "index.js"}, with({"service.toml"})), "index.js");
+  EXPECT_EQ(missing_main_file({"main.js"}, with({"main.ts"})), "");
   EXPECT_EQ(missing_main_file({"main.py"}, FolderListing()), "folder");
   EXPECT_EQ(missing_main_file({}, FolderListing()), "");
 }

@@ -138,7 +138,11 @@ TEST(ServiceTemplate, each_language_has_code_settings_a_test_and_a_readme) {
       {"python",
        {"main.py", "service.toml", "test.sh", "test_prices.py", "README.md", "ui/index.html", "ui/page.js"}},
       {"node",
-       {"main.js", "host.js", "service.toml", "test.sh", "README.md", "ui/index.html", "ui/page.js"}}};
+       {"main.js", "service.toml", "package.json", "test.sh", "main.test.js", "README.md", "ui/index.html",
+        "ui/page.js"}},
+      {"typescript",
+       {"main.ts", "package.json", "tsconfig.json", ".deployignore", ".gitignore", "test.sh", "main.test.ts",
+        "service.toml", "README.md", "ui/index.html", "ui/page.js"}}};
   for (const auto& [language, expected] : files) {
     std::vector<std::string> names;
     for (const TemplateFile& file : service_template(language, "prices")) {

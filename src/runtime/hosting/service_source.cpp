@@ -53,6 +53,11 @@ HostingResult<ServiceSource> detect_source(const std::string& folder, const std:
   return source;
 }
 
+std::string nodejs_advice(const std::vector<std::string>& files) {
+  const auto main = std::ranges::find_first_of(files, nodejs_main_files);
+  return main == files.end() ? "" : "; to run " + *main + ", add `nodejs = \"node\"` to service.toml";
+}
+
 FailureReason too_many_sources(const std::string& folder, std::size_t count) {
   return {"compile",
           "there are " + std::to_string(count) + " .cpp files, at most " + std::to_string(max_sources) +

@@ -8,6 +8,7 @@ namespace p2p {
 extern const char* const cpp_template_files[][2];
 extern const char* const python_template_files[][2];
 extern const char* const node_template_files[][2];
+extern const char* const typescript_template_files[][2];
 extern const char* const program_template_files[][2];
 
 namespace {
@@ -16,6 +17,7 @@ using EmbeddedFile = const char* const[2];
 
 const EmbeddedFile* files_for(std::string_view language) {
   if (language == "python") return python_template_files;
+  if (language == "typescript") return typescript_template_files;
   if (language == "program") return program_template_files;
   return language == "node" ? node_template_files : cpp_template_files;
 }

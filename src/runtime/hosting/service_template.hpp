@@ -15,7 +15,7 @@ struct TemplateFile {
 };
 
 /// The values of `language`.
-inline constexpr std::string_view template_languages = "cpp|python|node|program";
+inline constexpr std::string_view template_languages = "cpp|python|node|typescript|program";
 
 /// The main file comes first.
 [[nodiscard]] std::vector<TemplateFile> service_template(std::string_view language, std::string_view service);

@@ -272,6 +272,17 @@ void check_account_keys(TomlReader& reader, const Node& file, const ServiceSetti
                      "or set `isolation = \"process\"`");
 }
 
+void check_nodejs_keys(TomlReader& reader, const Node& file) {
+  if (file.find("nodejs") == nullptr) return;
+  for (const char* key : {"command", "program", "entry", "python"})
+    if (const Node* found = file.find(key))
+      reader.add_error(
+          found->key_position,
+          fmt::format(
+              "{}: cannot be combined with `nodejs`, which runs main.js or main.ts; remove one of them",
+              key));
+}
+
 constexpr std::string_view starts[] = {"auto", "manual"};
 constexpr std::string_view reloads[] = {"overlap", "stop-first", "manual", "pause"};
 
@@ -287,6 +298,7 @@ constexpr Key<ServiceSettings> keys[] = {
     {"command", [](auto& r, auto& n, auto& p, auto& s) { s.process.command = r.words(n, p); }},
     {"program", &read_program},
     {"python", [](auto& r, auto& n, auto& p, auto& s) { s.process.python = r.word(n, p); }},
+    {"nodejs", [](auto& r, auto& n, auto& p, auto& s) { s.process.nodejs = r.word(n, p); }},
     {"timeouts",
      [](auto& r, auto& n, auto& p, auto& s) {
        Timeouts both{s.start, s.stop};
@@ -327,6 +339,7 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
   settings.hash = hex(as_text(digest));
   TomlReader reader(file);
   reader.table(*parsed, "", keys, settings);
+  if (!reader.reason()) check_nodejs_keys(reader, *parsed);
   if (!reader.reason()) complete_program(reader, *parsed, settings);
   if (!reader.reason()) check_account_keys(reader, *parsed, settings);
   if (reader.reason()) return failed_step(*std::move(reader.reason()));

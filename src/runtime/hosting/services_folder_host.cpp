@@ -199,8 +199,7 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
                                if (instance) return register_service(*folder, result, *std::move(instance));
                                folder->code.clear();
                                FailureReason reason = start_failure_reason(instance.error());
-                               if (result.kind == ServiceSource::Kind::command)
-                                 reason.message += program_hint(instance.error());
+                               reason.message += start_hint(result.kind, instance.error());
                                registry_.report_start_failure(name, std::move(reason));
                                this->on_work_done(*folder);
                              });

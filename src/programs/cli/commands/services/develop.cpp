@@ -79,6 +79,9 @@ Result<int> new_service(const Invocation& args, CliContext& cli) {
       make_service(services, name, service_template(args.text("lang", "cpp"), name));
   if (!made) return fail(made.error());
   print_new_service(*made, name, cli);
+  if (args.text("lang", "cpp") == "typescript")
+    cli.terminal.note("with Node.js before 22.13, first run `npm install` in " +
+                      quoted_for_shell(made->folder) + '\n');
   const bool is_program = args.text("lang", "cpp") == "program";
   print_next_steps(*made, is_program ? "services " + name : "call " + name + ".greet name=you", services,
                    cli);
@@ -113,7 +116,7 @@ Command new_command() {
                      .required = true}},
       .options = {{.names = "--lang",
                    .value = "LANG",
-                   .purpose = "cpp, python, node for Node.js, or program for an existing program",
+                   .purpose = "cpp, python, node, typescript, or program for an existing program",
                    .default_value = "cpp",
                    .choices = template_languages},
                   {.names = "--dir",
