@@ -21,6 +21,8 @@ class MachineInventory {
   [[nodiscard]] virtual std::vector<std::string> hub_ids() const = 0;
   /// This machine's HOST:PORT with a name that tls.cert covers, preferably `requested`; empty if no such name is known.
   [[nodiscard]] virtual std::string browser_address(std::string_view requested) const = 0;
+  /// Whether this node has been the writer, or has copied its inventory, since it started. True in local mode.
+  [[nodiscard]] virtual bool has_all_machines() const = 0;
   /// Brings this node's copy of the labels up to date. `done` may run inside the call.
   virtual void refresh_labels(const std::function<void(bool is_current)>& done) = 0;
 

@@ -86,6 +86,9 @@ class AccessFeature final : public Feature, public MachineInventory {
   [[nodiscard]] std::optional<ClusterMember> unlisted_machine(const std::string& id) const override;
   [[nodiscard]] std::vector<std::string> hub_ids() const override;
   [[nodiscard]] std::string browser_address(std::string_view requested) const override;
+  [[nodiscard]] bool has_all_machines() const override {
+    return !inventory_ || inventory_->has_been_current();
+  }
   void refresh_labels(const std::function<void(bool is_current)>& done) override;
 
  private:

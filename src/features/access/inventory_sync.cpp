@@ -392,6 +392,7 @@ void InventorySync::tick() {
   const ClusterViewPtr members = parts_.peers.members();
   if (parts_.is_coordinator) {
     observe();
+    current_at_ = parts_.clock.now();
     const bool lacks_hubs = are_all_hubs_off(*members, parts_.access_table ? parts_.access_table() : nullptr);
     if (!members->detached)  // otherwise it is the coordinator that is away
       for (const std::string& name :

@@ -90,6 +90,10 @@ class InventorySync {
   void tick();
   /// Waits a few seconds at most until this copy has all changes that the writer has made so far. `done` may run inside the call.
   void refresh(const std::function<void(bool is_current)>& done);
+  /// At any time since this node started.
+  [[nodiscard]] bool has_been_current() const noexcept {
+    return parts_.is_coordinator || current_at_ != Instant{};
+  }
   /// Call it with this machine's current name. The next `tick` passes a new one on.
   void set_hostname(const std::string& hostname) {
     if (hostname != parts_.hostname) poll_at_ = {};
@@ -189,7 +193,7 @@ class InventorySync {
   std::vector<Machine> lost_;    // what the coordinator lacks
   bool is_requesting_ = false;
   Instant poll_at_{}, not_before_{}, loaded_at_{}, requested_at_{};
-  Instant current_at_{};      // when the last successful request was sent
+  Instant current_at_{};      // when the last successful request was sent, or this node was last the writer
   LabelsByMachine verified_;  // the genuine labels of the response that is being merged
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
   WriteQueue writes_{parts_.loop};  // they use `journal_`

@@ -1,6 +1,8 @@
 #include "control/control.hpp"
 
+#include "control/machine_list.hpp"
 #include "control/own_copies.hpp"
+#include "control/raised_problems.hpp"
 #include "control/superseded_report.hpp"
 #include "feature/placements.hpp"
 
@@ -28,7 +30,7 @@ NodeDetail row_with_moves(const ControlContext& node) {
 
 class ControlFeature final : public Feature {
  public:
-  explicit ControlFeature(ControlContext& node)
+  ControlFeature(ControlContext& node, NodeMethods& methods)
       : commands_(
             node.peers,
             {.row = [&node] { return row_with_moves(node); },
@@ -46,7 +48,9 @@ class ControlFeature final : public Feature {
              .survey = [&node](auto done) { node.placements->survey(std::move(done)); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
         copies_(node),
-        superseded_(node) {
+        superseded_(node),
+        machines_(node, methods),
+        raised_(node, methods) {
     add_node_command_routes(node, commands_);
     add_service_command_routes(node);
     add_service_page_routes(pages_);
@@ -57,8 +61,13 @@ class ControlFeature final : public Feature {
   void tick() override {
     copies_.tick();
     superseded_.tick();
+    raised_.tick();
   }
-  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return superseded_.problems(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all = superseded_.problems();
+    append_problems(all, raised_.problems());
+    return all;
+  }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
     commands_.cluster_changed(view);
   }
@@ -69,10 +78,14 @@ class ControlFeature final : public Feature {
   ServicePages pages_;
   OwnCopies copies_;
   SupersededReport superseded_;
+  MachineList machines_;
+  RaisedProblems raised_;
 };
 
 }  // namespace
 
-Installed install_control(ControlContext& node) { return std::make_unique<ControlFeature>(node); }
+Installed install_control(ControlContext& node, NodeMethods& methods) {
+  return std::make_unique<ControlFeature>(node, methods);
+}
 
 }  // namespace p2p

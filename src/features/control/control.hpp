@@ -1,6 +1,6 @@
 // The feature `control` runs an operator's commands for nodes (drain, resume, forget) and for services (reload, restart,
 // enable, disable), on this node or on others. It also serves the pages that services bring, wherever they run,
-// and reports the copies of each service with their metrics.
+// and reports the copies of each service with their metrics and the problems that they raise. Services get the list of machines here.
 #pragma once
 
 #include "control/control_context.hpp"
@@ -9,7 +9,9 @@
 
 namespace p2p {
 
-[[nodiscard]] Installed install_control(ControlContext& node);
+class NodeMethods;
+
+[[nodiscard]] Installed install_control(ControlContext& node, NodeMethods& methods);
 
 struct ServicePages {
   NodeContext& node;

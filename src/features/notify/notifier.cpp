@@ -134,6 +134,11 @@ ProblemSurvey Notifier::survey(ProblemList list) {
     return node_.placements->epoch(service, node).has_value();
   };
   const ClusterViewPtr view = node_.peers.machines();
+  found.is_running = [this, view](const std::string& service, const std::string& node) {
+    const ClusterMember* const machine = view->find(node);
+    return machine != nullptr && machine->is_living() &&
+           std::ranges::count(node_.view.row_of(*machine).services, service) > 0;
+  };
   for (const ClusterMember& machine : view->members()) {
     if (machine.role() == "coordinator") found.coordinators.insert(machine.id);
     if (machine.is_living() || machine.is_missing()) found.absent.insert(machine.id);

@@ -101,6 +101,57 @@ TEST_F(Notifications, a_problem_and_its_end_are_sent_once_after_a_minute) {
   EXPECT_EQ(pass(70s).size(), 1U);
 }
 
+class RaisedNotifications : public Notifications {
+ protected:
+  RaisedNotifications() {
+    survey.is_running = [this](const std::string&, const std::string& node) { return copies.contains(node); };
+  }
+  static ProblemRow raised(const std::string& name, const std::string& node) {
+    return on(node, ProblemRow::of_service(make_problem(service_raised, {"watcher", name, "down"})));
+  }
+  std::set<std::string> copies{"ctl", "web"};
+};
+
+TEST_F(RaisedNotifications, each_copy_resolves_its_own_problem) {
+  problems = {raised("nginx", "web"), raised("nginx", "ctl")};
+  EXPECT_EQ(pass(2min).size(), 1U);
+  problems.pop_back();
+  EXPECT_THAT(pass(2min), ElementsAre("resolved: watcher on ctl: nginx: down"));
+}
+
+TEST_F(RaisedNotifications, a_problem_that_moves_with_its_copy_is_not_resolved) {
+  problems = {raised("nginx", "web")};
+  EXPECT_THAT(pass(2min), ElementsAre("problem: watcher on web: nginx: down"));
+  copies.clear();
+  problems = {ProblemRow::of_service(make_problem(service_runs_nowhere, {"watcher", ""}))};
+  EXPECT_THAT(pass(10min), ElementsAre("problem: watcher: it is deployed, but runs on no node"));
+  copies = {"ctl"};
+  problems = {raised("nginx", "ctl")};
+  EXPECT_THAT(pass(10min), ElementsAre(::testing::Not(HasSubstr("on web"))));
+  problems.clear();
+  EXPECT_THAT(pass(2min), ElementsAre(::testing::AllOf(HasSubstr("resolved: watcher on ctl"),
+                                                       HasSubstr("that copy is gone: watcher on web"))));
+}
+
+TEST_F(RaisedNotifications, a_flood_does_not_overflow_the_queue) {
+  for (int i = 0; i < 600; ++i) problems.push_back(raised("n" + std::to_string(i), "web"));
+  EXPECT_THAT(pass(3min), ElementsAre(::testing::Not(HasSubstr("dropped"))));
+  std::vector<std::string> open;
+  for (const std::string& key : ledger.keys("ops/open/")) open.push_back(ledger.at(key).text);
+  EXPECT_EQ(open.size(), 101U);
+  EXPECT_THAT(open, ::testing::Contains(StartsWith("watcher has raised more than 100 problems")));
+  problems.clear();
+  EXPECT_EQ(pass(3min).size(), 1U);
+  EXPECT_THAT(ledger.keys("ops/open/"), IsEmpty());
+}
+
+TEST_F(RaisedNotifications, a_service_that_keeps_inventing_names_sends_nothing) {
+  for (int i = 0; i < 30; ++i) {
+    problems = {raised("n" + std::to_string(i), "web")};
+    EXPECT_THAT(pass(30s), IsEmpty());
+  }
+}
+
 TEST_F(Notifications, a_problem_and_its_end_are_sent_although_each_sender_looks_only_once) {
   for (const char* status : {"dead", "alive"}) {
     set_status("web", status);

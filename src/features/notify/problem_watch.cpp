@@ -4,12 +4,16 @@
 
 #include <fmt/format.h>
 
+#include "model/problems/problem_table.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
 
 using MachineIds = std::vector<std::string>;
+
+/// Of one service on all machines. More would crowd other events out of the queue.
+constexpr std::size_t max_sent_raised = 100;
 
 /// A row of the summary on one machine, or on the cluster as a whole.
 struct SeenProblem {
@@ -116,8 +120,54 @@ bool is_expected(const SeenProblem& problem, const ProblemSurvey& survey) {
   return false;
 }
 
+/// Replaces what a service has raised beyond `max_sent_raised` with one problem, whose row is kept in `rest`.
+void limit_raised(std::map<std::string, SeenProblem>& seen, std::map<std::string, Problem>& rest,
+                  const ProblemSurvey& survey, const NotifyOutbox& outbox) {
+  std::map<std::string, std::size_t> counts;
+  std::vector<std::string> unsent;
+  for (const auto& [key, problem] : seen) {
+    if (!problem.row->id.is(ProblemCode::service_raised)) continue;
+    if (!outbox.ledger.at(key).is_removed)
+      ++counts[problem.row->service];
+    else if (!is_expected(problem, survey))
+      unsent.push_back(key);
+  }
+  std::map<std::string, std::set<std::string>> machines;
+  for (const std::string& key : unsent) {
+    const SeenProblem& problem = seen.at(key);
+    if (++counts[problem.row->service] <= max_sent_raised) continue;
+    machines[problem.row->service].insert(problem.nodes.begin(), problem.nodes.end());
+    seen.erase(key);
+  }
+  for (const auto& [service, ids] : machines) {
+    const Problem& row = rest[service] = {
+        .what = fmt::format("{} has raised more than {} problems; `p2p_admin status` lists them all", service,
+                            max_sent_raised),
+        .id = make_problem(ProblemCode::service_raised, {service, "further problems"}).id,
+        .service = service};
+    seen[open_problem_key(outbox.receiver, row, "")] = {&row, {ids.begin(), ids.end()}, true};
+  }
+}
+
+/// Whether a raised problem has gone with its copy, so that nobody has said that it is over.
+bool is_withdrawn(const Value& told, const ProblemSurvey& survey) {
+  return told["code"] == Value(problem_type(ProblemCode::service_raised).name) &&
+         std::ranges::none_of(machines_of(told),
+                              std::bind_front(survey.is_running, plain_text(told["service"])));
+}
+
+/// Whether another copy has raised such a problem too, or a successor has yet to start.
+bool passes_to_successor(const Value& told, const ProblemSurvey& survey) {
+  return is_withdrawn(told, survey) && std::ranges::any_of(survey.list.summary, [&](const Problem& row) {
+           if (told["service"] != Value(row.service)) return false;
+           return row.id.is(ProblemCode::service_runs_nowhere) ||
+                  (row.id.is(ProblemCode::service_raised) && told["subject"] == Value(row.id.subject));
+         });
+}
+
 /// Whether the list could lack this problem although it lasts.
 bool is_out_of_sight(const Value& told, const ProblemSurvey& survey) {
+  if (passes_to_successor(told, survey)) return true;
   const auto hides = [&](const ProblemIdentity& other) {
     if (other.is(ProblemCode::node_starting)) return told["kind"] != Value("missing");
     return (other.is(ProblemCode::more_units_failed) || other.is(ProblemCode::more_packages_unconfigured)) &&
@@ -139,14 +189,17 @@ bool is_out_of_sight(const Value& told, const ProblemSurvey& survey) {
 
 NotifyLedger::Entry open_entry(const SeenProblem& problem) {
   const Problem& row = *problem.row;
-  return {(row.short_text.empty() ? row.what : row.short_text).substr(0, NotifyOutbox::max_line + 1),
-          std::ssize(row.nodes),
-          {{"kind", lasting_kind(row)},
-           {"code", row.id.code},
-           {"scope", to_response(row.id.scope)},
-           {"caused_by", null_if_empty_text(problem_cause_name(row.id.caused_by))},
-           {"service", null_if_empty_text(row.service)},
-           {"nodes", Array(problem.nodes.begin(), problem.nodes.end())}}};
+  NotifyLedger::Entry entry{
+      (row.short_text.empty() ? row.what : row.short_text).substr(0, NotifyOutbox::max_line + 1),
+      std::ssize(row.nodes),
+      {{"kind", lasting_kind(row)},
+       {"code", row.id.code},
+       {"scope", to_response(row.id.scope)},
+       {"caused_by", null_if_empty_text(problem_cause_name(row.id.caused_by))},
+       {"service", null_if_empty_text(row.service)},
+       {"nodes", Array(problem.nodes.begin(), problem.nodes.end())}}};
+  if (row.id.is(ProblemCode::service_raised)) entry.data.set("subject", row.id.subject);
+  return entry;
 }
 
 /// Makes one event of the entries that have one text.
@@ -155,17 +208,22 @@ void announce(const NotifyOutbox& outbox, const std::vector<std::string>& keys, 
   const auto was_missing = [&](const NotifyLedger::Entry& entry) {
     return has_ended && entry.data["kind"] == Value("missing");
   };
+  const auto was_withdrawn = [&](const NotifyLedger::Entry& entry) {
+    return has_ended && is_withdrawn(entry.data, survey);
+  };
   std::map<std::string, std::vector<std::string>> groups;
   for (const std::string& key : keys) {
     const NotifyLedger::Entry& entry = outbox.ledger.at(key);
     const bool is_back = survey.present.contains(plain_text(entry.data["nodes"][0]));
-    groups[!was_missing(entry) ? entry.text
+    const char* const remark = was_withdrawn(entry) ? "no longer checked, because that copy is gone: " : "";
+    groups[!was_missing(entry) ? remark + entry.text
            : is_back           ? "back"
                                : "no longer listed in the cluster"]
         .push_back(key);
   }
   for (const auto& [text, members] : groups) {
     NotifyLedger::Entry first = outbox.ledger.at(members.front());
+    if (was_withdrawn(first)) first.data.set("withdrawn", true);
     std::set<std::string> ids;
     for (const std::string& key : members)
       for (const std::string& id : machines_of(outbox.ledger.at(key).data)) ids.insert(id);
@@ -224,7 +282,9 @@ void ProblemWatch::compare(const ProblemSurvey& survey, std::chrono::millisecond
                            const NotifyOutbox& outbox) {
   NotifyLedger& ledger = outbox.ledger;
   const Instant now = ledger.clock.now();
-  const auto seen = seen_problems(survey, outbox);
+  auto seen = seen_problems(survey, outbox);
+  std::map<std::string, Problem> rest;
+  limit_raised(seen, rest, survey, outbox);
   const auto interval = now - std::exchange(observed_at_, now);
   const WallTime time = ledger.clock.wall();
   const std::vector<std::string> open = ledger.keys(outbox.receiver + "/open/");

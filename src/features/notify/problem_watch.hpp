@@ -21,6 +21,7 @@ struct ProblemSurvey {
   std::string sender{};    ///< this node
   bool has_writer = true;  ///< without one, coordinators omit the problems that only it reports
   std::function<bool(const std::string& service, const std::string& node)> is_placed{};
+  std::function<bool(const std::string& service, const std::string& node)> is_running{};
 
   /// On purpose. After a restart, a machine responds before its services and tunnels are back.
   [[nodiscard]] bool is_away(const std::string& id) const {

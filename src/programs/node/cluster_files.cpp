@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "control/cluster_files.hpp"
 #include "deploy/cluster_files.hpp"
 #include "jobs/cluster_files.hpp"
 #include "notify/cluster_files.hpp"
@@ -10,8 +11,9 @@
 namespace p2p {
 
 ClusterFiles all_cluster_files() {
-  static constexpr std::array all{vars_file,   own_vars_file,     runbooks_file,    schedules_file,
-                                  notify_file, notify_queue_file, deployments_file, deployment_options_file};
+  static constexpr std::array all{
+      vars_file,         own_vars_file,    runbooks_file,           schedules_file,      notify_file,
+      notify_queue_file, deployments_file, deployment_options_file, raised_problems_file};
   return all;
 }
 

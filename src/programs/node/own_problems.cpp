@@ -52,7 +52,9 @@ ProblemRow failing_copy_row(const LoadBalancer::FailingCopy& copy) {
 Value OwnProblems::document() const {
   ProblemReport report;
   const auto add = [&report](const FeatureProblem& problem) {
-    (problem.is_warning ? report.warnings : report.problems).push_back(ProblemRow::of(problem));
+    (problem.is_warning ? report.warnings : report.problems)
+        .push_back(problem.id.is(ProblemCode::service_raised) ? ProblemRow::of_service(problem)
+                                                              : ProblemRow::of(problem));
   };
   if (!audit.empty()) add(make_problem(ProblemCode::audit_unwritable, {audit}));
   if (!config.empty()) add(make_problem(ProblemCode::config_refused, {config}));

@@ -318,6 +318,7 @@ void ServiceRegistry::on_stopped(const std::string& folder) {
 
 /// Nothing of the service runs any more.
 void ServiceRegistry::finish_stop(Slot& at) {
+  if (at.order != Order::run && on_withdrawn) on_withdrawn(at.folder);
   if (at.order == Order::remove) return erase(at);
   if (at.queued != nullptr) std::exchange(at.queued, nullptr)->instance->unload();
   at.step.clear();

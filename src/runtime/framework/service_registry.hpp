@@ -83,6 +83,8 @@ class ServiceRegistry {
   void remove(const std::string& folder);
   /// The service is disabled: stops it and shows it as `stopped` with `why`.
   void disable(const std::string& folder, std::string why, ServiceSlot::Lease lease = {});
+  /// Called when a service has stopped after `remove` or `disable`.
+  std::function<void(const std::string& folder)> on_withdrawn;
   /// The folder has changed, but the service is reloaded only on the operator's command.
   void mark_pending(const std::string& folder);
   /// Only the settings of a running service have changed. False when they cannot be applied without a reload,

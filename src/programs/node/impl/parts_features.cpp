@@ -77,7 +77,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return install_files(*context); },
       [&] { return install_shell(*context); },
       [&] { return install_exec(*context, loop); },
-      [&] { return install_control(wiring->for_control); },
+      [&] { return install_control(wiring->for_control, node_methods); },
       [&] { return provide(wiring->placements, install_deploy(wiring->for_deploy, refuse)); },
       [&] { return install_leases(wiring->for_leases); },
       [&] { return install_endpoints(wiring->for_endpoints, announce, update_endpoints); },
