@@ -2,6 +2,7 @@
 //
 // A call that waits for its record is queued, like one at a ConcurrencyLimiter: its parameters are checked, it is pinned
 // and counted, and its deadline and cancellation apply.
+#include "model/admin_methods.hpp"
 #include "model/may_have_run.hpp"
 #include "registry/call_runner.hpp"
 
@@ -77,7 +78,8 @@ std::coroutine_handle<> CallRunner::deny(CallRecord& record, const MethodEntry& 
   return fail_pending(
       record,
       Error(Errc::forbidden, method.path + " needs role " + std::string(role_name(method.role)) + ", " +
-                                 std::string(caller.user) + " has " + std::string(role_name(caller.role))));
+                                 std::string(caller.user) + " has " + std::string(role_name(caller.role)) +
+                                 advice_after_refusal(caller.user, method.path)));
 }
 
 }  // namespace p2p

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "model/admin_methods.hpp"
+
 namespace p2p {
 namespace {
 
@@ -47,8 +49,9 @@ Error older_than_rules(const Rights::Nodes& nodes) {
 }
 
 Error role_too_low(const Caller& caller, const MethodPath& path, Role needed) {
-  Error error(Errc::forbidden, fmt::format("{} needs role {}, this token has {}", path.text(),
-                                           role_name(needed), role_name(caller.role)));
+  Error error(Errc::forbidden,
+              fmt::format("{} needs role {}, this token has {}{}", path.text(), role_name(needed),
+                          role_name(caller.role), advice_after_refusal(caller.subject, path.text())));
   if (!caller.role_hint.empty()) error.with("hint", caller.role_hint);
   return error;
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <random>
 
+#include "model/admin_methods.hpp"
 #include "model/failure_rule.hpp"
 
 namespace p2p {
@@ -172,7 +173,8 @@ Result<void> may_broadcast(const Caller& caller, const OfferedMethod* method) {
   if (method == nullptr) return {};  // unknown here: each node will respond with an error
   if (!covers(caller.role, method->policy.role))
     return fail(Errc::forbidden, method->path + " needs role " + std::string(role_name(method->policy.role)) +
-                                     ", this token has " + std::string(role_name(caller.role)));
+                                     ", this token has " + std::string(role_name(caller.role)) +
+                                     advice_after_refusal(caller.subject, method->path));
   return check_broadcastable(method);
 }
 

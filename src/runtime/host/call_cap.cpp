@@ -6,10 +6,13 @@
 
 #include <fmt/format.h>
 
+#include "model/admin_methods.hpp"
+
 namespace p2p {
 namespace {
 
-// Every method of `system` is in one of these lists, which tests/api/isolated_calls_test.py checks.
+// Every method of `system` is in one of these lists or requires the admin role, which
+// tests/api/isolated_calls_test.py checks.
 constexpr auto open_system_methods = std::to_array<std::string_view>(
     {"ping", "health_check", "get_service_info", "get_system_info", "get_system_metrics", "get_activity",
      "read_activity", "read_calls", "invalidate_results"});
@@ -17,14 +20,10 @@ constexpr auto open_system_methods = std::to_array<std::string_view>(
 constexpr auto closed_system_methods = std::to_array<std::string_view>(
     {// The output and exceptions of other services. Only the secrets that the node knows are masked.
      "read_log", "read_services", "get_problems",
-     // Command lines, which units show too. An operator may ask for a unit's status.
-     "list_processes", "get_process_info", "list_services", "service_action",
+     // Command lines, which units show too.
+     "list_processes", "get_process_info", "list_services",
      // Starts a process under the node's account.
-     "execute_simple_test",
-     // For administrators.
-     "execute_command", "start_command", "read_command", "follow_command", "stop_command", "list_jobs",
-     "get_job", "read_job", "cancel_job", "retry_job", "terminate_process", "read_journal", "read_audit",
-     "verify_audit"});
+     "execute_simple_test"});
 
 /// "key,service:shop". Only the last service of a chain is named, which bounds the length.
 std::string amr_with_service(const std::string& amr, const std::string& service) {
@@ -61,7 +60,8 @@ Result<void> CallCap::admit(const MethodPath& path, const CallerPtr& caller, Tra
     return fail(Errc::service_not_found, fmt::format("'{:.64}' is not the name of a service", path.service));
   if (path.service != "system") return {};
   if (std::ranges::find(open_system_methods, path.method) != open_system_methods.end()) return {};
-  if (std::ranges::find(closed_system_methods, path.method) == closed_system_methods.end())
+  const bool needs_admin = is_admin_method_of_system(path.method);
+  if (!needs_admin && std::ranges::find(closed_system_methods, path.method) == closed_system_methods.end())
     return fail(Errc::method_not_found,
                 fmt::format("system has no method '{:.64}' that an isolated service may call", path.method));
   if (audit_ != nullptr) {
@@ -71,10 +71,11 @@ Result<void> CallCap::admit(const MethodPath& path, const CallerPtr& caller, Tra
     denied.trace = trace;
     audit_->record_denial(denied, "role");
   }
+  const std::string_view advice =
+      needs_admin ? runbook_advice : "call it directly, or from a service with isolation = \"process\"";
   return fail(Errc::forbidden,
-              fmt::format("{}: the isolated service {} may not call it, whoever its caller is; call it "
-                          "directly, or from a service with isolation = \"process\"",
-                          path.text(), service_));
+              fmt::format("{}: the isolated service {} may not call it, whoever its caller is; {}",
+                          path.text(), service_, advice));
 }
 
 }  // namespace p2p
