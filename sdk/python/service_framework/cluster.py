@@ -1,4 +1,4 @@
-"""What outlives a copy of a service, and what services announce to each other: the store, the epoch and events.
+"""What the cluster offers a service: its store, its epoch, events, runbooks, the list of machines, and problems.
 
     from service_framework import cluster
 
@@ -9,12 +9,12 @@
 They run under the service's own identity, whoever has called its method.
 
 Errors: they raise RpcError. `unavailable` with `data["reason"] == "outcome_unknown"`, and `timeout`, mean that a write
-may have been applied. Threads: only the service's event loop, not `run_blocking`.
+may have been applied, or a job started. Threads: only the service's event loop, not `run_blocking`.
 """
 
 from __future__ import annotations
 
-from typing import Any, Iterable, NamedTuple, Optional
+from typing import Any, Iterable, Mapping, NamedTuple, Optional
 
 from .base_service import BaseService
 from .call_context import current
@@ -75,6 +75,43 @@ class Delivery(NamedTuple):
         return {**self._asdict(), "error": error}
 
 
+class Machine(NamedTuple):
+    id: str
+    address: str
+    role: str
+    status: str  # as `p2p_admin nodes` shows it, such as "alive" or "dead"
+    labels: dict[str, str]
+
+    def _sent_members(self) -> dict[str, Any]:
+        return self._asdict()
+
+
+class MachineResult(NamedTuple):
+    """What a job has done on one machine."""
+
+    id: str
+    status: str
+    outcome: Optional[str]  # "ok", "failed", "not_run" or "unknown"; None until it has ended
+    return_code: Optional[int]
+    error: Optional[str]
+    last_line: Optional[str]
+
+    def _sent_members(self) -> dict[str, Any]:
+        return self._asdict()
+
+
+class RunbookJob(NamedTuple):
+    id: str
+    runbook: str
+    status: str
+    running: bool
+    ok: bool  # it has ended, and has succeeded on every machine
+    nodes: list[MachineResult]
+
+    def _sent_members(self) -> dict[str, Any]:
+        return self._asdict()
+
+
 async def store_get(service: BaseService, key: str) -> Entry:
     entry = await _call(service, "store_get", key=key)
     return Entry(entry["value"], entry["version"])
@@ -129,6 +166,40 @@ async def emit(service: BaseService, name: str, data: Any = None, require: Itera
         raise TypeError(f"emit(): require must be a list of services, such as [{require!r}]")
     rows = await _call(service, "emit", name=name, data=data, require=list(require))
     return [Delivery(row["service"], row["error"] and RpcError.read(row["error"]), row["node"]) for row in rows]
+
+
+async def start_runbook(service: BaseService, name: str, nodes: Iterable[str] | None = None,
+                        params: Mapping[str, str] | None = None, key: str | None = None) -> str:
+    """Starts a runbook that was granted with `runbook set --for`, and returns the job's id without waiting for its end.
+
+    `nodes` narrows the runbook's selection, and must not be empty. A repeated `key` returns the same job, also to another copy.
+    """
+    if isinstance(nodes, str):
+        raise TypeError(f"start_runbook(): nodes must be a list of machines, such as [{nodes!r}]")
+    ids = None if nodes is None else sorted(nodes)  # with a key, the same set must give the same request in every process
+    return str(await _call(service, "start_runbook", name=name, nodes=ids, params=dict(params or {}), key=key))
+
+
+async def job(service: BaseService, id: str, wait: float = 0) -> RunbookJob:
+    """A job of this service. Waits up to `wait` seconds for its end. A failed or unfinished job raises nothing, so check `ok`."""
+    found = await _call(service, "job", id=id, wait=wait)
+    results = [MachineResult(*map(row.get, MachineResult._fields)) for row in found["nodes"]]
+    return RunbookJob(found["id"], found["runbook"], found["status"], found["running"], found["ok"], results)
+
+
+async def nodes(service: BaseService) -> list[Machine]:
+    """All machines sorted by id, including those that are off."""
+    return [Machine(*map(row.get, Machine._fields)) for row in await _call(service, "nodes")]
+
+
+async def raise_problem(service: BaseService, name: str, text: str) -> None:
+    """Reports a problem to `p2p_admin status` and the receivers of notifications. The same name replaces the text."""
+    await _call(service, "raise_problem", name=name, text=text)
+
+
+async def clear_problem(service: BaseService, name: str) -> bool:
+    """Returns whether the problem was raised."""
+    return bool(await _call(service, "clear_problem", name=name))
 
 
 async def _call(service: BaseService, method: str, **arguments: Any) -> Any:

@@ -1,4 +1,4 @@
-// What outlives a copy of a service, and what services announce to each other: the store, the epoch and events.
+// What the cluster offers a service: its store, its epoch, events, runbooks, the list of machines, and problems.
 //
 //   #include <p2p/cluster.hpp>
 //
@@ -9,11 +9,12 @@
 // They run under the service's own identity, whoever has called its method.
 //
 // Errors: they throw Error. `unavailable` whose detail has the reason "outcome_unknown", and `timeout`, mean that a
-// write may have been applied.
+// write may have been applied, or a job started.
 // Threads: the loop on which the service's code runs; not inside `run_blocking`.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -80,6 +81,33 @@ struct Delivery {
   std::string service;
   std::optional<Error> error;  ///< none: the handler has succeeded
   std::string node;            ///< of the copy that was called; empty if unknown
+};
+
+struct Machine {
+  std::string id, address, role;
+  std::string status;  ///< as `p2p_admin nodes` shows it, such as "alive" or "dead"
+  std::map<std::string, std::string> labels;
+};
+
+struct RunbookOptions {
+  std::optional<std::vector<std::string>> nodes{};  ///< narrows the runbook's selection; not empty
+  std::map<std::string, std::string> params{};
+  std::optional<std::string> key{};  ///< a repeated key returns the same job, also to another copy
+};
+
+/// What a job has done on one machine.
+struct MachineResult {
+  std::string id, status;
+  std::optional<std::string> outcome;  ///< "ok", "failed", "not_run" or "unknown"; none until it has ended
+  std::optional<int> return_code;
+  std::optional<std::string> error, last_line;
+};
+
+struct RunbookJob {
+  std::string id, runbook, status;
+  bool running = false;
+  bool ok = false;  ///< it has ended, and has succeeded on every machine
+  std::vector<MachineResult> nodes;
 };
 
 inline Task<Entry> store_get(BaseService& service, std::string key) {
@@ -162,6 +190,40 @@ inline Task<std::vector<Delivery>> emit(BaseService& service, std::string name, 
     deliveries.push_back(
         {row["service"].as_string(), detail::delivery_error(row["error"]), row["node"].as_string()});
   co_return deliveries;
+}
+
+/// Starts a runbook that was granted with `runbook set --for`, and returns the job's id without waiting for its end.
+inline Task<std::string> start_runbook(BaseService& service, std::string name, RunbookOptions options = {}) {
+  const Value id = co_await detail::call_own_node(
+      service, "start_runbook", "name"_a = std::move(name), "nodes"_a = std::move(options.nodes),
+      "params"_a = std::move(options.params), "key"_a = std::move(options.key));
+  co_return id.as_string();
+}
+
+/// A job of this service. Waits up to `wait` for its end. A failed or unfinished job throws nothing, so check `ok`.
+inline Task<RunbookJob> job(BaseService& service, std::string id, Duration wait = {}) {
+  const Value found =
+      co_await detail::call_own_node(service, "job", "id"_a = std::move(id), "wait"_a = wait.seconds());
+  co_return found.get<RunbookJob>();
+}
+
+/// All machines sorted by id, including those that are off.
+inline Task<std::vector<Machine>> nodes(BaseService& service) {
+  const Value rows = co_await detail::call_own_node(service, "nodes");
+  co_return rows.get<std::vector<Machine>>();
+}
+
+/// Reports a problem to `p2p_admin status` and the receivers of notifications. The same name replaces the text.
+inline Task<> raise_problem(BaseService& service, std::string name, std::string text) {
+  co_await detail::call_own_node(service, "raise_problem", "name"_a = std::move(name),
+                                 "text"_a = std::move(text));
+}
+
+/// Returns whether the problem was raised.
+inline Task<bool> clear_problem(BaseService& service, std::string name) {
+  const Value was_raised =
+      co_await detail::call_own_node(service, "clear_problem", "name"_a = std::move(name));
+  co_return was_raised.as_bool();
 }
 
 }  // namespace p2p::cluster
