@@ -5,6 +5,7 @@
 #include "archive/package.hpp"
 #include "deploy/deployment.hpp"
 #include "fleet/broadcast_options.hpp"
+#include "hosting/service_toml.hpp"
 #include "model/documents/fields.hpp"
 #include "model/method_path.hpp"
 
@@ -41,6 +42,11 @@ constexpr std::array deployment_request_fields{
                                        "A summary of `[program]`, for a dry run before the upload. Otherwise "
                                        "the node reads it from the package")
         .omit_empty(),
+    field<&DeploymentRequest::service_toml>(
+        "service_toml",
+        "The text of the package's `service.toml`, from which the node derives `settings` and `program`")
+        .length(0, service_toml_limit)
+        .secret(),
     field<&DeploymentRequest::copies>("copies",
                                       "Keep this many copies (1 to 1000) on the selected nodes, or "
                                       "`\"all\"`. Default: as in the current deployment")

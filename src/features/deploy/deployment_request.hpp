@@ -35,6 +35,7 @@ struct DeploymentRequest {
   std::optional<WantedCopies> copies{};
   std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{}, failover{};
   std::optional<ProgramFacts> program{};
+  std::string service_toml{};
 
   [[nodiscard]] Result<void> validate() const;
   [[nodiscard]] std::string audit_object() const { return service + '@' + package; }

@@ -525,6 +525,11 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
                      "under this name requires the admin role; ask an administrator to deploy them"));
   auto start = [this, request = wanted, by, done = std::move(done)](const Result<void>& secured) mutable {
     if (!secured) return done(fail(secured.error()));
+    if (!request.service_toml.empty()) {
+      for (std::string& key : new_settings_of(request.service_toml))
+        request.settings.push_back(std::move(key));
+      request.program = ProgramFacts::of(request.service_toml);
+    }
     copies_.read_settings(
         request.package, !request.is_dry_run,
         [this, request, by, respond = std::move(done)](const Result<PackageCopies::Settings>& found) mutable {

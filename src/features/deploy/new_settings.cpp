@@ -34,16 +34,20 @@ bool has_setting(const TomlNode& table, std::string_view key) {
 
 }  // namespace
 
-std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
+std::vector<std::string> new_settings_of(std::string_view service_toml) {
   std::vector<std::string> used;
-  const Result<std::string> text =
-      read_package_file(archive, std::string(service_toml_name), service_toml_limit);
-  const Result<TomlNode> settings = text ? read_toml(*text) : fail(text.error());
+  const Result<TomlNode> settings = read_toml(service_toml);
   for (const auto& [key, level] : new_setting_keys)
     if (settings && has_setting(*settings, key)) used.emplace_back(key);
   if (const TomlNode* const flag = settings ? settings->find("exclusive") : nullptr;
       flag != nullptr && flag->value == Value(true))
     used.emplace_back(exclusive_setting);
+  return used;
+}
+
+std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
+  std::vector<std::string> used = new_settings_of(
+      read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or(""));
   if (is_large_package(archive).value_or(false)) used.emplace_back(large_package_setting);
   return used;
 }

@@ -24,6 +24,7 @@ inline constexpr std::string_view large_package_setting = "large_package";
 
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
 [[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
+[[nodiscard]] std::vector<std::string> new_settings_of(std::string_view service_toml);
 [[nodiscard]] std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive);
 
 /// Those that came after `new_settings_level`. A coordinator that is too old for one ignores it, so the client checks them too.
