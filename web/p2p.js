@@ -19,6 +19,13 @@
     if (call) data.error ? call.reject(failure(data.error)) : call.resolve(data.result);
   });
 
+  // A browser ignores `download` on a link to another origin, as the page's own files are. The node then has to say it.
+  addEventListener("click", (event) => {
+    const link = event.composedPath().find((element) => element.matches?.("a[download]"));
+    if (link?.protocol === location.protocol && link.host === location.host)
+      link.search = `download=${encodeURIComponent(link.download)}`;
+  }, true);
+
   window.p2p = Object.freeze({
     call(method, params = {}, {bigint = false} = {}) {
       return new Promise((resolve, reject) => {

@@ -3,6 +3,8 @@
 // The node's own page shows it in a frame. Whoever writes a service must not get the rights of those who look at its
 // page, so the frame is a sandbox with an origin of its own: no cookie, no request to the node. It calls methods through
 // the page around it (web/p2p.js). A form gets its `submit` event, but `form-action` lets it send nothing.
+#include <fmt/format.h>
+
 #include "base/digest.hpp"
 #include "base/pool_job.hpp"
 #include "bridge/deployed_services.hpp"
@@ -18,12 +20,28 @@ namespace {
 constexpr std::string_view sandbox_headers =
     "Content-Security-Policy: default-src 'self'; img-src 'self' data:; connect-src 'none'; frame-ancestors "
     "'self'; "
-    "base-uri 'none'; form-action 'none'; sandbox allow-scripts allow-forms\r\n"
+    "base-uri 'none'; form-action 'none'; sandbox allow-scripts allow-forms allow-downloads\r\n"
     "Cross-Origin-Resource-Policy: cross-origin\r\n";
 
 std::string_view page_file_name(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   return name.empty() ? "index.html" : name;
+}
+
+/// With `?download` or `?download=NAME`, the browser saves the file. It ignores the attribute `download` of a link, because
+/// the page's files are of another origin than the page. Any other query is the page's own, such as `?v=2`.
+std::string page_file_headers(std::string_view query) {
+  constexpr std::string_view with_name = "download=";
+  std::string headers(sandbox_headers);
+  if (query != "download" && !query.starts_with(with_name)) return headers;
+  headers += "Content-Disposition: attachment";
+  if (query.size() <= with_name.size()) return headers + "\r\n";
+  headers += "; filename*=UTF-8''";
+  for (const char c : query.substr(0, query.find('&')).substr(with_name.size())) {
+    const bool is_plain = c == '%' || c == '.' || is_page_name({&c, 1});
+    headers += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return headers + "\r\n";
 }
 
 /// Reads a file from this node's services folder or, unless `only_here`, from a node that runs the service. Nothing is kept.
@@ -70,12 +88,13 @@ void service_page(ServicePages& pages, ApiContext& api, const Request& request, 
   const std::string_view path = request.path_params[1];
   read_page(pages, request.path_params[0], path, false,
             [&api, &exchange, copy = copy_request(request), service = std::string(request.path_params[0]),
-             name = std::string(page_file_name(path))](const Result<std::string>& file) {
+             name = std::string(page_file_name(path)),
+             headers = page_file_headers(request.http.query)](const Result<std::string>& file) {
               if (!file)
                 return respond_error(api, **copy, exchange, missing_page_error(api, service, file.error()));
               const std::string etag = '"' + hex(as_text(sha256(*file)).substr(0, 8)) + '"';
               respond_file(api, **copy, exchange, {.name = name, .etag = etag, .gzipped = {}, .text = *file},
-                           sandbox_headers);
+                           headers);
             });
 }
 

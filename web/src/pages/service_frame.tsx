@@ -31,7 +31,7 @@ export function ServiceFrame({ service }: { service: string }) {
   return (
     <>
       <h1><a href={link(['services', service])}>{service}</a></h1>
-      <iframe ref={frame} title={service} src={`/ui/services/${encodeURIComponent(service)}/`} sandbox="allow-scripts allow-forms" />
+      <iframe ref={frame} title={service} src={`/ui/services/${encodeURIComponent(service)}/`} sandbox="allow-scripts allow-forms allow-downloads" />
     </>
   );
 }
