@@ -144,6 +144,9 @@ class Downgrade:
         return {
             "ignores the data in the accounts of these services (copy it back, and delete nodes/PORT/accounts/NAME)":
                 [path.name for path in self.state.glob("nodes/*/accounts/*") if "." not in path.name],
+            "ignores the problems that these services have raised":
+                [row["service"] for path in self.state.glob("nodes/*/raised-problems.json")
+                 for row in _document(path).get("problems", [])],
             "ignores --replace-unhealthy of these deployments": list(_document(self.state / "deployment-options.json")),
             "ignores --format and --skip-watched of these receivers":
                 [row["name"] for row in self._rows("notify.json", "extended_receivers")],
