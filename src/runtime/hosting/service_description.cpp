@@ -51,11 +51,10 @@ Value list_of(const std::vector<std::string>& words) {
 
 Value rejected_description(const std::string& why) { return Value{{"error", why}}; }
 
-Value describe(const std::string& name, BaseService& object) {
+Value describe_object(const std::string& name, BaseService& object) {
   if (!is_service_name(name))
     return rejected_description("SERVICE_NAME '" + name +
                                 "' is not a valid name for a service: it must match [a-z][a-z0-9_-]{0,63}");
-  if (name == "system") return rejected_description("the name system belongs to the built-in service");
   object.service_name = name;
   if (auto failure = read_defaults(object.declared_methods())) return rejected_description(failure->message);
   return Value{{"service", name},
@@ -65,6 +64,11 @@ Value describe(const std::string& name, BaseService& object) {
                {"dependencies", list_of(object.info.dependencies)},
                {"rejected", list_of(rejected_names(object.declared_methods()))},
                {"methods", methods_value(object.declared_methods())}};
+}
+
+Value describe(const std::string& name, BaseService& object) {
+  if (name == "system") return rejected_description("the name system belongs to the built-in service");
+  return describe_object(name, object);
 }
 
 Value load_and_describe(const DescribeRequest& request) {
@@ -79,6 +83,10 @@ Value load_and_describe(const DescribeRequest& request) {
 }  // namespace
 
 Value describe(ServiceInstance& instance) { return describe(instance.name(), instance.object()); }
+
+Value describe_builtin(ServiceInstance& instance) {
+  return describe_object(instance.name(), instance.object());
+}
 
 Value describe(const DeclaredService& declared) {
   BaseService object;  // stands in for the remote service

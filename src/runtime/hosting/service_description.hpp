@@ -17,6 +17,8 @@ namespace p2p {
 [[nodiscard]] Value describe(ServiceInstance& instance);
 /// The same for a service in a separate process.
 [[nodiscard]] Value describe(const DeclaredService& declared);
+/// The same for `system`, a name that other services may not have.
+[[nodiscard]] Value describe_builtin(ServiceInstance& instance);
 
 struct DescribeRequest {
   std::string file;    ///< the library; it is deleted afterwards

@@ -15,7 +15,8 @@ Command cp_command(), shell_command(), forward_command(), reboot_command(), patc
     upgrade_command(), setup_command(), var_command();
 Command facts_command(), history_command(), label_command(), allow_command(), can_command(), ui_command();
 Command endpoints_command(), store_command(), runbook_command(), notify_command();
-Command new_command(), lint_command(), ansible_command(), coordinators_command(), hub_command();
+Command new_command(), lint_command(), stubs_command(), ansible_command(), coordinators_command(),
+    hub_command();
 Command login_command(), logout_command(), whoami_command(), user_command(), keys_command(), ca_command(),
     context_command(), token_command(), config_command(), backup_command(), restore_command(),
     doctor_command(), completions_command(), capabilities_command(), cheat_command(), version_command(),
@@ -33,7 +34,7 @@ std::vector<Command> make_command_table() {
     }
   };
   add(Group::run, {coordinator_command(), worker_command(), client_command(), test_command()});
-  add(Group::develop, {new_command(), lint_command()});
+  add(Group::develop, {new_command(), lint_command(), stubs_command()});
   add(Group::look, {status_command(), nodes_command(), facts_command(), history_command(), services_command(),
                     endpoints_command(), methods_command(), top_command(), logs_command(), audit_command(),
                     events_command(), trace_command(), health_command(), explain_command(), ui_command()});

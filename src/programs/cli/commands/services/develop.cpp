@@ -43,9 +43,9 @@ std::string temporary_root() {
   return error ? "/tmp" : folder.string();
 }
 
-LintRequest lint_request_for(const Invocation& args, const Config& config) {
+LintRequest lint_request_for(const std::string& folder, const Config& config) {
   LintRequest request;
-  request.folder = args.text("DIR");
+  request.folder = folder;
   request.temporary = temporary_root();
   request.setup.compiler = request.compiler.program = config.compiler;
   request.compiler.timeout = config.compile_timeout;
@@ -89,17 +89,23 @@ Result<int> new_service(const Invocation& args, CliContext& cli) {
 }
 
 Result<int> lint_service(const Invocation& args, CliContext& cli) {
-  const Result<Config> config = local_config();
-  if (!config) return fail(config.error());
-  const LintReport report = lint(lint_request_for(args, *config));
-  if (report.interrupted)
-    return fail(Errc::cancelled, "interrupted while checking " + report.folder, {{"interrupted", true}});
-  if (args.has("verbose")) cli.terminal.note(report.build_log);
-  print_lint_report(report, cli);
-  return report.ok() ? 0 : 1;
+  const Result<LintReport> report = lint_folder(args.text("DIR"));
+  if (!report) return fail(report.error());
+  if (args.has("verbose")) cli.terminal.note(report->build_log);
+  print_lint_report(*report, cli);
+  return report->ok() ? 0 : 1;
 }
 
 }  // namespace
+
+Result<LintReport> lint_folder(const std::string& folder) {
+  const Result<Config> config = local_config();
+  if (!config) return fail(config.error());
+  LintReport report = lint(lint_request_for(folder, *config));
+  if (report.interrupted)
+    return fail(Errc::cancelled, "interrupted while checking " + report.folder, {{"interrupted", true}});
+  return report;
+}
 
 int describe_library(const std::vector<std::string>& words) {
   if (words.size() != 5) return exit_usage;

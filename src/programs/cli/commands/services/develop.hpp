@@ -1,13 +1,20 @@
-// The internal command with which `lint` starts this program to inspect a service library. It is not in the table of
-// commands, because users do not type it.
+// Loads a service without a node, for `lint` and `stubs`.
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/result.hpp"
+#include "hosting/lint_report.hpp"
+
 namespace p2p {
 
+/// With this machine's settings. Problems of the service are in the report.
+[[nodiscard]] Result<LintReport> lint_folder(const std::string& folder);
+
+/// The internal command with which `lint` starts this program to inspect a service library. It is not in the table of
+/// commands, because users do not type it.
 inline constexpr std::string_view describe_verb = "__describe";
 
 /// `words`: its name, and the arguments in hosting/service_description.hpp.
