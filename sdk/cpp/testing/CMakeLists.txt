@@ -4,7 +4,7 @@
 # folder with its first p2p_add_service_test, so that it needs their libraries only then.
 set(base ${p2p_admin_SOURCE_DIR}/src/core/base)
 add_library(p2ptesting SHARED cluster_harness.cpp replaced_calls.cpp service_harness.cpp simulated_loop.cpp simulated_node.cpp
-  simulated_store.cpp ${base}/json_write.cpp ${base}/text_encoding.cpp ${base}/toml.cpp ${base}/utf8.cpp
+  simulated_fleet.cpp simulated_store.cpp ${base}/json_write.cpp ${base}/text_encoding.cpp ${base}/toml.cpp ${base}/utf8.cpp
   ${base}/../model/check_warnings.cpp ${base}/../model/error_table.cpp ${base}/../model/method_path.cpp)
 add_library(p2p::testing ALIAS p2ptesting)
 get_directory_property(version DIRECTORY ${p2p_admin_SOURCE_DIR} DEFINITION PROJECT_VERSION)
@@ -31,16 +31,18 @@ if(TARGET p2p_package)   # beside libp2psdk.so, because p2p-admin-dev is the sam
 endif()
 
 if(BUILD_TESTING)
-  add_executable(p2p_service_harness_test cluster_harness_test.cpp service_harness_test.cpp)
+  add_executable(p2p_service_harness_test cluster_harness_test.cpp service_harness_test.cpp simulated_fleet_test.cpp)
   target_link_libraries(p2p_service_harness_test PRIVATE p2ptesting GTest::gmock_main)
   p2p_unoptimized_test(p2p_service_harness_test)
   add_test(NAME service_harness COMMAND p2p_service_harness_test)
   set_tests_properties(service_harness PROPERTIES LABELS "unit;threads" TIMEOUT 300)
   add_dependencies(p2p_threads p2p_service_harness_test)
 
-  add_executable(p2p_store_probe store_probe.cpp)
-  target_compile_definitions(p2p_store_probe PRIVATE P2P_PROBE_IN_KIT)
-  target_link_libraries(p2p_store_probe PRIVATE p2ptesting)
-  set_target_properties(p2p_store_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-  target_compile_options(p2p_store_probe PRIVATE -O0)
+  foreach(probe fleet_probe store_probe)
+    add_executable(p2p_${probe} ${probe}.cpp)
+    target_compile_definitions(p2p_${probe} PRIVATE P2P_PROBE_IN_KIT)
+    target_link_libraries(p2p_${probe} PRIVATE p2ptesting)
+    set_target_properties(p2p_${probe} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+    target_compile_options(p2p_${probe} PRIVATE -O0)
+  endforeach()
 endif()

@@ -8,14 +8,25 @@
 #include <p2p/testing_cluster.hpp>
 
 #include "base/toml.hpp"
+#include "base/utf8.hpp"
 #include "model/error_table.hpp"
 #include "model/event_name.hpp"
+#include "simulated_fleet.hpp"
 #include "simulated_store.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::size_t most_event_bytes = 1024UZ * 1024;
+constexpr std::size_t most_event_bytes = 1024UZ * 1024, most_problems = 50, most_problem_bytes = 500;
+
+std::string problem_name(const Value& params) {
+  constexpr std::string_view allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.:@/-";
+  const std::string& name = params["name"].as_string();
+  detail::require_valid(
+      !name.empty() && name.size() <= 128 && name.find_first_not_of(allowed) == std::string::npos,
+      "name: expected 1 to 128 of A-Z a-z 0-9 _ . : @ / -");
+  return name;
+}
 
 Value subscriber_error(const ClusterHarness::Subscriber& answer, const std::string& name, const Value& data) {
   try {
@@ -40,6 +51,23 @@ Value subscriptions_in(const std::string& file) {
 }  // namespace
 
 struct detail::SimulatedCluster {
+  explicit SimulatedCluster(const ServiceHarness& harness)
+      : fleet([&harness] { return harness.elapsed(); }) {}
+
+  Value raise_problem(const Value& params) {
+    const std::string name = problem_name(params), text = params["text"].as_string();
+    require_valid(!text.empty() && text.size() <= most_problem_bytes && is_utf8(text),
+                  "text: expected 1 to 500 bytes of UTF-8");
+    if (!problems.contains(name) && problems.size() >= most_problems)
+      throw Error(Errc::conflict, fmt::format("raise_problem: {} has {} problems, which is the limit; clear "
+                                              "some, or report several under one name",
+                                              service, most_problems));
+    problems[name] = text;
+    return {};
+  }
+
+  Value clear_problem(const Value& params) { return problems.erase(problem_name(params)) > 0; }
+
   Value emit(const Value& params) {
     const Value &name = params["name"], &data = params["data"];
     const Array required = params["require"].is_null() ? Array() : params["require"].as_array();
@@ -71,14 +99,17 @@ struct detail::SimulatedCluster {
 
   std::string service, node_id, settings_file;
   SimulatedStore store;
+  SimulatedFleet fleet;
+  std::map<std::string, std::string> problems;
   std::map<std::string, std::map<std::string, ClusterHarness::Subscriber>>
       subscribers;  // by event and service
   std::vector<ClusterHarness::EmittedEvent> events;
 };
 
 ClusterHarness::ClusterHarness(const HarnessOptions& options, const PluginEntry& entry)
-    : ServiceHarness(options, entry), cluster_(std::make_shared<detail::SimulatedCluster>()) {
+    : ServiceHarness(options, entry), cluster_(std::make_shared<detail::SimulatedCluster>(*this)) {
   using detail::SimulatedCluster;
+  using detail::SimulatedFleet;
   using detail::SimulatedStore;
   cluster_->service = service().service_name;
   cluster_->node_id = options.node_id;
@@ -91,8 +122,19 @@ ClusterHarness::ClusterHarness(const HarnessOptions& options, const PluginEntry&
   replace("_node.store_delete", std::bind_front(&SimulatedStore::remove, shared_store));
   replace("_node.store_write", std::bind_front(&SimulatedStore::write, shared_store));
   replace("_node.emit", std::bind_front(&SimulatedCluster::emit, cluster_));
+  replace("_node.raise_problem", std::bind_front(&SimulatedCluster::raise_problem, cluster_));
+  replace("_node.clear_problem", std::bind_front(&SimulatedCluster::clear_problem, cluster_));
+  const std::shared_ptr<SimulatedFleet> shared_fleet(cluster_, &cluster_->fleet);
+  replace("_node.nodes", std::bind_front(&SimulatedFleet::nodes, shared_fleet));
+  replace("_node.start_runbook", std::bind_front(&SimulatedFleet::start_runbook, shared_fleet));
+  replace("_node.job", std::bind_front(&SimulatedFleet::job, shared_fleet));
+  fleet().set_node(options.node_id, {});
   set_epoch(0);
 }
+
+TestFleet& ClusterHarness::fleet() const { return cluster_->fleet; }
+
+std::map<std::string, std::string> ClusterHarness::problems() const { return cluster_->problems; }
 
 Value ClusterHarness::store() const { return cluster_->store.values(); }
 

@@ -1,5 +1,6 @@
 // The calls that a service under test makes. Each is answered by a coroutine in its caller's Context, so that
 // it is cancelled with the caller.
+#include "model/admin_methods.hpp"
 #include "simulated_node.hpp"
 
 namespace p2p::detail {
@@ -107,6 +108,7 @@ Task<Value> SimulatedNode::result_of(PendingCall& call) {
   if (call.broadcast_options != nullptr && call.broadcast_options->find("explain") != nullptr)
     co_return explanation_of(answers_for(call, target));
   calls.push_back({dotted_name(call), call.arguments, target});
+  warn_of_refusal(call);
   const Answers answers = answers_for(call, target);
   if (call.broadcast_options == nullptr) {
     const auto local = answers.find(options.node_id);
@@ -126,9 +128,38 @@ Task<Value> SimulatedNode::result_of(PendingCall& call) {
 
 /// An empty replacement stands for the service itself.
 Task<Value> SimulatedNode::result_from(ServiceHarness::Replacement replacement, PendingCall& call) {
+  if (dotted_name(call) == "_node.job") co_return co_await await_job(replacement, call.arguments);
   if (replacement) co_return replacement(call.arguments);
   const MethodInfo& method = prepare_call(call.method, call.arguments);
   co_return co_await call_method(*service, method, call.arguments);
+}
+
+/// Like a node, it ends the wait before the caller's deadline.
+Task<Value> SimulatedNode::await_job(ServiceHarness::Replacement read_job, Value arguments) {
+  constexpr Duration margin = 2_s, step = 100_ms;
+  Value job = read_job(arguments);
+  std::int64_t until = loop.now() + static_cast<std::int64_t>(arguments["wait"].get<double>() * 1e9);
+  const Context& context = co_await this_call();
+  for (const SimulatedCall& each : coroutines_)
+    if (&each.context == &context && each.kind != SimulatedCall::Kind::task)
+      until = std::min(until, each.began.ns + each.limit.ns - margin.ns);
+  while (job["running"] == Value(true) && loop.now() < until) {
+    co_await Sleep(*this, {std::min(step.ns, until - loop.now())});
+    job = read_job(arguments);
+  }
+  co_return job;
+}
+
+void SimulatedNode::warn_of_refusal(const PendingCall& call) {
+  if (call.service != "system" || !is_admin_method_of_system(call.method)) return;
+  const bool is_local = call.target.empty() || call.target == "local" || call.target == "auto" ||
+                        call.target == options.node_id;
+  const bool only_looks = call.method == "service_action" && call.arguments["action"] == Value("status");
+  if (call.broadcast_options == nullptr && (is_local || only_looks)) return;
+  if (warned_methods_.emplace(call.method).second)
+    warn(dotted_name(call) +
+         ": other nodes refuse this call, unless a service on a coordinator makes it for an administrator; " +
+         std::string(runbook_advice));
 }
 
 SimulatedNode::Answers SimulatedNode::answers_for(const PendingCall& call, const std::string& target) {

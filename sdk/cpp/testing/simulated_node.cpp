@@ -81,6 +81,7 @@ SimulatedCall& SimulatedNode::add(SimulatedCall::Kind kind, std::string name, Du
   SimulatedCall& call = coroutines_.emplace_back();
   call.kind = kind;
   call.name = std::move(name);
+  call.began = {loop.now()};
   call.limit = limit;
   if (kind != SimulatedCall::Kind::task)
     call.deadline_timer = loop.post_after(limit.ns, [&call] { call.stop(Stop::timeout); });
@@ -129,7 +130,10 @@ void SimulatedNode::judge_check(const SimulatedCall& call) {
   checks_.add(call.error != nullptr || is_failed_check(call.result));
   std::string text(checks_.is_flapping() ? CheckHistory::flapping_text : "");
   if (is_misleading_check(call.result)) text = misleading_check_text(call.result.to_json());
-  if (text.empty()) return;
+  if (!text.empty()) warn(text);
+}
+
+void SimulatedNode::warn(const std::string& text) {
   log(LogSeverity::warn, text, nullptr, 0);
   fmt::print(stderr, "warning: {}: {}\n", service->service_name, text);
 }

@@ -4,6 +4,8 @@
 // Threads: as in Runtime.
 #pragma once
 
+#include <set>
+
 #include <p2p/detail/call_trace.hpp>
 #include <p2p/testing.hpp>
 
@@ -22,7 +24,7 @@ struct SimulatedCall {
   std::string name, user;
   CallTrace trace{};
   Context context;
-  Duration limit;
+  Duration began, limit;
   std::uint64_t deadline_timer = 0;
   bool is_stream = false;
   bool has_ended = false;
@@ -110,14 +112,18 @@ class SimulatedNode final : public Runtime, public ProgressListener {
   Task<> supervise(SimulatedCall& call, Task<> body);
   Task<> invoke(SimulatedCall& call, Value arguments);
   void judge_check(const SimulatedCall& call);
+  void warn(const std::string& text);
+  void warn_of_refusal(const PendingCall& call);
 
   Task<> answer(PendingCall& call);
   Task<Value> result_of(PendingCall& call);
   Task<Value> result_from(ServiceHarness::Replacement replacement, PendingCall& call);
+  Task<Value> await_job(ServiceHarness::Replacement read_job, Value arguments);
   Answers answers_for(const PendingCall& call, const std::string& target);
 
   std::list<SimulatedCall> coroutines_;
   CheckHistory checks_;
+  std::set<std::string> warned_methods_;
   std::chrono::system_clock::time_point started_ = std::chrono::system_clock::now();
   std::mutex mutex_;  // for the rest
   Reports reports_;

@@ -176,13 +176,14 @@ async def start_runbook(service: BaseService, name: str, nodes: Iterable[str] | 
     """
     if isinstance(nodes, str):
         raise TypeError(f"start_runbook(): nodes must be a list of machines, such as [{nodes!r}]")
-    ids = None if nodes is None else sorted(nodes)  # with a key, the same set must give the same request in every process
+    ids = None if nodes is None else list(nodes)
     return str(await _call(service, "start_runbook", name=name, nodes=ids, params=dict(params or {}), key=key))
 
 
 async def job(service: BaseService, id: str, wait: float = 0) -> RunbookJob:
     """A job of this service. Waits up to `wait` seconds for its end. A failed or unfinished job raises nothing, so check `ok`."""
-    found = await _call(service, "job", id=id, wait=wait)
+    timeout = wait + 30 if 0 < wait <= 3600 else None  # the node refuses a longer wait
+    found = await _call(service, "job", timeout, id=id, wait=wait)
     results = [MachineResult(*map(row.get, MachineResult._fields)) for row in found["nodes"]]
     return RunbookJob(found["id"], found["runbook"], found["status"], found["running"], found["ok"], results)
 
@@ -202,11 +203,13 @@ async def clear_problem(service: BaseService, name: str) -> bool:
     return bool(await _call(service, "clear_problem", name=name))
 
 
-async def _call(service: BaseService, method: str, **arguments: Any) -> Any:
+async def _call(service: BaseService, method: str, timeout: float | None = None, /, **arguments: Any) -> Any:
     proxy = facts_of(service).proxy  # `service.proxy` may be an attribute of the service's own
     if proxy is None:
         raise RuntimeError(f"cluster.{method}: the service runs neither on a node nor in the test kit")
     params = {"service": "_node", "method": method, "args": to_send(arguments)}
+    if timeout:
+        params["timeout_ms"] = round(timeout * 1000)
     if (parent := current.get().parent) is not None:
         params["parent"] = parent
     try:

@@ -33,12 +33,13 @@ from .facts import name_of
 from .rpc_error import Errc, RpcError
 from .testing_calls import RecordedCall
 from .testing_cluster import EmittedEvent, SimulatedCluster
+from .testing_fleet import Fleet, Outcome
 from .testing_store import Store
 from .testing_loop import ServiceFailure, SimulatedLoop
 from .testing_node import LogLine, SimulatedNode, next_of
 from .testing_source import config_from_vars, load_service, table_in, use_legacy_rules
 
-__all__ = ["LogLine", "RecordedCall", "RunningCall", "ServiceFailure", "ServiceHarness"]
+__all__ = ["Fleet", "LogLine", "Outcome", "RecordedCall", "RunningCall", "ServiceFailure", "ServiceHarness"]
 __tracebackhide__ = True  # pytest leaves this file out of its reports
 T = TypeVar("T")
 
@@ -53,6 +54,7 @@ class ServiceHarness:
         replace: Mapping[str, Any] | None = None,
         state: Any = None,
         store: Mapping[str, Any] | None = None,
+        fleet: Fleet | None = None,
         epoch: int = 0,
         data_dir: str | os.PathLike[str] | None = None,
         node_id: str = "test-node",
@@ -89,8 +91,10 @@ class ServiceHarness:
         self._folder = folder
         self._cluster = SimulatedCluster(self.store, node_id, self._service_name)
         self.events: list[EmittedEvent] = self._cluster.events  # those that the service has emitted
+        self.problems: dict[str, str] = self._cluster.problems  # the texts of those that are raised, by name
+        self.fleet = fleet or Fleet()  # machines and runbooks; pass it to the harness of a successor
         self.replace("_node.epoch", epoch)
-        for name, function in self._cluster.methods().items():
+        for name, function in (self._cluster.methods() | self.fleet._methods_for(node_id)).items():
             self.replace(f"_node.{name}", function)
         for method, answer in (replace or {}).items():
             self.replace(method, answer)

@@ -6,6 +6,8 @@ import asyncio
 import copy
 import functools
 import inspect
+import math
+from contextvars import ContextVar
 from typing import Any, AsyncGenerator, Callable, NamedTuple
 
 from .item_stream import ItemStream
@@ -23,6 +25,13 @@ OUTCOMES: dict[int, str] = {  # of a broadcast, as in src/mesh/fleet/fan_out.cpp
     Errc.method_not_found: "no_such_method",
     Errc.cancelled: "cancelled",
 }
+ADMIN_METHODS = {  # of `system`, as in src/core/model/admin_methods.hpp
+    "execute_command", "start_command", "read_command", "follow_command", "stop_command", "list_jobs", "get_job", "read_job",
+    "cancel_job", "retry_job", "terminate_process", "service_action", "read_journal", "read_audit", "verify_audit"}
+REFUSAL = ("other nodes refuse this call, unless a service on a coordinator makes it for an administrator; to act on machines, "
+           "grant the service a runbook (p2p_admin runbook set NAME ... --for SERVICE) and call cluster.start_runbook")
+
+call_deadline = ContextVar("call_deadline", default=math.inf)  # of the method whose call is being answered, by the loop's clock
 
 
 class RecordedCall(NamedTuple):
@@ -32,10 +41,12 @@ class RecordedCall(NamedTuple):
 
 
 class Replacements:
-    def __init__(self, node_id: str, failed: Callable[[str, BaseException | None], None]) -> None:
+    def __init__(self, node_id: str, failed: Callable[[str, BaseException | None], None], warn: Callable[[str], None]) -> None:
         self.calls: list[RecordedCall] = []
         self.own: dict[str, Callable[..., Any]] = {}  # the service's methods, which it may call through its proxy
+        self.deadlines: dict[int, float] = {}  # of the calls to the service, by id
         self._node_id, self._failed = node_id, failed
+        self._warn_once = functools.cache(warn)
         self._answers: dict[str, dict[str, Any]] = {}  # by method and node
         self._running: dict[int, tuple[asyncio.Task[None], ItemStream]] = {}
 
@@ -66,6 +77,7 @@ class Replacements:
 
     async def _respond(self, id: int, params: Params, items: ItemStream) -> None:
         method = f"{params['service']}.{params['method']}"
+        call_deadline.set(self.deadlines.get(params.get("parent", 0), math.inf))
         try:
             self._link.respond(id, await self._result(method, params, items))
         except RpcError as error:
@@ -82,12 +94,21 @@ class Replacements:
             nodes = list(self._find(method, target))
             return {"chosen": nodes[0], "candidates": [{"node_id": node} for node in nodes], "excluded": []}
         self.calls.append(RecordedCall(method, params["args"], target))
+        if self._is_refused_by_nodes(params):
+            self._warn_once(f"{method}: {REFUSAL}")
         answers = self._find(method, target)
         run = functools.partial(_run_in_time, params, items)
         if "options" in params:
             return {"results": await asyncio.gather(*(_row(node, run(answer)) for node, answer in answers.items()))}
         result = await run(answers.get(self._node_id, next(iter(answers.values()))))
         return {"result": result, "outcome": "ok"} if params.get("outcome") else result
+
+    def _is_refused_by_nodes(self, params: Params) -> bool:
+        if params["service"] != "system" or params["method"] not in ADMIN_METHODS:
+            return False
+        only_looks = isinstance(params["args"], dict) and params["args"].get("action") == "status"
+        is_remote = params.get("target", "") not in ("", "local", "auto", self._node_id)
+        return "options" in params or is_remote and not (params["method"] == "service_action" and only_looks)
 
     def _find(self, method: str, target: str) -> dict[str, Any]:
         if answers := self._answers.get(method):

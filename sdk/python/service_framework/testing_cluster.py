@@ -14,6 +14,7 @@ from .testing_store import MOST_BATCH_KEYS, Change, Store, node_error, read_chan
 
 MOST_EVENT_BYTES = 1024 * 1024
 EVENT_NAME, SERVICE_NAME = re.compile(r"[A-Za-z0-9_.-]{1,128}"), re.compile(r"[a-z][a-z0-9_-]{0,63}")
+MOST_PROBLEMS, MOST_PROBLEM_BYTES, PROBLEM_NAME = 50, 500, re.compile(r"[A-Za-z0-9_.:@/-]{1,128}")
 FAILURES: dict[str, tuple[Errc, str, Params]] = {
     "no_writer": (Errc.unavailable, "the store is unavailable: there is no writer", {"sent": False, "retry_after": 1}),
     "outcome_unknown": (Errc.unavailable, "store: outcome unknown: the response was lost", {"sent": True}),
@@ -29,6 +30,7 @@ class EmittedEvent(NamedTuple):
 class SimulatedCluster:
     def __init__(self, store: Store, node_id: str, service_name: Callable[[], str]) -> None:
         self.events: list[EmittedEvent] = []
+        self.problems: dict[str, str] = {}
         self._store, self._node_id, self._service_name = store, node_id, service_name
         self._subscribers: dict[str, dict[str, Any]] = {}  # by event and service
         self._reason, self._failures_left, self._is_applied = "", 0, False
@@ -36,7 +38,8 @@ class SimulatedCluster:
     def methods(self) -> dict[str, Callable[..., Any]]:
         return {"store_get": self._get, "store_keys": self._keys, "store_scan": self._scan, "emit": self._emit,
                 "store_put": functools.partial(self._write_one, "put"), "store_write": self._write,
-                "store_delete": functools.partial(self._write_one, "delete")}
+                "store_delete": functools.partial(self._write_one, "delete"),
+                "raise_problem": self._raise_problem, "clear_problem": self._clear_problem}
 
     def fail_store(self, reason: str, times: int, applied: bool) -> None:
         if reason not in FAILURES:
@@ -85,6 +88,18 @@ class SimulatedCluster:
         self._fail_if("outcome_unknown")
         return versions
 
+    def _raise_problem(self, name: Any, text: Any) -> None:
+        _check_problem_name(name)
+        require(isinstance(text, str) and 1 <= len(text.encode()) <= MOST_PROBLEM_BYTES, "text: expected 1 to 500 bytes")
+        if name not in self.problems and len(self.problems) >= MOST_PROBLEMS:
+            raise node_error(Errc.conflict, f"raise_problem: {self._service_name()} has {MOST_PROBLEMS} problems, which is the "
+                             "limit; clear some, or report several under one name")
+        self.problems[name] = text
+
+    def _clear_problem(self, name: Any) -> bool:
+        _check_problem_name(name)
+        return self.problems.pop(name, None) is not None
+
     async def _emit(self, name: Any, data: Any = None, require: Any = ()) -> list[Params]:
         if not isinstance(name, str) or not EVENT_NAME.fullmatch(name):
             raise node_error(Errc.invalid_params, "name: expected 1 to 128 letters, digits, '_', '-' or '.'")
@@ -104,6 +119,10 @@ class SimulatedCluster:
                 raise node_error(Errc.unavailable, f"event {full_name}: not confirmed by {service}: {error['message']}",
                                  deliveries=rows)
         return rows
+
+
+def _check_problem_name(name: Any) -> None:
+    require(isinstance(name, str) and bool(PROBLEM_NAME.fullmatch(name)), "name: expected 1 to 128 of A-Z a-z 0-9 _ . : @ / -")
 
 
 async def _error_of(answer: Any, name: str, data: Any) -> Params | None:

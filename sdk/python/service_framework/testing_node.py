@@ -82,7 +82,7 @@ class _Life(Life):
 class SimulatedNode:
     def __init__(self, node_id: str) -> None:
         self.caller = Caller("test", "admin", node_id)
-        self.replacements = Replacements(node_id, self.add_failure)
+        self.replacements = Replacements(node_id, self.add_failure, self._warn)
         self.logs: list[LogLine] = []
         self.metrics: dict[str, float] = {}
         self.progress: list[tuple[float, str]] = []
@@ -113,9 +113,13 @@ class SimulatedNode:
         self.replacements.own = {f"{name_of(self.service)}.{name}": functools.partial(self._own, name) for name in self._methods}
         self._life = _Life(self.service, self._methods, host, welcome)
         self._life.failed = self.add_failure
-        host.requests["invoke"] = self._life.invoke
+        host.requests["invoke"] = self._invoke
         loop.watch_pool(runtime_of(self.service).threads)
         await within(START_TIMEOUT, self._life.begin())
+
+    def _invoke(self, id: int, params: Params) -> None:
+        self.replacements.deadlines[id] = asyncio.get_running_loop().time() + params["deadline_ms"] / 1000
+        self._life.invoke(id, params)
 
     async def _connect(self) -> Node:
         host, self._link = _Link(), _Link()
@@ -169,8 +173,11 @@ class SimulatedNode:
 
     def _judge_check(self, method: str, result: Any) -> None:
         if method == "health_check" and (text := self._checks.add(result)):
-            self.logs.append(LogLine("warn", text, {}))
-            warnings.warn(f"{name_of(self.service)}: {text}", stacklevel=1)
+            self._warn(text)
+
+    def _warn(self, text: str) -> None:
+        self.logs.append(LogLine("warn", text, {}))
+        warnings.warn(f"{name_of(self.service)}: {text}", stacklevel=1)
 
     async def items(self, method: str, arguments: Params) -> AsyncGenerator[Any, None]:
         seconds, params = self._request(method, arguments)

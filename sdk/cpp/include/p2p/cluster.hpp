@@ -25,15 +25,21 @@
 
 namespace p2p::detail {
 
+/// A `timeout` of 0 is the node's default.
 template <class... N>
-Task<Value> call_own_node(BaseService& service, const char* method, N... arguments) {
-  Call call = service.proxy["_node"][method](std::move(arguments)...);
+Task<Value> call_own_node_within(Duration timeout, BaseService& service, const char* method, N... arguments) {
+  Call call = service.proxy["_node"][method].timeout(timeout)(std::move(arguments)...);
   auto result = co_await call.outcome();
   if (result) co_return *std::move(result);
   const Errc code = result.error().code();
   if (code != Errc::service_not_found && code != Errc::method_not_found) throw std::move(result.error());
   throw Error(Errc::unavailable,
               std::string("cluster::") + method + ": p2p_admin on this node is too old; upgrade it");
+}
+
+template <class... N>
+Task<Value> call_own_node(BaseService& service, const char* method, N... arguments) {
+  return call_own_node_within({}, service, method, std::move(arguments)...);
 }
 
 inline std::optional<Error> delivery_error(const Value& error) {
@@ -202,8 +208,9 @@ inline Task<std::string> start_runbook(BaseService& service, std::string name, R
 
 /// A job of this service. Waits up to `wait` for its end. A failed or unfinished job throws nothing, so check `ok`.
 inline Task<RunbookJob> job(BaseService& service, std::string id, Duration wait = {}) {
-  const Value found =
-      co_await detail::call_own_node(service, "job", "id"_a = std::move(id), "wait"_a = wait.seconds());
+  const Duration timeout{wait <= 60_min ? wait.ns + (30_s).ns : 0};  // the node refuses a longer wait
+  const Value found = co_await detail::call_own_node_within(timeout, service, "job", "id"_a = std::move(id),
+                                                            "wait"_a = wait.seconds());
   co_return found.get<RunbookJob>();
 }
 

@@ -13,6 +13,7 @@
 
 #include <p2p/cluster.hpp>
 #include <p2p/testing.hpp>
+#include <p2p/testing_fleet.hpp>
 
 namespace p2p {
 
@@ -45,6 +46,10 @@ class P2P_API ClusterHarness : public ServiceHarness {
   [[nodiscard]] std::vector<EmittedEvent> events() const;  ///< those that the service has emitted
   /// Calls the method that `events` in service.toml gives for `name`. "reset" calls all handlers of the node's events.
   void deliver(const std::string& name, const Value& data = Value::object());
+
+  [[nodiscard]] TestFleet& fleet() const;  ///< machines and runbooks
+  /// The texts of the problems that are raised, by name.
+  [[nodiscard]] std::map<std::string, std::string> problems() const;
 
  private:
   std::shared_ptr<detail::SimulatedCluster> cluster_;  // shared, because cleanup() may run in ~ServiceHarness
