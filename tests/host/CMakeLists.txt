@@ -38,7 +38,7 @@ foreach(minor 9 10 12 13 14)   # the other supported versions, where they are in
     host_test(python_sdk_3_${minor} ${PYTHON_3_${minor}} -m unittest discover -s sdk/python/tests)
   endif()
 endforeach()
-foreach(example cert_alerts cert_scan work_queue)
+foreach(example cert_alerts cert_scan nginx_healer work_queue)
   host_test(${example} ${Python3_EXECUTABLE} -m unittest discover -s services/examples/${example})
 endforeach()
 host_test(python_client ${Python3_EXECUTABLE} -m unittest discover -s sdk/client/tests)
