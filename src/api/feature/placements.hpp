@@ -35,7 +35,7 @@ class Placements {
     claimed,  ///< by something that a machine says about itself, such as a tag
     assigned  ///< by exact names, `*` or labels
   };
-  [[nodiscard]] virtual Choice choice(std::string_view /*folder*/) const { return Choice::never_deployed; }
+  [[nodiscard]] virtual Choice choice(std::string_view /*folder*/) { return Choice::never_deployed; }
   /// Whether a deployment has installed the folder on this node.
   [[nodiscard]] virtual bool has_installed(const std::string& /*folder*/) const { return false; }
 

@@ -64,6 +64,21 @@ bool Deployment::is_placed_on(const NodeRow& node) const {
   return is_in(*this) || (before && !is_exclusive() && is_in(*before));
 }
 
+bool Deployment::can_be_claimed() const {
+  const auto is_exclusion = [](const std::string& term) { return term.starts_with('!'); };
+  const auto is_open = [&](const auto& placement) {
+    const NodeSelector& by = placement.copies ? placement.copies->among : placement.select;
+    // Other conditions can only narrow what labels or exact names allow.
+    if (placement.package.empty() || !std::ranges::all_of(by.labels, is_exclusion)) return false;
+    std::vector<std::string> names = by.nodes;
+    std::erase_if(names, is_exclusion);
+    if (!names.empty() && std::ranges::count(names, "*") == 0) return std::ranges::any_of(names, &is_pattern);
+    return !by.tags.empty() || !by.roles.empty() || !by.services.empty() || !by.status.empty() ||
+           by.among.has_value();
+  };
+  return is_open(*this) || (before && is_open(*before));
+}
+
 std::vector<std::string> Deployment::live_packages() const {
   std::vector<std::string> packages;
   const auto add = [&](const auto& placement) {

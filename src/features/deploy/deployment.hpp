@@ -160,6 +160,8 @@ struct Deployment {
   [[nodiscard]] const NodeSelector& candidates() const noexcept { return copies ? copies->among : select; }
   /// Whether the node with this row is to run some version, if only until the rollout is done.
   [[nodiscard]] bool is_placed_on(const NodeRow& node) const;
+  /// Whether a machine could get a copy by the tags, role or name that it chooses, if only until the rollout is done.
+  [[nodiscard]] bool can_be_claimed() const;
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
   /// Whether a folder that was put on this node by hand may be replaced.
   [[nodiscard]] bool may_replace(std::string_view node) const;

@@ -72,6 +72,10 @@ class Deployments final : public Placements {
 
   [[nodiscard]] std::optional<std::uint64_t> epoch(std::string_view folder,
                                                    std::string_view node) const override;
+  [[nodiscard]] Choice choice(std::string_view folder) override;
+  [[nodiscard]] bool has_installed(const std::string& folder) const override {
+    return keeper_.has_installed(folder);
+  }
   [[nodiscard]] bool has_number(std::string_view folder) const override;
   [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
   [[nodiscard]] Failover failover(std::string_view folder) const override;

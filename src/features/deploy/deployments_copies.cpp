@@ -29,6 +29,14 @@ std::optional<std::uint64_t> Deployments::epoch(std::string_view folder, std::st
   return std::nullopt;
 }
 
+Placements::Choice Deployments::choice(std::string_view folder) {
+  if (table_.snapshot().version == 0) refresh_table();  // a job that resumes asks before the first tick
+  const Deployment* const deployment = table_.snapshot().find(folder);
+  if (deployment == nullptr) return Choice::never_deployed;
+  if (deployment->package.empty()) return Choice::removed;
+  return deployment->can_be_claimed() ? Choice::claimed : Choice::assigned;
+}
+
 /// A skipped row may have one. Its service has no epoch then, so an exclusive one gets no lease, even in local mode.
 bool Deployments::has_number(std::string_view folder) const {
   const Deployment* const deployment = table_.snapshot().find(folder);

@@ -189,6 +189,13 @@ bool ServiceKeeper::is_removing(const std::string& name) const {
          !found->second.installed.empty() && found->second.error.empty();
 }
 
+/// A service may start before this object has learned of its installation.
+bool ServiceKeeper::has_installed(const std::string& name) const {
+  const auto found = services_.find(name);
+  if (found != services_.end() && !found->second.installed.empty()) return true;
+  return std::ranges::count(versions_.installed(), name, &ServiceVersions::Installed::service) > 0;
+}
+
 ServiceReport ServiceKeeper::report(const std::string& name) const {
   const Loaded loaded = hooks_.loaded(name);
   const auto found = services_.find(name);

@@ -73,6 +73,8 @@ class ServiceKeeper {
 
   void keep(const std::vector<Order>& orders);
   [[nodiscard]] ServiceReport report(const std::string& service) const;
+  /// False for a folder that was put there by hand.
+  [[nodiscard]] bool has_installed(const std::string& name) const;
   [[nodiscard]] bool is_removing(const std::string& service) const;
   /// As Placements::set_store_problem.
   void set_store_problem(const std::string& service, const std::string& why);

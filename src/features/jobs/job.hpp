@@ -84,6 +84,14 @@ struct JobNode {
   void leave_out(JobNodeStatus as, std::string why);
 };
 
+/// Begins the subject of a job that a service has started; its folder follows.
+inline constexpr std::string_view grant_prefix = "for:";
+/// The folder of the service for which the cluster acts. Empty for anyone else, whatever the subject of a token says.
+[[nodiscard]] inline std::string granted_service(const Caller& by) {
+  const bool is_own = by.jti.empty() && by.role == Role::admin && by.subject.starts_with(grant_prefix);
+  return is_own ? by.subject.substr(grant_prefix.size()) : std::string();
+}
+
 struct JobRecord {
   std::string id, node_id, started_at, ended_at;
   std::int64_t started_seconds = 0;  ///< since 1970
@@ -114,10 +122,11 @@ struct JobRecord {
   /// For clients. A user whom a rule lets run a runbook does not get its text.
   [[nodiscard]] Value shown_request() const;
   [[nodiscard]] bool hides_text() const { return !spec.runbook.name.empty() && by.role != Role::admin; }
-  /// Whether a schedule or a notification has started it.
+  /// Whether a schedule, a notification or a service has started it.
   [[nodiscard]] bool is_automatic() const {
     return !spec.runbook.name.empty() && by.jti.empty() &&
-           (by.subject.starts_with("schedule:") || by.subject.starts_with("notify:"));
+           (by.subject.starts_with("schedule:") || by.subject.starts_with("notify:") ||
+            !granted_service(by).empty());
   }
   [[nodiscard]] Value audit_params() const;
   /// What is saved, and read again after a restart.

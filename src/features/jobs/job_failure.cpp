@@ -59,7 +59,9 @@ FailedWork failure_of(const JobRecord& job, bool was_watched) {
   if (by_reason.size() > max_failure_reasons) text += "; and other reasons";
   if (skipped > 0) text += fmt::format("; {} skipped (stopped by {})", skipped, job.stopped_by);
   if (job.status == JobStatus::cancelled && job.owes_report)
-    text += "; its user's access has ended, or a service has cancelled it";
+    text += granted_service(job.by).empty()
+                ? "; its user's access has ended, or a service has cancelled it"
+                : "; its grant or deployment has ended, or a service has cancelled it";
   std::string id = "job:" + job.id;
   if (std::ranges::any_of(job.nodes, &JobNode::is_awaited)) {
     id += fmt::format(":{}", failed.size());

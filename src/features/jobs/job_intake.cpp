@@ -61,12 +61,13 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   void begin() {
     if (auto valid = check_request(); !valid) return finish(fail(valid.error()));
     if (origin_.key.empty() || spec_.is_dry_run) return select();
-    const std::string key = short_hash(Value::array({origin_.by->subject, origin_.by->user_id, origin_.key}));
+    const std::string key = (service_.empty() ? "" : service_ + '.') +
+                            short_hash(Value::array({origin_.by->subject, origin_.by->user_id, origin_.key}));
     if (const auto [busy, is_first] = intake_.busy_keys_.try_emplace(key); !is_first)
       return busy->second.push_back([self = shared_from_this()] { self->begin(); });
     key_ = key;
     if (request_hash_.empty()) request_hash_ = short_hash(saved_request(spec_));
-    intake_.keys_.find(key_, then([this](const auto& claim) { claim ? repeat(*claim) : select(); }));
+    keys().find(key_, then([this](const auto& claim) { claim ? repeat(*claim) : select(); }));
   }
 
  private:
@@ -99,6 +100,8 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   Continuation<Step> then(Step step) {
     return {shared_from_this(), intake_.alive_, std::move(step)};
   }
+
+  [[nodiscard]] JobKeys& keys() const { return service_.empty() ? intake_.keys_ : intake_.service_keys_; }
 
   void finish(Result<Value> result) {
     reserved_.reset();
@@ -217,6 +220,8 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     }
     std::ranges::move(plan_warnings(*job, jobs_.machines()), std::back_inserter(warnings_));
     if (spec_.is_dry_run) return finish_dry_run(*job);
+    if (auto admitted = origin_.admit ? origin_.admit() : Result<void>(); !admitted)
+      return finish(fail(admitted.error()));
     job->owes_report = !origin_.is_for_dry_run;
     Result<std::shared_ptr<JobRecord>> reserved = jobs_.reserve(*std::move(job));
     if (!reserved) return finish(fail(reserved.error()));
@@ -372,14 +377,14 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
   void claim_key() {
     if (key_.empty()) return record_start();
-    intake_.keys_.claim(key_, {reserved_->id, request_hash_}, then([this](const auto& claim) {
-                          if (claim && claim->job != reserved_->id) return repeat(*claim);
-                          done_ = [this, done = std::move(done_)](Result<Value> job) mutable {
-                            if (!job) intake_.keys_.release(key_);
-                            done(std::move(job));
-                          };
-                          record_start();
-                        }));
+    keys().claim(key_, {reserved_->id, request_hash_}, then([this](const auto& claim) {
+                   if (claim && claim->job != reserved_->id) return repeat(*claim);
+                   done_ = [this, done = std::move(done_)](Result<Value> job) mutable {
+                     if (!job) keys().release(key_);
+                     done(std::move(job));
+                   };
+                   record_start();
+                 }));
   }
 
   void record_start() {
@@ -389,6 +394,8 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     event.object = reserved_->id;
     event.outcome = "started";
     event.params = reserved_->audit_params();
+    if (!service_.empty() && origin_.request.params.is_object())
+      for (const auto& [name, value] : origin_.request.params.as_object()) event.params.set(name, value);
     parts_.record(event, then([this] {
                     JobRecord job = std::move(*std::exchange(reserved_, nullptr));
                     jobs_.start(std::move(job), then([this](Value started) { finish(std::move(started)); }));
@@ -401,6 +408,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   JobSpec spec_;
   std::vector<std::string> nodes_;  // empty until they are selected
   const JobOrigin origin_;
+  const std::string service_ = granted_service(*origin_.by);
   NodeDone done_;
   std::string key_, request_hash_;
   Result<void>
@@ -414,8 +422,13 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
 JobIntake::JobIntake(Parts parts)
     : parts_(std::move(parts)),
-      keys_(parts_.state, parts_.key_file, parts_.leadership.store(), parts_.peers.loop().clock(),
-            [&jobs = parts_.jobs](const std::string& job) { return jobs.has(job) || jobs.is_shared(job); }) {}
+      keys_(keys_in(parts_.key_file)),
+      service_keys_(keys_in(std::filesystem::path(parts_.key_file).replace_extension(".services.json"))) {}
+
+JobKeys JobIntake::keys_in(std::string file) const {
+  return {parts_.state, std::move(file), parts_.leadership.store(), parts_.peers.loop().clock(),
+          [&jobs = parts_.jobs](const std::string& job) { return jobs.has(job) || jobs.is_shared(job); }};
+}
 
 void JobIntake::submit(JobSpec spec, JobOrigin origin, NodeDone done) {
   start(std::move(spec), {}, std::move(origin), std::move(done));

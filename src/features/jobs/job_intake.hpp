@@ -61,8 +61,15 @@ class JobIntake {
   /// Runs a job of this node again where no attempt has succeeded. conflict while one is running, and with the detail
   /// `successor` if a later attempt has moved to another coordinator, which must be asked instead.
   void retry(const std::string& id, const JobRetryOptions& options, JobOrigin origin, NodeDone done);
+  /// The jobs that a service has started within a day. Only for JobOrigin::admit.
+  [[nodiscard]] std::set<std::string> recent_jobs_for(const std::string& folder) const {
+    return service_keys_.recent_jobs(folder + '.');
+  }
   /// Call it once a second.
-  void tick() { keys_.tick(); }
+  void tick() {
+    keys_.tick();
+    service_keys_.tick();
+  }
 
  private:
   class Submission;
@@ -70,10 +77,13 @@ class JobIntake {
   /// `nodes`: if not empty, they replace the selection.
   void start(JobSpec spec, std::vector<std::string> nodes, JobOrigin origin, NodeDone done);
   [[nodiscard]] Result<JobSpec> from_runbook(const JobSpec& request, const CallerPtr& by) const;
+  [[nodiscard]] JobKeys keys_in(std::string file) const;
   [[nodiscard]] Result<RetryNodes> outcomes_of(const std::string& first) const;
 
   const Parts parts_;
   JobKeys keys_;
+  JobKeys
+      service_keys_;  // apart, so that services cannot use up the users' claims; each begins with "FOLDER."
   std::map<std::string, std::vector<std::function<void()>>> busy_keys_;  // with the submissions that wait
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -177,6 +177,7 @@ void ask_keepers(Peers& peers, const Leadership& leadership, const Caller& by, s
   read_nodes(
       peers, std::move(origin), method, std::move(params), std::move(nodes),
       [found](FanOutRow& row) {
+        if (!row.ok() && (!row.error || row.error->code() != Errc::not_found)) found->is_complete = false;
         row.ok() ? found->results.push_back(std::move(row.result)) : found->silent.push_back(row.node);
       },
       [found, done = std::move(done)](const Array&) { done(std::move(*found)); });

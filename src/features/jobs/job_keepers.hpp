@@ -27,6 +27,7 @@ void cancel_at_keeper(const Jobs& jobs, ApiContext& api, const Request& request,
 struct KeeperResponses {
   Array results;
   std::vector<std::string> silent;  ///< the nodes that have given none
+  bool is_complete = true;          ///< each of those has responded with not_found
 };
 /// Calls a method of `system` that only reads, on all other nodes that may keep jobs for the cluster.
 void ask_keepers(Peers& peers, const Leadership& leadership, const Caller& by, std::string_view method,

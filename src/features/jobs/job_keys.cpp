@@ -51,9 +51,24 @@ Result<void> JobKeys::save(const std::string& key, Value claim) {
   return {};
 }
 
+bool JobKeys::is_recent(const Value& claim) const {
+  return clock_.wall() - WallTime(std::chrono::seconds(unsigned_in(claim["seconds"]))) <= lifetime;
+}
+
 bool JobKeys::has_expired(const Value& claim) const {
-  return clock_.wall() - WallTime(std::chrono::seconds(unsigned_in(claim["seconds"]))) > lifetime &&
-         !is_stored_(text_in(claim["job"]));
+  return !is_recent(claim) && !is_stored_(text_in(claim["job"]));
+}
+
+std::set<std::string> JobKeys::recent_jobs(const std::string& prefix) const {
+  std::set<std::string> jobs;
+  const auto add = [&](const Value& claim) {
+    if (is_recent(claim)) jobs.insert(text_in(claim["job"]));
+  };
+  for (const auto& [key, claim] : own_.as_object())
+    if (key.starts_with(prefix)) add(claim);
+  for (const std::string shared = key_record(prefix); const auto& [name, record] : store_.documents())
+    if (name.starts_with(shared)) add(json::parse(record.text).value_or(Value()));
+  return jobs;
 }
 
 Value JobKeys::lookup(const std::string& key) const {
@@ -80,7 +95,7 @@ void JobKeys::claim(const std::string& key, const Claim& claim, const Found& don
           max_claims))
     return done(fail(Errc::overloaded,
                      "key: this node has started 4,000 jobs with a key within a day, which is the limit; try "
-                     "again later, or omit the key",
+                     "again later, or as a user omit the key",
                      Value{{"retry_after", 60}}));
   const auto now = std::chrono::floor<std::chrono::seconds>(clock_.wall());
   const Value entry{
@@ -119,7 +134,7 @@ void JobKeys::tick() {
         has_expired(json::parse(record.text).value_or(Value())))
       changes.emplace_back(name, std::nullopt);
   for (const auto& [key, claim] : own_.as_object())
-    if (!store_.documents().contains(key_record(key)) && !has_expired(Value{{"seconds", claim["seconds"]}}))
+    if (!store_.documents().contains(key_record(key)) && is_recent(claim))
       changes.emplace_back(key_record(key), json::dump(claim));
   changes.resize(std::min(changes.size(), max_changes_per_sweep));
   for (auto& [name, text] : changes) store_.replace(name, std::move(text), [](bool) {});

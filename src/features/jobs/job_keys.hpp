@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/clock.hpp"
@@ -38,11 +39,14 @@ class JobKeys {
   void claim(const std::string& key, const Claim& claim, const Found& done);
   /// The job could not be saved. If this fails too, the key stays used.
   void release(const std::string& key);
+  /// The jobs whose keys begin with `prefix`, and were claimed within `lifetime`. Call it after `find`.
+  [[nodiscard]] std::set<std::string> recent_jobs(const std::string& prefix) const;
   /// Call it once a second.
   void tick();
 
  private:
   [[nodiscard]] Value lookup(const std::string& key) const;
+  [[nodiscard]] bool is_recent(const Value& claim) const;
   [[nodiscard]] bool has_expired(const Value& claim) const;
   [[nodiscard]] Result<void> load();
   [[nodiscard]] Result<void> save(const std::string& key, Value claim);

@@ -75,11 +75,12 @@ bool JobRun::await_again(std::size_t index) {
   return true;
 }
 
-/// Rules and labels may have changed since the job was admitted.
+/// Rules, labels and grants may have changed since the job was admitted.
 bool JobRun::refuse_late_start(std::size_t index) {
   JobNode& node = job_.nodes[index];
-  const Result<void> allowed =
-      node.absence == Absence::none ? Result<void>() : hooks_.check_rights(job_, node.id);
+  const Result<void> allowed = node.absence == Absence::none && granted_service(job_.by).empty()
+                                   ? Result<void>()
+                                   : hooks_.check_rights(job_, node.id);
   if (allowed) return false;
   node.leave_out(JobNodeStatus::failed, "not run: " + allowed.error().message());
   changed(index);

@@ -162,7 +162,8 @@ constexpr std::array job_summary_fields{
     field<&JobSummary::warning_count>("warning_count",
                                       "The machines that have `warnings`; absent if there are none")
         .omit_empty(),
-    field<&JobSummary::is_automatic>("automatic", "A schedule or a notification has started it").omit_empty(),
+    field<&JobSummary::is_automatic>("automatic", "A schedule, a notification or a service has started it")
+        .omit_empty(),
     field<&JobSummary::takeovers>("takeovers", "How often another coordinator has continued it").omit_empty(),
     field<&JobSummary::rules>("rules", "The ids of the rules that allowed it").omit_empty(),
     field<&JobSummary::attempt>("attempt", "Of a retry: its number, from 1").omit_empty(),

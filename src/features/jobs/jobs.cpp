@@ -135,7 +135,41 @@ void Jobs::resume() {
   }
 }
 
+Result<void> Jobs::check_grant(const JobRecord& job) const {
+  const std::string folder = granted_service(job.by);
+  return folder.empty() || !parts_.check_grant ? Result<void>()
+                                               : parts_.check_grant(folder, job.spec.runbook.name);
+}
+
+/// A job that has ended may still have a command on an unreachable machine.
+void Jobs::cancel_without_grant() {
+  for (JobRun& run : runs_) {
+    const JobRecord& job = run.job();
+    if (job.is_cancelled) continue;
+    if (!job.ended_at.empty() && (!job.by.subject.starts_with(grant_prefix) ||
+                                  std::ranges::count(job.nodes, Certainty::lost, &JobNode::certainty) == 0))
+      continue;
+    if (const Result<void> granted = check_grant(job); !granted) {
+      parts_.log.warn("Jobs", "job {} is cancelled: {}", job.id, granted.error().message());
+      run.cancel();
+    }
+  }
+}
+
+std::set<std::string> Jobs::running_for(const std::string& folder) const {
+  std::set<std::string> ids;
+  for (const auto& job : reserved())
+    if (granted_service(job->by) == folder) ids.insert(job->id);
+  for (const JobRun& run : runs_)
+    if (run.job().ended_at.empty() && granted_service(run.job().by) == folder) ids.insert(run.job().id);
+  for (const JobSummary& job : shared_summaries())
+    if (job.is_running() && job.is_automatic && job.by == std::string(grant_prefix) + folder && !has(job.id))
+      ids.insert(job.id);
+  return ids;
+}
+
 void Jobs::tick() {
+  if (!is_stopping_) cancel_without_grant();
   if (std::ranges::any_of(runs_,
                           [](const JobRun& run) { return run.is_running() && run.job().spec.wait_offline; }))
     (void)machines();
@@ -185,7 +219,11 @@ void Jobs::adopt(JobRecord job, const std::string& from, bool is_recent) {
   parts_.log.warn("Jobs", "continuing job {}, because its coordinator {} is lost", job.id, from);
   if (parts_.record_takeover) parts_.record_takeover(job, from);
   auto log = files_->new_log(job.id, job.takeovers);
-  add(std::move(job), std::move(log)).take_over(from, is_recent);
+  const bool may_start_commands = is_recent && check_grant(job).has_value();
+  add(std::move(job), std::move(log)).take_over(from, may_start_commands);
+  later([this] {
+    if (!is_stopping_) cancel_without_grant();
+  });
 }
 
 void Jobs::drop(const std::string& id, const std::string& keeper) {
@@ -258,7 +296,7 @@ Result<void> Jobs::check_room(const JobRecord& job) {
       if (run.job().is_joining && !run.job().group.empty()) coming += json::dump(run.job().to_saved()).size();
     if (auto room = shared_->check_room(job, coming); !room) return room;
   }
-  if (job.is_automatic()) return {};  // each schedule and each receiver has one job at a time
+  if (job.is_automatic()) return {};  // schedules, receivers and services have limits of their own
   const auto may_wait = [](const JobRun& run) {
     return run.is_running() && !run.job().is_automatic() && run.job().spec.wait_offline;
   };
@@ -339,6 +377,7 @@ void Jobs::tell_end(const std::string& job, Result<JobSummary> ended) {
 }
 
 Result<void> Jobs::check_rights(const JobRecord& job, const std::string& node) const {
+  if (auto granted = check_grant(job); !granted) return granted;
   if (parts_.peers.revocations().is_revoked(job.by))
     return fail(Errc::forbidden, "the access of " + job.by.subject + " was revoked");
   if (job.by.role == Role::admin ||

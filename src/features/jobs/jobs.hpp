@@ -38,7 +38,7 @@ class Jobs final : public system_service::NodeJobs {
   static constexpr std::uint64_t max_kept_bytes =
       std::uint64_t{256} * 1024 * 1024;                      ///< of their output, on disk
   static constexpr std::size_t max_kept_machines = 400'000;  ///< their sum; each takes memory
-  /// Instead of these limits, for each schedule or receiver of notifications, and for all of them, also removed ones.
+  /// Instead of these limits, for each schedule, service or receiver of notifications, and for all of them, also removed ones.
   static constexpr std::size_t max_kept_per_schedule = 20, max_kept_automatic = 2500;
   static constexpr std::uint64_t max_bytes_per_schedule = max_kept_bytes / 16,
                                  max_automatic_bytes = 2 * max_kept_bytes;
@@ -62,6 +62,8 @@ class Jobs final : public system_service::NodeJobs {
     std::function<Result<void>(const JobRecord& job, bool was_watched)> report_failure{};
     std::function<ClusterViewPtr()> fleet{};  ///< the view from which `known_nodes` makes its rows
     std::function<Placements&()> placements{};
+    /// Whether a service still has the runbook from which it has started a job.
+    std::function<Result<void>(const std::string& folder, const std::string& runbook)> check_grant{};
   };
   /// `folder`: for the jobs, in the state directory. Reads those that are there.
   Jobs(Parts parts, std::string node_id, std::string folder);
@@ -105,8 +107,12 @@ class Jobs final : public system_service::NodeJobs {
   [[nodiscard]] JobSummaries shared_summaries() const {
     return shared_ ? shared_->summaries() : JobSummaries();
   }
-  /// Of a job that this node `has`, without its nodes.
-  [[nodiscard]] JobSummary summary_of(const std::string& job) const { return run_of(job).summary(false); }
+  /// Of a job that this node `has`.
+  [[nodiscard]] JobSummary summary_of(const std::string& job, bool with_nodes = false) const {
+    return run_of(job).summary(with_nodes);
+  }
+  /// The ids of a service's reserved and running jobs, including those that other coordinators share.
+  [[nodiscard]] std::set<std::string> running_for(const std::string& folder) const;
   /// The documents of a job and its retries, as far as this node keeps them, the oldest first.
   [[nodiscard]] JobSummaries attempts_of(const std::string& first) const;
 
@@ -141,6 +147,8 @@ class Jobs final : public system_service::NodeJobs {
  private:
   [[nodiscard]] Result<void> check_room(const JobRecord& job);
   [[nodiscard]] Result<void> check_rights(const JobRecord& job, const std::string& node) const;
+  [[nodiscard]] Result<void> check_grant(const JobRecord& job) const;
+  void cancel_without_grant();
   JobRun& add(JobRecord job, std::shared_ptr<JobLog> log);
   void adopt(JobRecord job, const std::string& from, bool is_recent);
   void drop(const std::string& id, const std::string& keeper);

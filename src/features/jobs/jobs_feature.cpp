@@ -1,6 +1,7 @@
 #include "jobs/jobs_feature.hpp"
 
 #include "hosting/service_actions.hpp"
+#include "jobs/grants/grant_calls.hpp"
 #include "jobs/job_failure.hpp"
 #include "jobs/job_keepers.hpp"
 #include "jobs/node_detached.hpp"
@@ -31,25 +32,26 @@ void resolve_job_where(const JobsContext& node, const Caller& by, Value select, 
 
 class JobsFeature final : public Feature, public JobSubmitter {
  public:
-  explicit JobsFeature(JobsContext& node)
+  JobsFeature(JobsContext& node, NodeMethods& methods)
       : detached_(node, [this] { return jobs_.running_commands(); }),
-        jobs_({node.loop, node.peers, node.state, node.log, node.random,
-               [&node] { return node.view.known_nodes(); },
-               [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_,
-               &node.leadership,
-               [&node](const JobRecord& job, const std::string& from) {
-                 node.audit.record_own("job.takeover", job.id + " from " + from);
-               },
-               [&node] { return node.inventory->hub_ids(); }, std::bind_front(&JobsFeature::retry, this),
-               [&node](const std::string& machine, const std::string& name) {
-                 return node.vars->resolve(machine, name);
-               },
-               [&node](const JobRecord& job, bool was_watched) {
-                 return node.notifications->report(failure_of(job, was_watched));
-               },
-               [&node] { return node.peers.machines(); },
-               [&node]() -> Placements& { return *node.placements; }},
-              node.facts.node_id, node.home + "/jobs"),
+        jobs_(
+            {node.loop, node.peers, node.state, node.log, node.random,
+             [&node] { return node.view.known_nodes(); },
+             [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_,
+             &node.leadership,
+             [&node](const JobRecord& job, const std::string& from) {
+               node.audit.record_own("job.takeover", job.id + " from " + from);
+             },
+             [&node] { return node.inventory->hub_ids(); }, std::bind_front(&JobsFeature::retry, this),
+             [&node](const std::string& machine, const std::string& name) {
+               return node.vars->resolve(machine, name);
+             },
+             [&node](const JobRecord& job, bool was_watched) {
+               return node.notifications->report(failure_of(job, was_watched));
+             },
+             [&node] { return node.peers.machines(); }, [&node]() -> Placements& { return *node.placements; },
+             std::bind_front(&GrantWriter::check_grant, &grants_)},
+            node.facts.node_id, node.home + "/jobs"),
         permissions_(node),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),
@@ -59,7 +61,9 @@ class JobsFeature final : public Feature, public JobSubmitter {
                  std::bind_front(&Runbooks::expand, &runbooks_),
                  [&node](const auto& done) { node.placements->survey(done); },
                  std::bind_front(&PermissionForecast::ask, &permissions_)}),
-        runbooks_(node, jobs_, *this) {
+        runbooks_(node, jobs_, *this),
+        grants_(node, jobs_, intake_, runbooks_),
+        grant_calls_(node, grants_, methods) {
     node.add_routes(job_routes(jobs_, intake_));
     node.add_routes(runbook_routes(runbooks_));
     node.channels.add({.name = "input",
@@ -78,7 +82,11 @@ class JobsFeature final : public Feature, public JobSubmitter {
     runbooks_.tick();
   }
   void begin_stop() override { jobs_.stop(); }
-  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return runbooks_.problems(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all = runbooks_.problems();
+    append_problems(all, grants_.problems());
+    return all;
+  }
 
   void submit(JobSpec spec, JobOrigin origin, NodeDone done) override {
     intake_.submit(std::move(spec), std::move(origin), std::move(done));
@@ -129,12 +137,14 @@ class JobsFeature final : public Feature, public JobSubmitter {
   PermissionForecast permissions_;
   JobIntake intake_;
   Runbooks runbooks_;
+  GrantWriter grants_;
+  GrantCalls grant_calls_;
 };
 
 }  // namespace
 
-Providing<JobSubmitter> install_jobs(JobsContext& node) {
-  auto feature = std::make_unique<JobsFeature>(node);
+Providing<JobSubmitter> install_jobs(JobsContext& node, NodeMethods& methods) {
+  auto feature = std::make_unique<JobsFeature>(node, methods);
   JobSubmitter& provided = *feature;
   return {provided, std::move(feature)};
 }

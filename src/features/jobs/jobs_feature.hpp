@@ -7,7 +7,9 @@
 
 namespace p2p {
 
-[[nodiscard]] Providing<JobSubmitter> install_jobs(JobsContext& node);
+class NodeMethods;
+
+[[nodiscard]] Providing<JobSubmitter> install_jobs(JobsContext& node, NodeMethods& methods);
 
 [[nodiscard]] std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake);
 /// The audit record job.end, which says how the command ended; the record of its start cannot.

@@ -2,7 +2,6 @@
 
 #include "feature/placements.hpp"
 #include "fleet/writer_relay.hpp"
-#include "model/error_table.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -31,16 +30,9 @@ constexpr std::chrono::milliseconds next_ticket_lifetime{100};
 /// A writer that has handed over in good order responds within this time.
 constexpr std::chrono::seconds time_for_former_writer{2};
 
-Value store_result_row(Result<Value> result) {
-  if (result) return {{"result", *std::move(result)}};
-  const Error& error = result.error();
-  return {{"code", error_entry(error.code()).name}, {"message", error.message()}, {"detail", error.detail()}};
-}
-
 Result<Value> read_store_result(const Value& response, std::size_t index, const StoreRequest& request) {
-  const Value& row = response["results"][index];
-  if (const Value* const result = row.find("result")) return *result;
-  const std::optional<Errc> code = errc_of_name(plain_text(row["code"]));
+  std::optional<Result<Value>> result = read_result_row(response["results"][index]);
+  if (result && *result) return *std::move(result);
   const bool is_newer_verb =
       request.verb == StoreRequest::Verb::scan || request.verb == StoreRequest::Verb::write;
   if (is_newer_verb && response["writer"].is_null())
@@ -48,8 +40,8 @@ Result<Value> read_store_result(const Value& response, std::size_t index, const 
         Errc::unavailable,
         "store: the writer runs a release without store_scan and store_write; upgrade the coordinators",
         Value{{"sent", false}});
-  return fail(code ? Error(*code, plain_text(row["message"]), row["detail"])
-                   : store_response_lost(request.is_write(), "the writer's response is invalid"));
+  return fail(result ? result->error()
+                     : store_response_lost(request.is_write(), "the writer's response is invalid"));
 }
 
 }  // namespace
@@ -293,7 +285,7 @@ void StoreLink::run_batch(const std::string& from, const Value& messages, RowsDo
       if (result && is_read && all->bytes > max_store_batch_bytes)
         result = fail(store_not_reached("too many large values are read at a time"));
       if (result) all->bytes += json::dump(*result).size();
-      all->rows[i] = store_result_row(std::move(result));
+      all->rows[i] = result_row(std::move(result));
       if (++all->count == all->rows.size()) all->reply(std::move(all->rows));
     };
     if (request) request->node = from;

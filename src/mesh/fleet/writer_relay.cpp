@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "auth/jwt_parts.hpp"
+#include "model/error_table.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 
@@ -30,6 +32,19 @@ void relay_request(Peers& peers, const PeerRoute& route, const std::string& from
   message.body.set("node", from);
   message.purpose = std::string(route.pattern) + " for " + from;
   peers.request(route, std::move(message), std::move(done));
+}
+
+Value result_row(Result<Value> result) {
+  if (result) return {{"result", *std::move(result)}};
+  const Error& error = result.error();
+  return {{"code", error_entry(error.code()).name}, {"message", error.message()}, {"detail", error.detail()}};
+}
+
+std::optional<Result<Value>> read_result_row(const Value& row) {
+  if (const Value* const result = row.find("result")) return Result<Value>(*result);
+  const std::optional<Errc> code = errc_of_name(plain_text(row["code"]));
+  if (!code) return std::nullopt;
+  return Result<Value>(fail(*code, plain_text(row["message"]), row["detail"]));
 }
 
 void handle_relayed(Peers& peers, const Leadership& leadership, const PeerRoute& route,

@@ -26,6 +26,11 @@ inline constexpr int relay_level = 11;
 void relay_request(Peers& peers, const PeerRoute& route, const std::string& from, PeerMessage message,
                    NodeDone done);
 
+/// The writer's result as part of a response, so that its refusal cannot be mistaken for a failure on the way.
+[[nodiscard]] Value result_row(Result<Value> result);
+/// None if the row is invalid.
+[[nodiscard]] std::optional<Result<Value>> read_result_row(const Value& row);
+
 using RelayedHandler = std::function<void(const std::string& node, const Value& body, NodeDone reply)>;
 /// Like Peers::handle, for a `relayed_route`.
 void handle_relayed(Peers& peers, const Leadership& leadership, const PeerRoute& route,

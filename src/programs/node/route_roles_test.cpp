@@ -266,6 +266,8 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/leases", "-----y"},
     {"POST", "/peer/leases/batch", "-----y"},
     {"POST", "/peer/leases/relayed", "-----y"},
+    {"POST", "/peer/service-jobs", "-----y"},
+    {"POST", "/peer/service-jobs/relayed", "-----y"},
     {"POST", "/peer/stores/relayed", "-----y"},
     {"POST", "/peer/deployments/relayed", "-----y"},
     {"POST", "/peer/deployments", "-----y"},

@@ -44,7 +44,12 @@ constexpr std::array runbook_fields{
     field<&Runbook::params>("params")
         .items(0, Runbook::max_params)
         .expected("a list of at most 16 parameters; in TOML, one [[NAME.params]] for each"),
-    field<&Runbook::schedule>("schedule").omit_empty()};
+    field<&Runbook::schedule>("schedule").omit_empty(),
+    field<&Runbook::services>("for")
+        .omit_empty()
+        .items(0, Runbook::max_services)
+        .flag("--for")
+        .matching(&is_service_name, "a list of at most 16 names of services' folders")};
 
 Value default_of_param(const Runbook::Param& param) { return param.preset ? Value(*param.preset) : Value(); }
 
@@ -109,6 +114,10 @@ constinit const DocumentType Runbook::Param::document = document_type<Param>(run
 constinit const DocumentType Runbook::document =
     document_type<Runbook>(runbook_fields, {.rules = request_rules});
 
+bool Runbook::is_granted_to(const std::string& folder) const {
+  return services && std::ranges::count(*services, folder) > 0;
+}
+
 Result<void> Runbook::validate() const {
   if (!job.is_object()) return invalid_job("job: expected an object, as for POST /jobs");
   for (const Param& param : params)
@@ -118,6 +127,11 @@ Result<void> Runbook::validate() const {
 }
 
 Result<void> Runbook::check() const {
+  for (const std::string& folder : grantees())
+    if (std::ranges::count(grantees(), folder) > 1)
+      return invalid_job("for (--for): " + folder + " is given twice");
+  if (is_granted_to("system"))
+    return invalid_job("for (--for): system is the built-in service; name one of your own");
   for (const std::string member : {"env", "stdin", "key", "dry_run", "attached", "retry_of", "runbook"})
     if (!job[member].is_null() && job[member] != Value(false))
       return invalid_job(member + ": not valid in a runbook" +

@@ -14,6 +14,7 @@ namespace p2p {
 struct Runbook {
   /// The values are saved with each step of a job, and share its environment with variables.
   static constexpr std::size_t max_params = 16, max_param_name = 64, max_value = 2048, max_text = 1024;
+  static constexpr std::size_t max_services = 16;
   struct Param {
     std::string name{}, pattern{};
     std::optional<std::string> preset{};  ///< the default; none: it is required
@@ -30,9 +31,15 @@ struct Runbook {
   Value job{};
   std::vector<Param> params{};
   std::optional<ScheduleSpec> schedule{};
+  /// The folders of the services that may start it. Only a request can have an empty list, which revokes the grants.
+  std::optional<std::vector<std::string>> services{};
   bool is_skipped = false;  ///< it stands in for a row that this release cannot read; `description` says why
   UnknownMembers unknown{};
 
+  [[nodiscard]] std::vector<std::string> grantees() const {
+    return services.value_or(std::vector<std::string>());
+  }
+  [[nodiscard]] bool is_granted_to(const std::string& folder) const;
   [[nodiscard]] Result<void> validate() const;
   /// Checks the job, the patterns and the defaults.
   [[nodiscard]] Result<void> check() const;

@@ -46,6 +46,15 @@ Error with_released_code(const Error& error) {
   return {code, error.message(), error.detail()};
 }
 
+/// A client that does not know grants would either revoke one by accident, or give the service another job.
+std::unexpected<Error> grant_not_mentioned(const Runbook& runbook) {
+  return runbook_error(runbook.name, {Errc::conflict,
+                                      "it is granted to " + names_text(runbook.grantees()) +
+                                          ", but the request lacks `for`; list the services, send an empty "
+                                          "list to revoke the grant, or upgrade your client",
+                                      Value{{"reason", "has_grant"}}});
+}
+
 Result<void> check_runbook_limits(const RunbookTable& table) {
   const RunbookExport all = table.exported();
   const auto scheduled =
@@ -97,9 +106,12 @@ Result<RunbookOutcome> RunbookChange::apply(RunbookTable& table, const std::stri
     if (row->name() == remove || (prunes && !set.contains(row->name())))
       outcome.removed.push_back(row->name());
   for (const std::string& name : outcome.removed) table.erase(name);
-  for (const auto& [name, runbook] : set) {
+  for (auto [name, runbook] : set) {
     table.written.push_back("runbook " + name);
     const StoredRunbook* const old = table.find(name);
+    if (old != nullptr && old->definition.services && !runbook.services)
+      return grant_not_mentioned(old->definition);
+    if (runbook.grantees().empty()) runbook.services.reset();  // release 1.3.0 cannot read the member
     // Only known members count, so that applying an export keeps the others.
     if (old != nullptr && to_request(old->definition) == to_request(runbook)) {
       outcome.unchanged.push_back(name);

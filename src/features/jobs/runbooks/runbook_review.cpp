@@ -5,6 +5,7 @@
 #include <re2/re2.h>
 
 #include "base/json.hpp"
+#include "feature/placements.hpp"
 #include "fleet/availability.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "jobs/job_output_rows.hpp"
@@ -70,6 +71,21 @@ void add_release_doubts(const Runbook& runbook, const NodeRows& rows, std::vecto
   }
 }
 
+void add_grant_doubts(const JobsContext& node, const Runbook& old, const Runbook& runbook,
+                      std::vector<std::string>& doubts) {
+  for (const std::string& folder : old.grantees())
+    if (!runbook.is_granted_to(folder))
+      doubts.push_back("the service " + folder + " loses its grant, which cancels its running jobs");
+  for (const std::string& folder : runbook.grantees()) {
+    doubts.push_back("anyone who can deploy " + folder +
+                     " can start it, and so can the machines that run that service and the other services "
+                     "there that are not isolated");
+    if (node.leadership.is_networked() && node.placements->choice(folder) != Placements::Choice::assigned)
+      doubts.push_back("the service " + folder +
+                       " cannot start it until it is deployed by exact names, by --label or to all machines");
+  }
+}
+
 /// `rows`: those of all machines.
 std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& runbook,
                                         const NodeRows& rows) {
@@ -116,6 +132,7 @@ void Runbooks::review(const RunbookTable& next, RunbookOutcome& outcome) const {
         if (to_stored(*old) != to_response(*old))
           doubts.emplace_back("it loses the members that a later release has added");
       }
+      add_grant_doubts(node_, old == nullptr ? Runbook() : old->definition, runbook, doubts);
       for (const std::string& receiver : node_.notifications->receivers_of(name))
         if (!runbook.expand({.env = Value::object()}))
           doubts.push_back("the receiver " + receiver + " uses it, and would get no messages");

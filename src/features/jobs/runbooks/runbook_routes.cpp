@@ -11,6 +11,8 @@ namespace {
 struct RunbookRow {
   StoredRunbook stored{};
   std::optional<ScheduleStatus> schedule{};
+  std::vector<std::string> services{};
+  std::optional<std::string> paused_by{};
   bool shows_job = false;
 
   [[nodiscard]] std::string_view kind() const {
@@ -31,6 +33,12 @@ constexpr std::array runbook_row_fields{
     definition_field<&Runbook::job>("job").schema("JobRequest").when<&RunbookRow::shows_job>(),
     definition_field<&Runbook::params>("params"),
     field<&RunbookRow::schedule>("schedule"),
+    field<&RunbookRow::services>(
+        "for", "The folders of the services that may start it. Required to replace a runbook that has some")
+        .absent_in_older_releases(),
+    field<&RunbookRow::paused_by>("paused_by", "Who has paused its schedule and its grants")
+        .read_only()
+        .absent_in_older_releases(),
     computed<&RunbookRow::kind>("kind").one_of("command|unit|reboot|patch"),
     computed<&RunbookRow::select>("select", "The selectors of `job`")
         .schema(R"({"anyOf": [{"$ref": "#/components/schemas/Selector"}, {"type": "null"}]})"),
@@ -65,9 +73,12 @@ std::string runbook_in_path(const Request& request) {
 }
 
 RunbookRow describe_runbook(Runbooks& runbooks, const StoredRunbook& stored, const Caller& reader) {
-  RunbookRow row{.stored = stored, .shows_job = reader.role == Role::admin};
+  RunbookRow row{
+      .stored = stored, .services = stored.definition.grantees(), .shows_job = reader.role == Role::admin};
   if (const auto& schedule = row.stored.definition.schedule)
     row.schedule = runbooks.scheduler().describe(row.stored.name(), *schedule);
+  if (const std::string by = runbooks.scheduler().paused_by(stored.name()).value_or(""); !by.empty())
+    row.paused_by = by;
   return row;
 }
 
@@ -149,12 +160,12 @@ std::vector<Route> runbook_routes(Runbooks& runbooks) {
           "runbook.remove", std::bind_front(&remove_runbook, &runbooks)),
       change_route<NoBody, ScheduleStatus>(
           {.verb = "POST", .pattern = "/runbooks/{name}/pause", .policy = writing, .needs_writer = true,
-           .doc = {.id = "pauseRunbook", .tag = "Administration", .summary = "Pause a runbook's schedule",
+           .doc = {.id = "pauseRunbook", .tag = "Administration", .summary = "Pause a runbook's schedule and grants",
                    .parameters = {{"name", "runbook_name"}}, .errors = errors}},
           "runbook.pause", std::bind_front(&pause_runbook, &runbooks, true)),
       change_route<NoBody, ScheduleStatus>(
           {.verb = "POST", .pattern = "/runbooks/{name}/resume", .policy = writing, .needs_writer = true,
-           .doc = {.id = "resumeRunbook", .tag = "Administration", .summary = "Resume a runbook's schedule",
+           .doc = {.id = "resumeRunbook", .tag = "Administration", .summary = "Resume a runbook's schedule and grants",
                    .parameters = {{"name", "runbook_name"}}, .errors = errors}},
           "runbook.resume", std::bind_front(&pause_runbook, &runbooks, false)),
   };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "jobs/cluster_files.hpp"
+#include "model/protocol_level.hpp"
 #include "service_layer/lists/selection.hpp"
 
 namespace p2p {
@@ -38,6 +39,11 @@ Result<const StoredRunbook*> Runbooks::find(const std::string& name) {
   return fail(Errc::not_found, "no runbook " + name.substr(0, 64), Value{{"hint", "p2p_admin runbook ls"}});
 }
 
+bool Runbooks::is_granted(const std::string& name, const std::string& folder) const {
+  const StoredRunbook* const row = table_.snapshot().find(name);
+  return row != nullptr && row->definition.is_granted_to(folder);
+}
+
 Result<JobSpec> Runbooks::expand(const JobSpec& request) {
   const std::string& name = request.runbook.name;
   const Result<const StoredRunbook*> runbook = find(name);
@@ -53,7 +59,10 @@ Result<Scheduler::Schedules> Runbooks::schedules() {
   if (auto readable = table(); !readable) return fail(readable.error());
   Scheduler::Schedules all;
   for (const StoredRunbook* row : table_.snapshot().all())
-    if (const auto& schedule = row->definition.schedule) all.emplace(row->name(), *schedule);
+    if (const auto& schedule = row->definition.schedule)
+      all.emplace(row->name(), *schedule);
+    else if (row->definition.services)
+      all.emplace(row->name(), ScheduleSpec{Scheduler::no_times});
   return all;
 }
 
@@ -91,6 +100,21 @@ void Runbooks::check_conditions(std::vector<Runbook> left, CallerPtr by,
                     });
 }
 
+/// An earlier release would skip the runbook, and continue a service's job after its grant has ended.
+Result<void> Runbooks::check_new_grants(const RunbookChange& change) const {
+  bool adds_grant = false;
+  for (const auto& [name, runbook] : change.set)
+    for (const std::string& folder : runbook.grantees()) adds_grant = adds_grant || !is_granted(name, folder);
+  if (!adds_grant) return {};
+  const ClusterViewPtr view = node_.peers.members();
+  for (const std::string& id : node_.leadership.other_coordinators())
+    if (const ClusterMember* const other = view->find(id); other != nullptr && other->level() < grants_level)
+      return fail(Errc::conflict,
+                  "for (--for): the coordinator " + id +
+                      " runs an earlier release, which cannot grant runbooks to services; upgrade it");
+  return {};
+}
+
 Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   if (auto readable = table(); !readable) return fail(readable.error());
   if (auto known = find(change.remove); !known && !change.remove.empty()) return fail(known.error());
@@ -107,6 +131,7 @@ Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   // It must always be possible to stop a schedule.
   const bool only_removes = !outcome->removed.empty() && outcome->added.empty() && outcome->changed.empty();
   if (auto kept = table_.check_coordinators(); !kept && !only_removes) return fail(kept.error());
+  if (auto known = check_new_grants(change); !known) return fail(known.error());
   review(trial, *outcome);
   outcome->next = std::move(next);
   outcome->is_dry_run = change.is_dry_run;

@@ -19,6 +19,8 @@ class Runbooks {
   [[nodiscard]] Result<const RunbookTable*> table() { return table_.read(); }
   /// Valid until the table changes.
   [[nodiscard]] Result<const StoredRunbook*> find(const std::string& name);
+  /// By the table as it was last read.
+  [[nodiscard]] bool is_granted(const std::string& name, const std::string& folder) const;
   /// Runbook::expand. It does not check rights.
   [[nodiscard]] Result<JobSpec> expand(const JobSpec& request);
   [[nodiscard]] std::vector<std::string> schedules_of(const std::string& user) const;
@@ -35,6 +37,7 @@ class Runbooks {
   void check_conditions(std::vector<Runbook> left, CallerPtr by,
                         std::move_only_function<void(Result<void>)> done);
   [[nodiscard]] Result<RunbookOutcome> plan(const RunbookChange& change);
+  [[nodiscard]] Result<void> check_new_grants(const RunbookChange& change) const;
   /// Adds `warnings` and `differences` to the result of RunbookChange::apply.
   void review(const RunbookTable& next, RunbookOutcome& outcome) const;
   [[nodiscard]] std::vector<std::string> rule_warnings(const RunbookOutcome& outcome) const;

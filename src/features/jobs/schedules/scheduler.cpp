@@ -160,6 +160,9 @@ void Scheduler::adopt(ScheduleTable& table, const Schedules& schedules) const {
     if (table.skipped(name) != nullptr) continue;
     ScheduleState& state = table.schedules[name];
     if (state.expression == spec.cron && state.zone == spec.zone) continue;
+    if (spec.cron == no_times)
+      for (ScheduledRun& run : state.runs) run.is_dismissed = true;
+    if (spec.cron == no_times || state.expression == no_times) state.expression.clear();
     if (state.expression.empty()) state.writer = writer();
     state.change(spec.cron, spec.zone, now());
   }
@@ -339,7 +342,8 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
   const Result<Schedules> schedules = list_();
   if (!schedules) return done(fail(schedules.error()));
   if (!schedules->contains(name))
-    return done(fail(Errc::not_found, "no runbook named " + shortened(name, 64) + " has a schedule"));
+    return done(
+        fail(Errc::not_found, "no runbook named " + shortened(name, 64) + " has a schedule or a grant"));
   const auto edit = [&](ScheduleTable& table) {
     remove_skipped(table, "schedule " + name);
     adopt(table, *schedules);
@@ -370,6 +374,17 @@ ScheduleState Scheduler::state_of(const std::string& name) const {
   return all.contains(name) ? all.at(name) : ScheduleState();
 }
 
+Result<std::string> Scheduler::paused_by(const std::string& name) {
+  if (const auto readable = table_.read(); !readable) return fail(readable.error());
+  const ScheduleState state = state_of(name);
+  if (state.expression.empty())
+    return fail(Errc::unavailable, "the state of the runbook is unreadable, or has not been saved yet");
+  if (state.paused_by.empty() && node_.leadership.check_may_write() &&
+      awaits_pause(table_.snapshot(), restore_mark()))
+    return std::string(paused_by_restore);
+  return state.paused_by;
+}
+
 ScheduleStatus Scheduler::describe(const std::string& name, const ScheduleSpec& spec) {
   const auto readable = table_.read();
   if (node_.leadership.is_leader() && awaits_pause(table_.snapshot(), restore_mark())) changed();
@@ -380,6 +395,7 @@ ScheduleStatus Scheduler::describe(const std::string& name, const ScheduleSpec& 
                               : stalled_.empty() ? problem_of(name, spec)
                                                  : stalled_;
   ScheduleStatus status{spec, text_unless_empty(state.paused_by), text_unless_empty(problem)};
+  if (spec.cron == no_times) status.spec.cron.clear();
   for (std::int64_t at = now(); runs && status.next.size() < 3;)
     status.next.push_back(cron->time_text(at = state.next_due(*cron, at)));
   for (const ScheduledRun& run : state.runs) status.recent.push_back(describe_run(state, run));
@@ -388,8 +404,10 @@ ScheduleStatus Scheduler::describe(const std::string& name, const ScheduleSpec& 
 
 std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& spec) const {
   const Result<Cron> cron = Cron::parse(spec.cron, spec.zone);
-  if (!cron && !Cron::parse(spec.cron)) return "this release cannot read its expression; upgrade this node";
-  if (!cron)
+  const bool is_unusable = !cron && spec.cron != no_times;
+  if (is_unusable && !Cron::parse(spec.cron))
+    return "this release cannot read its expression; upgrade this node";
+  if (is_unusable)
     return "this node cannot run it without the time zone " + spec.zone + "; install or update tzdata";
   if (const KeptValue* const row = table_.snapshot().skipped(name))
     return fmt::format(
@@ -400,6 +418,7 @@ std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& s
   if (state.paused_by == paused_by_restore || state.paused_by == paused_by_recovery)
     return "paused by " + state.paused_by + "; check the runbook, and then run `p2p_admin runbook resume " +
            name + '`';
+  if (!cron) return {};
   const std::int64_t from = std::max(now(), state.cursor), due = state.next_due(*cron, from);
   if (!state.paused_by.empty() || due == cron->next(from)) return {};
   return "the clock was set back, and no due time runs twice; it resumes at " + cron->time_text(due);
@@ -412,7 +431,8 @@ std::vector<FeatureProblem> Scheduler::problems() const {
   if (!stalled_.empty()) all.push_back(make_problem(ProblemCode::schedules_not_saved, {stalled_}));
   for (const auto& [name, spec] : list_().value_or(Schedules()))
     if (const std::string text = problem_of(name, spec); !text.empty())
-      all.push_back(make_problem(ProblemCode::schedule_blocked, {name, text}));
+      all.push_back(make_problem(
+          spec.cron == no_times ? ProblemCode::grant_paused : ProblemCode::schedule_blocked, {name, text}));
   if (!node_.leadership.is_leader()) return all;
   for (const auto& [name, state] : table_.snapshot().schedules) {
     const auto last = std::ranges::find_if_not(state.runs, &ScheduledRun::is_open);

@@ -22,6 +22,8 @@ class JobSubmitter;
 class Scheduler {
  public:
   static constexpr std::size_t max_schedules = 100;  ///< their results must fit into one table
+  /// The expression of a runbook that only services start. It is never due, but is paused like any schedule.
+  static constexpr const char* no_times = "never";
   using Schedules = std::map<std::string, ScheduleSpec>;
   /// By the runbook's name. While it fails, nothing is started or forgotten.
   using List = std::function<Result<Schedules>()>;
@@ -35,6 +37,8 @@ class Scheduler {
   void changed();
   /// not_found without such a schedule. A state that this release cannot read is replaced.
   void set_paused(const std::string& name, bool is_paused, const std::string& user, Done done);
+  /// Empty if it is not paused. unavailable while that is not known.
+  [[nodiscard]] Result<std::string> paused_by(const std::string& name);
   [[nodiscard]] ScheduleStatus describe(const std::string& name, const ScheduleSpec& spec);
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
 

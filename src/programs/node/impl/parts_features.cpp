@@ -72,7 +72,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
   const std::vector<std::function<Installed()>> all{
       [&] { return install_records(*context, loop, retired); },
       [&] { return provide(wiring->vars, install_vars(wiring->for_vars)); },
-      [&] { return provide(wiring->jobs, install_jobs(wiring->for_jobs)); },
+      [&] { return provide(wiring->jobs, install_jobs(wiring->for_jobs, node_methods)); },
       [&] { return install_gateway(*context); },
       [&] { return install_files(*context); },
       [&] { return install_shell(*context); },

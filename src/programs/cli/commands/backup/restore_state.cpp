@@ -304,7 +304,8 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
   if (!pauses) return fail(pauses.error());
   if (*pauses)
     restored.warnings.emplace_back(
-        "all schedules are paused, because they may have run or changed since the backup; check them with "
+        "all schedules are paused, because they may have run or changed since the backup, and so are the "
+        "grants of runbooks to services; check them with "
         "'p2p_admin runbook ls', and resume each with 'p2p_admin runbook resume NAME'");
   const Value old_id =
       json::parse(read_text(folder / "cluster.json", max_pem_bytes)).value_or(Value())["cluster_id"];

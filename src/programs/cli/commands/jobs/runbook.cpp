@@ -45,7 +45,10 @@ constexpr ListLayout runbook_list{
         [](const Value& row) {
           const Value &problem = row["schedule"]["problem"],
                       &warning = row["schedule"]["recent"][0]["warning"];
-          return escape_control_in_lines(string_or_empty(problem.is_null() ? warning : problem));
+          std::string note = string_or_empty(problem.is_null() ? warning : problem);
+          if (row["for"].size() > 0)
+            note += (note.empty() ? "granted to " : "; granted to ") + cell_text(row["for"]);
+          return escape_control_in_lines(note);
         },
     .paged = false};
 
@@ -108,8 +111,8 @@ Result<Value> runbook_job(Invocation args, CliContext& cli, const NodeSession& s
     return fail(Errc::invalid_params,
                 "runbook set: expected exactly one of -- COMMAND, --script, --unit, --reboot and --patch");
   const Command& model = *find_command(kind == "unit" ? "unit restart" : kind);
-  std::vector<std::string_view> keys{kind,   "description", "param",   "default",    "cron",
-                                     "zone", "late",        "timeout", "allow-empty"};
+  std::vector<std::string_view> keys{kind,   "description", "param",   "default",     "cron",
+                                     "zone", "late",        "timeout", "allow-empty", "for"};
   if (kind == "unit") keys.emplace_back("action");
   if (auto valid =
           allow_only_options(args, keys, model, kind == "run" ? "for a command or script" : "with --" + kind);
@@ -177,18 +180,32 @@ Result<int> report_runbooks(CliContext& cli, const Result<Value>& change) {
   return 0;
 }
 
+/// A definition without `for` has no grants. The node wants to be told so, but an earlier release refuses that member.
+Result<Value> post_runbooks(NodeSession& session, Value request) {
+  Result<Value> change = session.client().post("/runbooks", request);
+  if (!change && change.error().message().ends_with("unknown member for"))
+    change.error().with("hint",
+                        "--for requires a later release; upgrade the cluster first with p2p_admin upgrade");
+  if (change || change.error().detail()["reason"] != Value("has_grant")) return change;
+  Array definitions = std::as_const(request)["runbooks"].as_array();
+  for (Value& each : definitions)
+    if (std::as_const(each)["for"].is_null()) each.set("for", Value::array());
+  return session.client().post("/runbooks", request.set("runbooks", std::move(definitions)));
+}
+
 Result<int> save_runbooks(const Invocation& args, CliContext& cli, NodeSession& session, Value request) {
   if (!args.has("dry-run"))
     if (auto agreed = confirm(args, cli, session, full_name(*args.command)); !agreed)
       return fail(agreed.error());
   session.client().set_timeout(time_for_request);
-  return report_runbooks(cli,
-                         session.client().post("/runbooks", request.set("dry_run", args.has("dry-run"))));
+  return report_runbooks(cli, post_runbooks(session, request.set("dry_run", args.has("dry-run"))));
 }
 
 Result<int> set_runbook(const Invocation& args, CliContext& cli, NodeSession& session) {
   Value definition{{"name", args.text("NAME")}};
   if (args.has("description")) definition.set("description", args.text("description"));
+  if (const std::vector<std::string> services = args.all("for"); !services.empty())
+    definition.set("for", Array(services.begin(), services.end()));
   for (const auto& [member, value] : {std::pair{"job", runbook_job(args, cli, session)},
                                       {"params", runbook_params(args)},
                                       {"schedule", runbook_schedule(args)}}) {
@@ -213,7 +230,7 @@ Result<int> apply_runbooks(const Invocation& args, CliContext& cli, NodeSession&
     return fail(Errc::invalid_params, args.text("FILE") + ": " + std::string(definitions.error().message()));
   const Value request{{"runbooks", *definitions}, {"prune", args.has("prune")}};
   if (args.has("prune") && !args.has("dry-run")) {
-    const Result<Value> plan = session.client().post("/runbooks", Value(request).set("dry_run", true));
+    const Result<Value> plan = post_runbooks(session, Value(request).set("dry_run", true));
     if (!plan) return fail(plan.error());
     if (const Value& removed = (*plan)["removed"]; removed.size() > 0)
       if (auto agreed = confirm_risk(args, cli, "--prune will remove " + cell_text(removed)); !agreed)
@@ -240,7 +257,9 @@ Value runbook_table_row(const Value& row) {
   for (std::size_t i = 0; i < row["params"].size(); ++i) names.push_back(row["params"][i]["name"]);
   return Value(row)
       .set("param_names", std::move(names))
-      .set("next_run", schedule["paused"] == Value(true) ? Value("paused") : schedule["next"][0])
+      .set("next_run", schedule["paused"] == Value(true) || row["paused_by"].is_string()
+                           ? Value("paused")
+                           : schedule["next"][0])
       .set("last_result", schedule["recent"][0]["result"]);
 }
 
@@ -250,6 +269,10 @@ std::string runbook_details(const CliContext& cli, Value row) {
     if (name == "job")
       std::erase_if(value.make_object(),
                     [](const Member& each) { return each.first == "script" || each.first == "select"; });
+  std::erase_if(row.make_object(), [](const Member& each) {
+    return (each.first == "for" && each.second.size() == 0) ||
+           (each.first == "paused_by" && each.second.is_null());
+  });
   const std::string text = details_text(row, cli.clock.wall(), cli.terminal);
   return script.empty()
              ? text
@@ -282,9 +305,9 @@ Result<int> change_runbook(const Invocation& args, CliContext& cli, NodeSession&
   if (!schedule) return fail(schedule.error());
   if (const Value& problem = (*schedule)["problem"]; problem.is_string())
     cli.terminal.err("warning: " + cell_text(problem) + '\n');
-  return report_change(
-      cli, *schedule,
-      name + (verb == "pause" ? ": paused" : ": resumed; next: " + cell_text((*schedule)["next"][0])));
+  const std::string next =
+      (*schedule)["cron"] == Value("") ? "" : "; next: " + cell_text((*schedule)["next"][0]);
+  return report_change(cli, *schedule, name + (verb == "pause" ? ": paused" : ": resumed" + next));
 }
 
 Command runbook_set_command() {
@@ -298,6 +321,10 @@ Command runbook_set_command() {
       {.names = "--default",
        .value = "NAME=VALUE",
        .purpose = "a parameter's default; without one, the parameter is required",
+       .repeatable = true},
+      {.names = "--for",
+       .value = "SERVICE",
+       .purpose = "let the service with this folder start the runbook; omit it to revoke that",
        .repeatable = true},
       {"--cron", "EXPR", "also run on this schedule: minute, hour, day, month and weekday"},
       {"--zone", "ZONE", "the time zone of --cron, such as Europe/Berlin", "UTC"},
@@ -337,6 +364,7 @@ Command runbook_set_command() {
           {"p2p_admin runbook set vacuum --script vacuum.sh --label team=db --param 'table=[a-z_]+'",
            "p2p_admin runbook set trim --as root --cron '30 2 * * *' --zone Europe/Berlin -- fstrim -a",
            "p2p_admin runbook set reload-web --unit nginx --action reload --node 'web-*' --batch 1",
+           "p2p_admin runbook set heal --unit nginx --label team=shop --batch 1 --for watcher",
            "p2p_admin runbook set updates --patch --security --reboot --role worker --cron '0 4 * * sun'"},
       .description =
           "Replaces the whole runbook, and starts nothing. The job has the options and defaults of `run`, "
@@ -413,13 +441,13 @@ Command runbook_command() {
   return {.name = "runbook",
           .purpose = "save and schedule jobs (set, ls, rm, pause, resume, export, apply)",
           .examples = {"p2p_admin runbook ls", "p2p_admin run --runbook vacuum table=users"},
-          .subcommands = {
-              runbook_set_command(), ls,
-              change("rm", "remove a runbook and its schedule", "p2p_admin runbook rm vacuum"),
-              change("pause", "pause a runbook's schedule; a running job continues",
-                     "p2p_admin runbook pause vacuum"),
-              change("resume", "resume a schedule at its next due time", "p2p_admin runbook resume vacuum"),
-              save, apply}};
+          .subcommands = {runbook_set_command(), ls,
+                          change("rm", "remove a runbook and its schedule", "p2p_admin runbook rm vacuum"),
+                          change("pause", "pause a runbook's schedule and grants; a running job continues",
+                                 "p2p_admin runbook pause vacuum"),
+                          change("resume", "resume a runbook's grants, and its schedule at the next due time",
+                                 "p2p_admin runbook resume vacuum"),
+                          save, apply}};
 }
 
 }  // namespace p2p
