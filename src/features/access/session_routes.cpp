@@ -16,9 +16,12 @@ bool has_tls(const ApiContext& api, const Request& request) {
 Value session_document(const ApiContext& api, const Caller& caller) {
   Value scopes = Value::array();
   for (const Scope& scope : caller.scopes) scopes.push_back(scope.text);
-  return {{"subject", caller.subject},   {"role", role_name(caller.role)},
-          {"scopes", std::move(scopes)}, {"expires_at", rfc3339(caller.expires)},
-          {"trust", caller.amr},         {"network_mode", !api.settings.loopback}};
+  Value session{{"subject", caller.subject},   {"role", role_name(caller.role)},
+                {"scopes", std::move(scopes)}, {"expires_at", rfc3339(caller.expires)},
+                {"trust", caller.amr},         {"network_mode", !api.settings.loopback}};
+  if (const auto& addresses = api.node.leadership().addresses(); !addresses.empty())
+    session.set("coordinators", Array(addresses.begin(), addresses.end()));
+  return session;
 }
 
 void respond_session(ApiContext& api, const Request& request, HttpExchange& exchange, const Caller& caller,
