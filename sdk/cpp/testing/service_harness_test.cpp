@@ -62,6 +62,16 @@ class Shop : public BaseService {
     });
     co_await done;
   }
+  /// Whether a watchdog that starts after a job gets its whole time.
+  SERVICE_METHOD(watched, ());
+  Task<bool> watched() {
+    co_await run_blocking([] { std::this_thread::sleep_for(std::chrono::milliseconds(300)); });
+    const auto began = std::chrono::steady_clock::now();
+    Signal expired(*this);
+    spawn("watchdog", [this, &expired] { return set_after(200_ms, &expired); });
+    co_await expired;
+    co_return std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(200);
+  }
   SERVICE_METHOD(numbers, (end = -1), stream = true);
   Stream<int> numbers(int end) {
     for (int n = 0; n != end; ++n) co_yield n;
@@ -83,6 +93,10 @@ class Shop : public BaseService {
   Task<> tick() {
     counter("ticks").add(co_await run_blocking([] { return 1; }));
     fail_if("timer");
+  }
+  Task<> set_after(Duration time, Signal* signal) {
+    co_await sleep(time);
+    signal->set();
   }
   Task<> later() {
     co_await sleep(60_min);
@@ -164,6 +178,8 @@ TEST_F(Harness, the_clock_moves_for_a_sleep_until_the_timeout_but_not_for_a_thre
   EXPECT_THAT([&] { shop.call("nap", {{"seconds", 101}}); }, fails_with(Errc::timeout));
   EXPECT_EQ(shop.elapsed(), 199_s);
 }
+
+TEST_F(Harness, real_time_before_a_sleep_does_not_shorten_it) { EXPECT_EQ(shop.call("watched"), true); }
 
 TEST_F(Harness, calls_overlap_and_can_be_cancelled) {
   auto first = shop.begin("nap", {{"seconds", 5}}), second = shop.begin("nap", {{"seconds", 5}});

@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::uint64_t without_timer = std::numeric_limits<std::uint64_t>::max();
 constexpr std::chrono::seconds longest_busy_time{60};
+/// A timer that is set so soon after the clock has moved keeps its exact time.
+constexpr std::chrono::milliseconds same_instant{50};
 
 }  // namespace
 
@@ -19,7 +21,7 @@ void SimulatedLoop::post(Job job) {
 }
 
 std::uint64_t SimulatedLoop::post_after(std::int64_t ns, Job job) {
-  timers_.emplace(std::pair(now_ + ns, ++last_timer_), std::move(job));
+  timers_.emplace(std::pair(now_ + ns, ++last_timer_), Timer{RealClock::now(), std::move(job)});
   return last_timer_;
 }
 
@@ -76,13 +78,26 @@ bool SimulatedLoop::run_until(const std::function<bool()>& is_done, std::int64_t
     return has_threads() ||
            (context != nullptr && context->waiting != nullptr && context->waiting->timer == without_timer);
   };
-  for (const std::int64_t end = now_ + ns;; now_ = next_stop(end)) {
-    const auto moved = RealClock::now();
+  auto moved = RealClock::now();  // the real time that corresponds to now_
+  for (const std::int64_t end = now_ + ns;;) {
     do {
       run_ready();
       if (is_done()) return true;
     } while (takes_real_time() && wait_for_post(moved + std::chrono::nanoseconds(next_stop(end) - now_)));
     if (now_ == end) return false;
+    const std::chrono::nanoseconds gap(next_stop(end) - now_);
+    if (takes_real_time()) postpone_timers_set_after(moved);
+    moved = takes_real_time() ? moved + gap : RealClock::now();
+    now_ += gap.count();
+  }
+}
+
+/// The clock has stood still since `moved`. The real time before a timer was set must not count against it.
+void SimulatedLoop::postpone_timers_set_after(RealClock::time_point moved) {
+  for (auto& [key, timer] : std::exchange(timers_, {})) {
+    const std::chrono::nanoseconds late = std::exchange(timer.set, moved) - moved;
+    timers_.emplace(std::pair(key.first + (late > same_instant ? late.count() : 0), key.second),
+                    std::move(timer));
   }
 }
 
@@ -104,7 +119,7 @@ SimulatedLoop::Job SimulatedLoop::take_ready() {
     return job;
   }
   if (timers_.empty() || timers_.begin()->first.first > now_) return {};
-  return std::move(timers_.extract(timers_.begin()).mapped());
+  return std::move(timers_.extract(timers_.begin()).mapped().job);
 }
 
 bool SimulatedLoop::wait_for_post(RealClock::time_point until) {

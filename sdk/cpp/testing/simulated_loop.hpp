@@ -49,7 +49,13 @@ class SimulatedLoop {
     std::thread thread;
   };
 
+  struct Timer {
+    RealClock::time_point set;
+    Job job;
+  };
+
   void run_ready();
+  void postpone_timers_set_after(RealClock::time_point moved);
   [[nodiscard]] Job take_ready();
   [[nodiscard]] bool wait_for_post(RealClock::time_point until);
   [[nodiscard]] std::int64_t next_stop(std::int64_t end) const;
@@ -57,7 +63,7 @@ class SimulatedLoop {
   std::chrono::nanoseconds job_wait_;
   std::atomic<std::int64_t> now_ = 0;
   std::uint64_t last_timer_ = 0;
-  std::map<std::pair<std::int64_t, std::uint64_t>, Job> timers_;  // by time and number
+  std::map<std::pair<std::int64_t, std::uint64_t>, Timer> timers_;  // by time and number
   std::list<Thread> threads_;
   std::mutex mutex_;  // for posted_
   std::condition_variable was_posted_;
