@@ -125,7 +125,8 @@ HostingResult<Value> DescribingChild::of_script(const HostLaunch& launch, Servic
   const auto description = parse_result(*end, end->output, printed.text());
   if (!description) return description;
   auto complete = described(service_, parse_declared_service(*description));
-  if (complete) complete->set("warnings", (*description)["warnings"]);
+  if (complete)
+    for (const char* member : {"warnings", "source_warnings"}) complete->set(member, (*description)[member]);
   return complete;
 }
 

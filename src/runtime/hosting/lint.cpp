@@ -309,8 +309,18 @@ class Linter {
     check_events();
     check_hand_over(description);
     check_copied_host(description);
+    add_source_warnings(description["source_warnings"]);
     for (LintFinding& finding : find_description_problems(description, name_, other_services(), sources_))
       report_.findings.push_back(std::move(finding));
+  }
+
+  /// Those that the SDK for Python has found in the service's files.
+  void add_source_warnings(const Value& warnings) {
+    if (!warnings.is_array()) return;
+    for (const Value& warning : warnings.as_array())
+      report_.findings.push_back({Level::warning, warning["message"].as_string(),
+                                  shown(name_ + '/' + warning["file"].as_string()),
+                                  static_cast<int>(warning["line"].as_int()), 0});
   }
 
   void check_hand_over(const Value& description) {
