@@ -98,6 +98,7 @@ NestedCall::NestedCall(CallRunner& home, detail::Runtime& runtime, CallCap* cap,
       ended_(std::move(ended)) {
   done = &NestedCall::on_complete;
   pending_.wants_items = !is_broadcast && params["stream"] == Value(true);
+  outlives_ = params["outlive"] == Value(true);
   wants_outcome_ = params["outcome"] == Value(true);
   if (is_broadcast) broadcast_options_ = with_selection(params["options"], service_, target_);
   if (!is_broadcast && params["explain"] == Value(true)) broadcast_options_ = Value{{"explain", true}};

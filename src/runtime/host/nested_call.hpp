@@ -41,6 +41,16 @@ class NestedCall final : private detail::Completion {
   /// Allows the stream to send this many more items.
   void grant(std::size_t items);
   [[nodiscard]] const Context* parent() const noexcept { return parent_; }
+  /// Its parent has responded: a call that was sent with `outlive` continues without one.
+  void outlive_parent() noexcept {
+    if (!outlives_) return;
+    parent_ = nullptr;
+    outer_.method = nullptr;  // only the parent kept its generation alive
+  }
+  /// Whether the deadline that it inherited has passed, and no parent is left to stop it.
+  [[nodiscard]] bool is_overdue(std::int64_t now_ns) const noexcept {
+    return parent_ == nullptr && outer_.context.deadline_ns <= now_ns;
+  }
 
  private:
   class CreditAwaiter;
@@ -69,6 +79,7 @@ class NestedCall final : private detail::Completion {
   std::size_t credit_ = 64;
   std::coroutine_handle<> credit_waiter_;  // the coroutine that waits for credit
   bool too_large_ = false;
+  bool outlives_ = false;
   bool wants_outcome_ = false;  // whether the result means failure, too
 };
 

@@ -284,6 +284,8 @@ void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
   if (found == calls_.end()) return;
   HostCall* call = found->second;
   calls_.erase(found);
+  for (const auto& [nested_id, nested] : nested_)
+    if (nested->parent() == &call->context()) nested->outlive_parent();
   cancel_nested_calls(call->context());
   if (!result)
     if (result.error().detail().find("traceback") != nullptr) {
@@ -371,6 +373,14 @@ void ServiceHost::cancel_nested_calls(const Context& context) {
     if (call->parent() == &context) inside.push_back(id);
   for (const std::int64_t id : inside)
     if (const auto call = nested_.find(id); call != nested_.end()) call->second->stop(Stop::cancelled);
+}
+
+void ServiceHost::stop_overdue_calls(Instant now) {
+  std::vector<std::int64_t> overdue;
+  for (const auto& [id, call] : nested_)
+    if (call->is_overdue(now.time_since_epoch().count())) overdue.push_back(id);
+  for (const std::int64_t id : overdue)
+    if (const auto call = nested_.find(id); call != nested_.end()) call->second->stop(Stop::timeout);
 }
 
 void ServiceHost::on_notification(std::string_view method, Value params, std::size_t size) {
@@ -527,6 +537,7 @@ void ServiceHost::update_metrics(const Value& params) {
 void ServiceHost::tick() {
   const Instant now = loop_.clock().now();
   timer_ = loop_.post_at(now + check_interval, [this] { tick(); });
+  stop_overdue_calls(now);
   if (process_ != nullptr) process_->check_limits();
   if (stopping_) return;  // cleanup() may block the process for as long as timeouts.stop allows
   const auto stuck = static_cast<std::size_t>(std::ranges::count_if(

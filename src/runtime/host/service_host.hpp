@@ -155,6 +155,7 @@ class ServiceHost final : private HostListener {
   void invalidate(const Value& params);
   void start_nested_call(std::int64_t id, bool is_broadcast, Value params);
   void finish_nested_call(std::int64_t id, Result<Value> result);
+  void stop_overdue_calls(Instant now);
   void cancel_nested_calls(const Context& context);
   void on_exit(std::string why, const std::string& last_line);
   void finish(std::string why);
