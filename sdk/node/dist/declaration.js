@@ -1,0 +1,112 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Declaration = void 0;
+// Reads and checks the static members of a service's class. The node checks the values of the options.
+const node_path_1 = require("node:path");
+const node_util_1 = require("node:util");
+const options_1 = require("./options");
+const validation_1 = require("./validation");
+const values_1 = require("./values");
+const INFO = ['description', 'version', 'domain', 'dependencies', 'metadata', 'folder_name', 'hand_over'];
+const OPTIONS = [
+    'description',
+    'public',
+    'role',
+    'params',
+    'result',
+    'stream',
+    'timeout',
+    'idempotent',
+    'broadcastable',
+    'cache_ttl',
+    'cache_scope',
+    'cache_tags',
+    'max_concurrency',
+    'max_body',
+    'failed_if',
+    'secret',
+];
+/** A service may define these without declaring them. Otherwise the node adds its own. */
+const BUILT_IN = {
+    health_check: 'Checks whether this service is healthy',
+    get_service_info: 'Describes this service and its methods',
+};
+class Declaration {
+    kind;
+    name;
+    methods = new Map();
+    /** Throws a TypeError that names the mistake. */
+    constructor(kind, folder) {
+        this.kind = kind;
+        this.name = kind.SERVICE_NAME ?? (0, node_path_1.basename)(folder);
+        (0, options_1.check_options)('static info', kind.info ?? {}, INFO);
+        for (const [name, options] of Object.entries(this.#declared()))
+            this.methods.set(name, this.#read(name, options));
+    }
+    /** `service` of `hello`. */
+    get document() {
+        const methods = [...this.methods].map(([name, { options }]) => ({ name, ...options }));
+        return { name: this.name, hand_over: this.#defines('hand_over'), ...this.kind.info, methods };
+    }
+    /** Fails if the object has gained a built-in method that the node does not know, and so would never call. */
+    check_instance(service) {
+        for (const name of Object.keys(BUILT_IN)) {
+            if (name in service && !this.methods.has(name))
+                throw new TypeError(`${name}: the node cannot see it; define it in the class`);
+        }
+    }
+    #declared() {
+        const { methods = {} } = this.kind;
+        if (!(0, values_1.is_object)(methods))
+            throw new TypeError('static methods: expected an object such as { greet: { public: true } }');
+        const declared = { ...methods };
+        for (const [name, description] of Object.entries(BUILT_IN)) {
+            if (this.#defines(name))
+                declared[name] ??= { description, public: true, role: 'viewer', idempotent: true };
+        }
+        return declared;
+    }
+    #read(name, options) {
+        (0, options_1.check_options)(`methods.${name}`, options, OPTIONS);
+        try {
+            this.#check(name, options);
+            return { options, validate: options.params && (0, validation_1.validator)(options.params) };
+        }
+        catch (error) {
+            throw new TypeError(`methods.${name}: ${error.message}`);
+        }
+    }
+    #check(name, { stream, secret = [], params }) {
+        if (!this.#defines(name))
+            throw new TypeError('the class has no such method; define it, or remove this entry');
+        if (!stream && node_util_1.types.isGeneratorFunction(this.#in_class(name)))
+            throw new TypeError('it is a generator; add stream: true');
+        if (!Array.isArray(secret))
+            throw new TypeError('secret must be a list of parameters');
+        for (const parameter of secret) {
+            if (!Object.hasOwn(params?.properties ?? {}, parameter))
+                throw new TypeError(`secret: ${parameter} is not in params; add it there`);
+        }
+    }
+    /** The object is created only after `hello`, so a function in a field shows only in the source of its class. */
+    #defines(name) {
+        if (typeof this.#in_class(name) === 'function')
+            return true;
+        for (let kind = this.kind; kind.prototype; kind = Object.getPrototypeOf(kind)) {
+            const assignments = Function.prototype.toString.call(kind).matchAll(/(?:[{};\n]\s*|this\.)(\w+)\s*=[^=]/g);
+            if ([...assignments].some((found) => found[1] === name))
+                return true;
+        }
+        return false;
+    }
+    /** Runs no getter. */
+    #in_class(name) {
+        for (let prototype = this.kind.prototype; prototype; prototype = Object.getPrototypeOf(prototype)) {
+            const found = Object.getOwnPropertyDescriptor(prototype, name);
+            if (found)
+                return found.value;
+        }
+        return undefined;
+    }
+}
+exports.Declaration = Declaration;

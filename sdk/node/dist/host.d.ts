@@ -1,0 +1,24 @@
+import { type Clock } from './clock';
+import { Log } from './log';
+import { type Transport } from './peer';
+import type { ServiceClass } from './types';
+export interface HostOptions {
+    transport: Transport;
+    /** The service's folder, as an absolute path. */
+    folder: string;
+    clock?: Clock;
+    token?: string;
+}
+type Load = () => ServiceClass | Promise<ServiceClass>;
+export declare class Host {
+    #private;
+    private readonly options;
+    readonly log: Log;
+    constructor(options: HostOptions);
+    get service(): object | undefined;
+    /** Resolves when it has sent `ready` or `failed`. */
+    start(load: Load): Promise<void>;
+    receive(text: string): void;
+    flush_metrics(): void;
+}
+export {};

@@ -1,0 +1,39 @@
+import type { RpcError } from './errors';
+import { type Peer } from './peer';
+import { Scope } from './scope';
+import type { Call, Caller } from './types';
+/** The params of `invoke`. */
+export interface Invoke {
+    method: string;
+    args?: unknown;
+    caller?: Caller;
+    deadline_ms?: number;
+    trace?: string;
+    tracestate?: string;
+}
+export declare class Invocation extends Scope {
+    #private;
+    readonly id: number;
+    constructor(peer: Peer, id: number, asked: Invoke);
+    get method(): string;
+    get args(): unknown;
+    get deadline_ms(): number | undefined;
+    get trace(): string | undefined;
+    get caller(): Caller;
+    get remaining(): number;
+    get traceparent(): string;
+    get tracestate(): string;
+    /** A getter, so that a method can take it out of its parameter. Of the reports in one tick, the last is sent. */
+    get progress(): Call['progress'];
+    /**
+     * Work that outlasts its method calls under the service's identity. But JavaScript cannot stop a cancelled method, and a caller
+     * must not gain that identity by cancelling. So those calls keep their parent, and the node refuses them.
+     */
+    parent_for(peer: object): number | undefined;
+    /** Returns false if the call has already had its response. */
+    end(): boolean;
+    cancel(reason: RpcError): void;
+    grant(items: number): void;
+    /** Sends the items as the reader asks for them. Cancellation closes the generator. */
+    stream(source: unknown): Promise<void>;
+}

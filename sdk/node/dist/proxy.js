@@ -1,0 +1,27 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.make_proxy = make_proxy;
+// `proxy.service.method(args, options)`. Names between the service and the method select a node.
+const callee_1 = require("./callee");
+const MOST_CACHED = 1000; // members of one proxy; names may come from a caller
+const PROBED_BY_JAVASCRIPT = ['then', 'toJSON'];
+/** A member that was used once becomes an ordinary property. Only new names reach the Proxy, which is slow. */
+function make_proxy(peer) {
+    let cached = 0;
+    const member = (names) => {
+        const callee = new callee_1.Callee(peer, names);
+        const self = names.length < 2 ? {} : callee.call.bind(callee);
+        for (const own of ['name', 'length'])
+            Reflect.deleteProperty(self, own);
+        const get = (_, name) => {
+            if (typeof name === 'symbol' || PROBED_BY_JAVASCRIPT.includes(name))
+                return undefined;
+            const value = member([...names, name]);
+            if (cached++ < MOST_CACHED)
+                Object.defineProperty(self, name, { value, configurable: true, writable: true });
+            return value;
+        };
+        return Object.setPrototypeOf(self, new Proxy({}, { get }));
+    };
+    return member([]);
+}

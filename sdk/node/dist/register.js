@@ -1,0 +1,24 @@
+"use strict";
+var __importDefault = (this && this.__importDefault) || function (mod) {
+    return (mod && mod.__esModule) ? mod : { "default": mod };
+};
+Object.defineProperty(exports, "__esModule", { value: true });
+// Loading this file lets `require` and `import` find this package without node_modules: node --require register.js ...
+const node_module_1 = __importDefault(require("node:module"));
+const node_url_1 = require("node:url");
+const node_worker_threads_1 = require("node:worker_threads");
+const resolve_1 = require("./resolve");
+const loader = node_module_1.default;
+const resolve_filename = loader._resolveFilename.bind(loader);
+loader._resolveFilename = (specifier, ...rest) => {
+    try {
+        return resolve_filename(specifier, ...rest);
+    }
+    catch (error) {
+        return (0, resolve_1.own_file)(specifier, error);
+    }
+};
+if (loader.registerHooks)
+    loader.registerHooks({ resolve: resolve_1.resolve });
+else if (node_worker_threads_1.isMainThread)
+    loader.register?.((0, node_url_1.pathToFileURL)(require.resolve('./resolve')).href);

@@ -1,0 +1,4 @@
+/** The file for a name whose usual resolution has failed. Throws `error` for other packages. */
+export declare function own_file(specifier: string, error: unknown): string;
+/** The hook for `import`. `next` is asynchronous under `module.register`, but not under `module.registerHooks`. */
+export declare function resolve(specifier: string, context: object, next: (specifier: string, context: object) => object): object;

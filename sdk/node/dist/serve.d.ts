@@ -1,0 +1,2 @@
+import './register';
+export declare function serve(folder: string, socket: string): void;

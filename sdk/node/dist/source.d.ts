@@ -1,0 +1,2 @@
+import type { ServiceClass } from './types';
+export declare function load_service(folder: string): Promise<ServiceClass>;

@@ -1,0 +1,3 @@
+import type { Schema } from './schema';
+/** Throws a TypeError for a schema that it cannot enforce. The returned function throws `invalid_params`. */
+export declare function validator(schema: Schema): (args: unknown) => void;

@@ -1,0 +1,163 @@
+// Background: the tasks and timers of a service. They call under the service's own identity, and end before cleanup().
+import { types } from 'node:util';
+import { type Clock, Condition } from './clock';
+import { Errc, RpcError } from './errors';
+import { is_cancellation } from './failure';
+import type { Log } from './log';
+import type { Metrics } from './metrics';
+import { Scope, shared } from './scope';
+import type { Task, Work } from './types';
+
+const FAILURES_GAUGE = 'p2p_timer_failures:'; // followed by the name of the timer
+
+export class Background {
+  readonly #tasks = new Map<Scope, string>(); // with their names
+  readonly #failures = new Map<Scope, number>(); // in a row, of the timers that are failing
+  readonly #changed: Condition;
+  #state: 'running' | 'held' | 'stopped' = 'running';
+  #ticking = 0; // timers in the middle of a run
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly log: Log,
+    private readonly metrics: Metrics,
+    private readonly service: () => object,
+  ) {
+    this.#changed = new Condition(clock);
+  }
+
+  readonly spawn = (work: Work): Task => {
+    check_work('spawn', work);
+    return this.#start(name_of(work, this.spawn), (scope) => this.#run(work, scope));
+  };
+
+  readonly every = (seconds: number, tick: Work, name?: string): Task => {
+    check_seconds('every', seconds);
+    check_work('every', tick);
+    return this.#start(name ?? name_of(tick, this.every), (scope) => this.#repeat(scope, seconds, tick));
+  };
+
+  readonly sleep = (seconds: number): Promise<void> =>
+    new Promise((resolve, reject) => {
+      check_seconds('sleep', seconds);
+      const scope = shared.scope.getStore();
+      if (scope?.cancelled) {
+        setImmediate(reject, scope.signal.reason); // a loop that catches every error must not block the process
+        return;
+      }
+      const cancel_timer = this.clock.after(seconds * 1000, () => {
+        leave_scope?.();
+        resolve();
+      });
+      const leave_scope = scope?.on_cancel((reason) => {
+        cancel_timer();
+        reject(reason);
+      });
+    });
+
+  /** No timer begins a run until `resume_timers`. Resolves when those that are running have finished. */
+  hold_timers(): Promise<void> {
+    if (this.#state === 'running') this.#state = 'held';
+    return this.#changed.until(() => this.#ticking === 0 || this.#state !== 'held');
+  }
+
+  resume_timers(): void {
+    if (this.#state === 'held') this.#state = 'running';
+    this.#changed.notify();
+  }
+
+  /** Cancels all tasks, and waits up to `grace_ms` for them to end. */
+  async stop(grace_ms: number): Promise<void> {
+    this.#state = 'stopped';
+    for (const scope of this.#tasks.keys()) this.#cancel(scope, 'the service is stopping');
+    await this.#changed.until(() => this.#tasks.size === 0, grace_ms);
+    for (const name of this.#tasks.values())
+      this.log.logger.warn(`${name}: still running when the service stopped; make it observe its signal`);
+  }
+
+  #start(name: string, body: (scope: Scope) => Promise<void>): Task {
+    if (this.#state === 'stopped') throw new RpcError(Errc.unavailable, `${name}: not started, because the service is stopping`);
+    const scope = new Scope();
+    this.#tasks.set(scope, name);
+    const done = shared.scope.run(scope, () => this.#supervise(scope, body));
+    done.catch((error) => this.log.failure(`background task failed: ${name}`, error));
+    return { done, cancel: () => this.#cancel(scope, 'the task was cancelled') };
+  }
+
+  async #supervise(scope: Scope, body: (scope: Scope) => Promise<void>): Promise<void> {
+    try {
+      await undefined; // the code that has started the task, perhaps a constructor, finishes first
+      if (!scope.cancelled) await body(scope);
+    } catch (error) {
+      if (!scope.cancelled || !is_cancellation(error)) throw error;
+    } finally {
+      this.#set_failures(scope, 0);
+      this.#tasks.delete(scope);
+      this.#changed.notify();
+    }
+  }
+
+  #cancel(scope: Scope, why: string): void {
+    scope.cancel(new RpcError(Errc.cancelled, why));
+    this.#changed.notify();
+  }
+
+  async #repeat(scope: Scope, seconds: number, tick: Work): Promise<void> {
+    while (!scope.cancelled) {
+      if (this.#state === 'held') {
+        await this.#changed.until(() => this.#state !== 'held' || scope.cancelled);
+      } else {
+        await this.#tick(scope, tick);
+        if (!scope.cancelled) await this.sleep(seconds);
+      }
+    }
+  }
+
+  async #tick(scope: Scope, tick: Work): Promise<void> {
+    this.#ticking += 1;
+    try {
+      await this.#run(tick, scope);
+      this.#set_failures(scope, 0);
+    } catch (error) {
+      if (scope.cancelled) throw error;
+      this.#set_failures(scope, (this.#failures.get(scope) ?? 0) + 1);
+      this.log.failure(`timer failed and will run again as scheduled: ${this.#tasks.get(scope)}`, error);
+    } finally {
+      this.#ticking -= 1;
+      this.#changed.notify();
+    }
+  }
+
+  /** Of several timers with one name, the node learns about the one that has failed most often. */
+  #set_failures(timer: Scope, count: number): void {
+    if (count > 0) this.#failures.set(timer, count);
+    else if (!this.#failures.delete(timer)) return;
+    const name = this.#tasks.get(timer);
+    let most = 0;
+    for (const [other, failures] of this.#failures) if (this.#tasks.get(other) === name) most = Math.max(most, failures);
+    this.metrics.gauge(FAILURES_GAUGE + name).set(most);
+  }
+
+  /** `this` is the service, so that `this.every(60, this.scan)` works. */
+  async #run(work: Work, scope: Scope): Promise<void> {
+    if (types.isGeneratorObject(await work.call(this.service(), scope.signal)))
+      throw new TypeError('a generator does not run by itself; pass a function that iterates over it');
+  }
+}
+
+function check_work(subject: string, work: unknown): void {
+  if (typeof work !== 'function') throw new TypeError(`${subject}: expected a function, such as () => this.scan()`);
+}
+
+function check_seconds(subject: string, seconds: unknown): void {
+  if (typeof seconds !== 'number' || !(seconds >= 0))
+    throw new TypeError(`${subject}: expected a number of seconds, 0 or more, as the first argument`);
+}
+
+/** `scan`, or `function at main.js:12`, where `entry` was called. */
+function name_of(work: Work, entry: (...args: never[]) => unknown): string {
+  if (work.name) return work.name.replace(/^bound /, '');
+  const site = { stack: '' };
+  Error.captureStackTrace(site, entry);
+  return `function at ${/([^/\n]+:\d+):\d+/.exec(site.stack)?.[1] ?? 'an unknown place'}`;
+}

@@ -1,0 +1,66 @@
+// Converts whatever a service throws: for the caller of a method, for the log, and for a service that cannot start.
+import { existsSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { unescape as unescape_url } from 'node:querystring';
+import { pathToFileURL } from 'node:url';
+import { inspect, types } from 'node:util';
+import { Errc, type ErrorDocument, RpcError } from './errors';
+import { well_formed } from './values';
+
+const LONGEST_TEXT = 16 * 1024; // characters, as in the node's log
+const MOST_CAUSES = 5;
+
+/** The node recognizes the mark, and masks the beginning of a secret before it. */
+export function shortened(text: string): string {
+  return well_formed(text.length > LONGEST_TEXT ? `${text.slice(0, LONGEST_TEXT)}\n[truncated]\n` : text);
+}
+
+export function is_error(thrown: unknown): thrown is Error {
+  return thrown instanceof Error || types.isNativeError(thrown);
+}
+
+/** `TypeError: x is not a function` */
+export function summary(thrown: unknown): string {
+  if (!is_error(thrown)) return well_formed(typeof thrown === 'string' ? thrown : inspect(thrown));
+  return well_formed(thrown.name === 'Error' && thrown.message ? String(thrown.message) : `${thrown.name}: ${thrown.message}`);
+}
+
+export function traceback_of(thrown: unknown): string | undefined {
+  const stacks = [];
+  for (let error = thrown; is_error(error) && stacks.length < MOST_CAUSES; error = error.cause) stacks.push(error.stack);
+  return stacks.length > 0 ? shortened(stacks.join('\nCaused by: ')) : undefined;
+}
+
+/** Libraries use `code` too, for an exit status or a DOMException, so only JSON-RPC's range is passed on. */
+export function error_document(thrown: unknown): ErrorDocument {
+  const { code, message, data } = Object(thrown) as ErrorDocument;
+  if (Number.isSafeInteger(code) && (thrown instanceof RpcError || (code >= -32768 && code <= -32000))) {
+    return { code, message: well_formed(String(message)), data };
+  }
+  const type = is_error(thrown) ? thrown.name : typeof thrown;
+  return { code: Errc.method_failed, message: summary(thrown), data: { type, traceback: traceback_of(thrown) } };
+}
+
+/** Whether this is how cancelled work normally ends. */
+export function is_cancellation(thrown: unknown): boolean {
+  if (thrown instanceof RpcError) return thrown.code === Errc.cancelled;
+  return is_error(thrown) && thrown.name === 'AbortError';
+}
+
+/** The params of `failed`, with the innermost place in the service's own files. */
+export function start_failure(thrown: unknown, folder: string): object {
+  const traceback = traceback_of(thrown);
+  const real_folder = join(existsSync(folder) ? realpathSync(folder) : folder, '/'); // as in stack traces
+  const place = traceback
+    ?.split('\n')
+    .map((line) => place_in(line, real_folder))
+    .find(Boolean);
+  return { message: shortened(summary(thrown)), ...place, traceback };
+}
+
+function place_in(frame: string, folder: string): { file: string; line: number } | undefined {
+  const in_url = frame.split(pathToFileURL(folder).href)[1];
+  const [, file, line] = /^([^:]+):(\d+)/.exec(in_url ?? frame.split(folder)[1] ?? '') ?? [];
+  if (file === undefined || file.includes('node_modules/')) return undefined;
+  return { file: in_url ? unescape_url(file) : file, line: Number(line) };
+}

@@ -1,0 +1,137 @@
+// Peer: JSON-RPC with the node, over any transport. `requests` and `notifications` hold the handlers of the node's messages.
+import { type Clock, Condition } from './clock';
+import { Errc, type ErrorDocument, RpcError } from './errors';
+import { error_document, shortened, summary } from './failure';
+import { LARGEST_FRAME, MOST_BYTES_PER_UNIT } from './frames';
+import { decode, encode, is_object } from './values';
+
+export const INITIAL_CREDIT = 64; // items of a stream that may be sent before the reader grants more
+
+export interface Transport {
+  /** Without `at_once`, the message may wait for the end of the tick. */
+  send(text: string, at_once?: boolean): void;
+  close(exit_code: number): void;
+  /** Bytes that wait for the node to read them. */
+  readonly backlog: number;
+  /** Resolves when a large backlog has been sent. */
+  drained(): Promise<void>;
+}
+
+/** Receives the outcome of one request. */
+export interface Pending {
+  resolve(result: unknown): void;
+  reject(error: unknown): void;
+  take?(items: unknown[]): void;
+}
+
+interface Message {
+  id?: number;
+  method?: string;
+  params?: unknown;
+  result?: unknown;
+  error?: ErrorDocument;
+}
+
+export class Peer {
+  readonly requests = new Map<string, (id: number, params: never) => void>();
+  readonly notifications = new Map<string, (params: never) => void>();
+  readonly #pending = new Map<number, Pending>();
+  readonly #answered: Condition;
+  #last_id = 0;
+
+  constructor(
+    readonly transport: Transport,
+    readonly clock: Clock,
+  ) {
+    this.#answered = new Condition(clock);
+    this.notifications.set('$/item', ({ id, items }: { id: number; items: unknown[] }) => this.#pending.get(id)?.take?.(items));
+  }
+
+  /** While this holds, no method begins and no stream continues. */
+  get is_congested(): boolean {
+    return this.transport.backlog > LARGEST_FRAME;
+  }
+
+  /** Throws if `text` is not a message. */
+  receive(text: string): void {
+    const message = decode(text);
+    if (!is_object(message)) throw new TypeError('the node sent a frame that is not a JSON object');
+    const { id, method, params, result, error } = message as Message;
+    if (id === undefined) this.notifications.get(method ?? '')?.((params ?? {}) as never);
+    else if (method !== undefined) this.#serve(id, method, params ?? {});
+    else if (error) this.#take(id)?.reject(RpcError.read(error));
+    else this.#take(id)?.resolve(result);
+  }
+
+  /** `params` is JSON text. Returns the id of the request. */
+  request(method: string, params: string, pending: Pending): number {
+    const id = ++this.#last_id;
+    this.#send(`{"jsonrpc":"2.0","id":${id},"method":"${method}","params":${params}}`, 'the request');
+    this.#pending.set(id, pending);
+    return id;
+  }
+
+  /** Rejects the request with `reason`, unless it has ended. */
+  cancel(id: number, reason: unknown): void {
+    const pending = this.#take(id);
+    if (!pending) return;
+    this.notify('$/cancel', { id, reason: 'caller' });
+    pending.reject(reason);
+  }
+
+  /** Waits for the responses to all requests, and returns how many are still missing. */
+  async settle(limit_ms: number): Promise<number> {
+    await this.#answered.until(() => this.#pending.size === 0, limit_ms);
+    return this.#pending.size;
+  }
+
+  /** `params` is an object or its JSON text. */
+  notify(method: string, params: object | string, at_once?: boolean): void {
+    const text = typeof params === 'string' ? params : encode(params, method);
+    this.#send(`{"jsonrpc":"2.0","method":"${method}","params":${text}}`, method === '$/item' ? 'an item' : method, at_once);
+  }
+
+  /** Responds with an error if the result cannot be sent. */
+  respond(id: number, result: unknown): void {
+    try {
+      this.#send(`{"jsonrpc":"2.0","id":${id},"result":${encode(result, 'result')}}`, 'the result');
+    } catch (error) {
+      this.respond_error(id, error);
+    }
+  }
+
+  respond_error(id: number, thrown: unknown): void {
+    const error = error_document(thrown);
+    try {
+      this.#send_error(id, error);
+    } catch (why) {
+      // All of the message or none: the node cannot mask a part of a secret.
+      const message = error.message.length < LARGEST_FRAME / 8 ? error.message : 'the method failed';
+      this.#send_error(id, { code: error.code, message: `${message} [details omitted: ${shortened(summary(why))}]` });
+    }
+  }
+
+  #send_error(id: number, error: ErrorDocument): void {
+    this.#send(`{"jsonrpc":"2.0","id":${id},"error":${encode(error, 'error')}}`, 'the error');
+  }
+
+  #send(text: string, what: string, at_once?: boolean): void {
+    if (text.length * MOST_BYTES_PER_UNIT > LARGEST_FRAME && Buffer.byteLength(text) > LARGEST_FRAME) {
+      throw new RpcError(Errc.too_large, `${what} is too large: a message is limited to 16 MiB; send the data in smaller parts`);
+    }
+    this.transport.send(text, at_once);
+  }
+
+  #serve(id: number, method: string, params: unknown): void {
+    const handler = this.requests.get(method);
+    if (handler) handler(id, params as never);
+    else this.respond_error(id, new RpcError(Errc.method_not_found, `unknown request ${method}`));
+  }
+
+  #take(id: number): Pending | undefined {
+    const pending = this.#pending.get(id);
+    this.#pending.delete(id);
+    this.#answered.notify();
+    return pending;
+  }
+}

@@ -1,0 +1,25 @@
+// Loading this file lets `require` and `import` find this package without node_modules: node --require register.js ...
+import Module from 'node:module';
+import { pathToFileURL } from 'node:url';
+import { isMainThread } from 'node:worker_threads';
+import { own_file, resolve } from './resolve';
+
+const loader = Module as unknown as {
+  _resolveFilename(specifier: string, ...rest: unknown[]): string;
+  /** Since Node.js 22.15. */
+  registerHooks?(hooks: object): void;
+  /** Since Node.js 18.19 and 20.6. It starts a thread, in which `--require` loads this file again. */
+  register?(url: string): void;
+};
+
+const resolve_filename = loader._resolveFilename.bind(loader);
+loader._resolveFilename = (specifier, ...rest) => {
+  try {
+    return resolve_filename(specifier, ...rest);
+  } catch (error) {
+    return own_file(specifier, error);
+  }
+};
+
+if (loader.registerHooks) loader.registerHooks({ resolve });
+else if (isMainThread) loader.register?.(pathToFileURL(require.resolve('./resolve')).href);

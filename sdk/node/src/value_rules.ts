@@ -1,0 +1,90 @@
+// The keywords of JSON Schema that contain no further schema.
+import type { Untyped } from './types';
+import { is_object } from './values';
+
+/** Returns what is wrong with the value, if anything. */
+type Rule = (value: unknown) => string | undefined;
+/** Returns undefined for values to which the keyword does not apply. */
+type Measure = (value: unknown) => number | bigint | undefined;
+
+const TYPES = ['string', 'integer', 'number', 'boolean', 'null', 'array', 'object'];
+
+const amount: Measure = (value) => (typeof value === 'number' || typeof value === 'bigint' ? value : undefined);
+const characters: Measure = (value) => (typeof value === 'string' ? value.replace(/[\udc00-\udfff]/g, '').length : undefined);
+const items: Measure = (value) => (Array.isArray(value) ? value.length : undefined);
+const members: Measure = (value) => (is_object(value) ? Object.keys(value).length : undefined);
+
+const RULES: Record<string, (argument: Untyped) => Rule> = {
+  type: type_rule,
+  enum: one_of,
+  const: (only) => one_of([only]),
+  minimum: bound(amount, (size, limit) => size >= limit, 'must be at least %'),
+  maximum: bound(amount, (size, limit) => size <= limit, 'must be at most %'),
+  exclusiveMinimum: bound(amount, (size, limit) => size > limit, 'must be greater than %'),
+  exclusiveMaximum: bound(amount, (size, limit) => size < limit, 'must be less than %'),
+  multipleOf: bound(amount, is_multiple, 'must be a multiple of %'),
+  minLength: bound(characters, (size, limit) => size >= limit, 'must have a length of at least %'),
+  maxLength: bound(characters, (size, limit) => size <= limit, 'must have a length of at most %'),
+  minItems: bound(items, (size, limit) => size >= limit, 'must have % or more items'),
+  maxItems: bound(items, (size, limit) => size <= limit, 'must have % or fewer items'),
+  minProperties: bound(members, (size, limit) => size >= limit, 'must have % or more members'),
+  maxProperties: bound(members, (size, limit) => size <= limit, 'must have % or fewer members'),
+  pattern(pattern) {
+    const expression = new RegExp(pattern, 'u');
+    return (value) => (typeof value === 'string' && !expression.test(value) ? `must match ${pattern}` : undefined);
+  },
+  uniqueItems: (wanted) => (value) =>
+    wanted && Array.isArray(value) && new Set(value.map(canonical)).size < value.length ? 'must not repeat an item' : undefined,
+};
+
+/** Returns undefined for an annotation, such as `description` or `format`. */
+export function value_rule(keyword: string, argument: unknown): Rule | undefined {
+  return Object.hasOwn(RULES, keyword) ? RULES[keyword]?.(argument) : undefined;
+}
+
+function type_of(value: unknown): string {
+  if (value === null) return 'null';
+  if (Array.isArray(value)) return 'array';
+  return typeof value === 'bigint' || Number.isSafeInteger(value) ? 'integer' : typeof value;
+}
+
+function type_rule(type: string | string[]): Rule {
+  const names = [type].flat();
+  for (const name of names)
+    if (!TYPES.includes(name)) throw new TypeError(`unknown type ${name}; use one of ${TYPES.join(', ')}`);
+  const allowed = names.includes('number') ? [...names, 'integer'] : names;
+  return (value) => (allowed.includes(type_of(value)) ? undefined : `expected ${names.join(' or ')}, got ${type_of(value)}`);
+}
+
+function one_of(choices: unknown[]): Rule {
+  const texts = new Set(choices.map(canonical));
+  const complaint = `must be one of ${[...texts].join(', ')}`;
+  return (value) => (texts.has(canonical(value)) ? undefined : complaint);
+}
+
+function bound(
+  measure: Measure,
+  holds: (size: number | bigint, limit: number) => boolean,
+  text: string,
+): (limit: number) => Rule {
+  return (limit) => {
+    if (amount(limit) === undefined) throw new TypeError(`a limit must be a number, got ${type_of(limit)}`);
+    return (value) => {
+      const size = measure(value);
+      return size === undefined || holds(size, limit) ? undefined : text.replace('%', String(limit));
+    };
+  };
+}
+
+function is_multiple(size: number | bigint, step: number): boolean {
+  if (type_of(size) === 'integer' && type_of(step) === 'integer') return BigInt(size) % BigInt(step) === 0n;
+  return Number.isInteger(Number((Number(size) / Number(step)).toPrecision(15))); // 0.3 / 0.1 is not exactly 3
+}
+
+/** Equal values have equal texts, whatever the order of their members. */
+function canonical(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(canonical)}]`;
+  if (!is_object(value)) return typeof value === 'string' ? JSON.stringify(value) : String(value);
+  const names = Object.keys(value).sort();
+  return `{${names.map((name) => `${canonical(name)}:${canonical(value[name])}`)}}`;
+}
