@@ -28,7 +28,7 @@ class Run : public p2p::BaseService {
     }
   }
 
-  SERVICE_METHOD(ask_briefly, (function, arguments), public = true, timeout = 3);
+  SERVICE_METHOD(ask_briefly, (function, arguments), public = true, timeout = 5);
   Task<Value> ask_briefly(std::string function, Value arguments) {
     return ask(std::move(function), std::move(arguments));
   }
@@ -47,7 +47,7 @@ int main() {
   p2p::ClusterHarness probe({.config = Value::object(), .node_id = "ctl"});
   TestFleet& fleet = probe.fleet();
   fleet.set_node("ctl", {.role = "coordinator"});
-  fleet.set_node("web", {.labels = {{"team", "shop"}}});
+  fleet.set_node("web", {});
   fleet.set_node("off", {.status = "left"});
   const auto exit_with_code = [](const std::string&, const TestFleet::Strings& params) {
     return TestFleet::Outcome{std::stoi(params.at("code")), params.at("word")};
