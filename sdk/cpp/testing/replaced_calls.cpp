@@ -140,9 +140,11 @@ Task<Value> SimulatedNode::await_job(ServiceHarness::Replacement read_job, Value
   Value job = read_job(arguments);
   std::int64_t until = loop.now() + static_cast<std::int64_t>(arguments["wait"].get<double>() * 1e9);
   const Context& context = co_await this_call();
-  for (const SimulatedCall& each : coroutines_)
-    if (&each.context == &context && each.kind != SimulatedCall::Kind::task)
-      until = std::min(until, each.began.ns + each.limit.ns - margin.ns);
+  for (const SimulatedCall& each : coroutines_) {
+    if (&each.context != &context || each.kind == SimulatedCall::Kind::task) continue;
+    const std::int64_t deadline = each.began.ns + each.limit.ns;
+    until = std::min(until, deadline - std::min((deadline - loop.now()) / 4, margin.ns));
+  }
   while (job["running"] == Value(true) && loop.now() < until) {
     co_await Sleep(*this, {std::min(step.ns, until - loop.now())});
     job = read_job(arguments);

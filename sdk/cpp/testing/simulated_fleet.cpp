@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "model/method_path.hpp"
 #include "simulated_store.hpp"
 
 namespace p2p::detail {
@@ -28,7 +29,8 @@ Error start_failure(const std::string& reason) {
 
 /// Requests that mean the same are equal afterwards.
 Value checked_start(Value request, const std::string& default_key) {
-  require_valid(!request["name"].as_string().empty(), "name: expected the name of a runbook");
+  const std::string& name = request["name"].as_string();
+  require_valid(is_service_name(name) && name.size() <= 56, "name: expected the name of a runbook");
   const auto key = request["key"].get<std::string>(default_key);
   require_valid(!key.empty() && key.size() <= 255, "key: expected 1 to 255 bytes");
   request.set("key", key);
@@ -188,10 +190,10 @@ void SimulatedFleet::check_limits(const StartedJob& start) const {
   }
   if (running >= most_running_jobs)
     throw Error(Errc::rate_limited, "the service has 4 running jobs, which is the limit",
-                Value{{"reason", "running"}});
+                Value{{"reason", "running"}, {"retry_after", 10}});
   if (recent >= most_daily_starts)
     throw Error(Errc::rate_limited, "the service has started 200 jobs in a day, which is the limit",
-                Value{{"reason", "daily"}});
+                Value{{"reason", "daily"}, {"retry_after", 600}});
   const std::size_t batch = runbooks_.at(start.runbook).batch;
   if (batch > 0 && busy > 0 && busy + start.nodes.size() > batch)
     throw Error(Errc::conflict, "runbook " + start.runbook +

@@ -14,7 +14,7 @@ from .testing_calls import call_deadline
 from .testing_store import node_error, require
 
 MOST_RUNNING, MOST_DAILY_STARTS, MOST_FINISHED, MOST_WAIT, DAY = 4, 200, 20, 3600, 86400
-DEADLINE_MARGIN = 2  # seconds that a wait leaves to its caller
+DEADLINE_MARGIN = 2  # seconds that a wait leaves to its caller, or a quarter of the caller's time
 STATUSES, OFF = ("alive", "suspected", "dead", "left"), ("dead", "left")
 FAILURES: dict[str, tuple[Errc, str, Params]] = {
     "no_writer": (Errc.unavailable, "start_runbook: there is no writer", {"sent": False, "retry_after": 1}),
@@ -51,7 +51,7 @@ class _Runbook:
     def values(self, given: Params) -> dict[str, str]:
         for name in given:
             require(name in self.patterns, f"unknown parameter {name}; it takes {', '.join(self.patterns) or 'none'}")
-        values = self.defaults | {name: value for name, value in given.items() if value is not None}
+        values = self.defaults | given
         for name, pattern in self.patterns.items():
             require(name in values, f"parameter {name}: has no default, and needs a value that matches {pattern}")
             value = values[name]
@@ -172,7 +172,8 @@ class Fleet:
 
     def _start(self, name: Any, nodes: Any = None, params: Any = None, key: Any = None) -> str:
         self._clocks.add(asyncio.get_running_loop())
-        require(isinstance(name, str) and name != "", "name: expected the name of a runbook")
+        require(isinstance(name, str) and bool(re.fullmatch(r"[a-z][a-z0-9_-]{0,55}", name)),
+                "name: expected the name of a runbook")
         require(nodes is None or len(nodes) > 0 and all(isinstance(each, str) for each in nodes),
                 "nodes: expected a list of at least one machine")
         require(key is None or isinstance(key, str) and 1 <= len(key.encode()) <= 255, "key: expected 1 to 255 bytes")
@@ -221,9 +222,11 @@ class Fleet:
 
     def _check_limits(self, start: StartedJob) -> None:
         if len(self._running()) >= MOST_RUNNING:
-            raise node_error(Errc.rate_limited, f"a service may have at most {MOST_RUNNING} running jobs", reason="running")
+            raise node_error(Errc.rate_limited, f"a service may have at most {MOST_RUNNING} running jobs",
+                             reason="running", retry_after=10)
         if len(self._of_last_day()) >= MOST_DAILY_STARTS:
-            raise node_error(Errc.rate_limited, f"a service may start at most {MOST_DAILY_STARTS} jobs per day", reason="daily")
+            raise node_error(Errc.rate_limited, f"a service may start at most {MOST_DAILY_STARTS} jobs per day",
+                             reason="daily", retry_after=600)
         busy = sum(_count_reached(job.results) for job in self._running() if job.start.runbook == start.runbook)
         batch = self._runbooks[start.runbook].batch
         if batch and busy and busy + len(start.nodes) > batch:
@@ -236,7 +239,8 @@ class Fleet:
         require(wait is None or type(wait) in (int, float) and 0 <= wait <= MOST_WAIT, f"wait: expected 0 to {MOST_WAIT} seconds")
         if id not in self._jobs or not self._is_kept(self._jobs[id]):
             raise RpcError(0, f"this service has no job {id}", {"code": "not_found"})
-        job, until = self._jobs[id], min(loop.time() + (wait or 0), call_deadline.get() - DEADLINE_MARGIN)
+        timeout = call_deadline.get() - loop.time()
+        job, until = self._jobs[id], loop.time() + min(wait or 0, timeout - min(timeout / 4, DEADLINE_MARGIN))
         while (left := round(min(until - loop.time(), job.ends - self._now()), 6)) > 0:
             await asyncio.sleep(min(left, 1))  # the test may cancel the job meanwhile
         return job.document(self._now())

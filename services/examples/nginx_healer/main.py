@@ -31,7 +31,8 @@ class Run(BaseService):
 
     async def check(self) -> None:
         key, _, value = self.config["label"].partition("=")
-        watched = {each.id: each for each in await cluster.nodes(self) if each.labels.get(key) == value}
+        machines = await cluster.nodes(self)
+        watched = {each.id: each for each in machines if each.labels.get(key) == value}
         await self.report("labels/none", None if watched else f"no machine has the label {key}={value}, so nothing is watched")
         alive = [each for each in watched.values() if each.status == "alive"]  # `status` already reports the others
         responses = await asyncio.gather(*map(self.responds, alive))
@@ -41,7 +42,7 @@ class Run(BaseService):
             if not responds and (why := await self.heal(machine)):
                 failures[machine.id] = f"nginx is down: {why}"
         incidents = await cluster.store_keys(self)
-        await self.report_failures(failures, {*watched, *incidents})
+        await self.report_failures(failures, {each.id for each in machines}.union(incidents))
         for node in incidents:
             if node not in watched or self.good_checks[node] >= self.config["stable_checks"]:
                 await cluster.store_delete(self, node)
