@@ -103,6 +103,7 @@ Value describe(const DeclaredService& declared) {
   }
   Value description = describe(declared.name, object);
   if (declared.hand_over) description.set("hand_over", true);
+  if (declared.folder_name) description.set("folder_name", true);
   return description;
 }
 

@@ -28,13 +28,17 @@ class ClusterReader {
   }
 
  private:
-  /// A service can also be called by its folder's name, which a node lists only for the services of other nodes.
+  /// A service for the first implementation is also called by its folder's name, which only other nodes list.
   Result<void> read_folder_names() {
     const Result<Value> local = client_.get("/local/services");
     if (!local) return fail(local.error());
-    if ((*local)["services"].is_object())
-      for (const auto& [name, service] : (*local)["services"].as_object())
-        folders_[name] = string_or_empty(service["folder"]);
+    if (!(*local)["services"].is_object()) return {};
+    for (const auto& [name, service] : (*local)["services"].as_object()) {
+      const std::string folder = string_or_empty(service["folder"]);
+      if (folder == name || !is_missing(folder)) continue;
+      const Result<Value> method = client_.get("/methods/" + folder + "/get_service_info");
+      if (method && (*method)["service"] == Value(name)) folders_[name] = folder;
+    }
     return {};
   }
 
@@ -102,8 +106,12 @@ class ClusterReader {
     if (!list && collection_.named.empty())
       collection_.warnings.push_back("cannot check for deployed services that run nowhere: " +
                                      list.error().message() + "; name the services that you need");
-    if (list)
-      for (const Value& deployment : listed((*list)["deployments"]))
+    if (!list) return {};
+    const auto runs = [](const Value& node) {
+      return node["state"] == Value("running") || node["ready"] == Value(true);
+    };
+    for (const Value& deployment : listed((*list)["deployments"]))  // a copy that runs may have another name
+      if (!deployment["package"].is_null() && std::ranges::none_of(listed(deployment["nodes"]), runs))
         expected_.emplace(string_or_empty(deployment["service"]), "deployed");
     return {};
   }

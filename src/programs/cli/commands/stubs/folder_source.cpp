@@ -83,7 +83,8 @@ Result<void> collect_folder(const Folder& folder, Collection& collection) {
   if (!report) return fail(report.error());
   if (!report->ok() || report->description.is_null()) return fail(lint_failure(*report, name));
   if (collection.excluded.contains(report->service)) return {};
-  for (const std::string& called : std::set{name, report->service}) {  // a node accepts both
+  const bool has_both_names = report->description["folder_name"] == Value(true);
+  for (const std::string& called : std::set{report->service, has_both_names ? name : report->service}) {
     if (!collection.wants(called)) continue;
     if (!collection.services.emplace(called, described_service(report->description, settings.methods)).second)
       return fail(Errc::invalid_params,

@@ -47,9 +47,11 @@ std::string ts_type(const Type& type, Use use, const std::string& indent) {
     case Type::Kind::any: break;
     case Type::Kind::null: return "null";
     case Type::Kind::boolean: return "boolean";
-    case Type::Kind::integer:
+    case Type::Kind::integer: return is_argument ? "number | bigint" : "number";
     case Type::Kind::number: return "number";
-    case Type::Kind::string: return is_argument && type.format == "date-time" ? "string | Date" : "string";
+    case Type::Kind::string:
+      if (is_argument && type.format == "base64") return "string | Uint8Array";
+      return is_argument && type.format == "date-time" ? "string | Date" : "string";
     case Type::Kind::array:
       return fmt::format("{}Array<{}>", is_argument ? "Readonly" : "", ts_type(type.parts[0], use, indent));
     case Type::Kind::tuple:
