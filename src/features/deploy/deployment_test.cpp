@@ -28,6 +28,27 @@ TEST(Deployment, a_node_may_download_only_what_is_deployed_to_it) {
   EXPECT_FALSE(is_deployed_to(deployment, row("c1", "coordinator"), "new"));
 }
 
+TEST(Deployment, a_machine_can_claim_a_copy_unless_names_or_labels_decide) {
+  const std::vector<std::pair<NodeSelector, bool>> cases{{{}, false},
+                                                         {{.nodes = {"*", "!db"}}, false},
+                                                         {{.nodes = {"w1"}, .tags = {"a=b"}}, false},
+                                                         {{.nodes = {"w*"}, .labels = {"a=b"}}, false},
+                                                         {{.nodes = {"w1", "w*"}}, true},
+                                                         {{.nodes = {"*", "w1"}, .tags = {"a=b"}}, true},
+                                                         {{.roles = {"worker"}}, true},
+                                                         {{.tags = {"a=b"}, .labels = {"!c=d"}}, true}};
+  for (const auto& [select, is_open] : cases) {
+    Deployment deployment{.service = "watcher", .package = "new", .select = select};
+    EXPECT_EQ(deployment.can_be_claimed(), is_open);
+    deployment.select = {.nodes = {"w1"}};
+    deployment.copies = Copies{.count = 1, .among = select};
+    EXPECT_EQ(deployment.can_be_claimed(), is_open);
+    deployment.copies.reset();
+    deployment.before = {"old", select, {}};
+    EXPECT_EQ(deployment.can_be_claimed(), is_open);
+  }
+}
+
 TEST(Deployment, during_a_rollout_a_node_may_download_the_version_that_it_would_return_to) {
   Deployment deployment = web_check();
   deployment.rollout.status = RolloutStatus::running;

@@ -9,9 +9,14 @@ constexpr PeerRoute grant_route{.verb = "POST",
                                 .pattern = "/peer/service-jobs",
                                 .max_response = std::size_t{32} << 20,  // a row for each machine of a job
                                 .response_limits = {.values = 1'000'000},
-                                .timeout = GrantWriter::ticket_lifetime,
-                                .keeps_connection = true};
+                                .timeout = GrantWriter::ticket_lifetime};
 constexpr PeerRoute relayed_grant_route = relayed_route(grant_route, "/peer/service-jobs/relayed");
+
+/// On a kept connection a request may be repeated unnoticed, and the refusal of the second start would hide the first.
+PeerRoute route_for_grant(PeerRoute route, const Value& body) {
+  route.keeps_connection = body["verb"] != Value("start");
+  return route;
+}
 
 Result<Value> read_grant_response(const std::string& from, const Result<Value>& response) {
   if (response)
@@ -36,9 +41,10 @@ void GrantLink::send(const GrantRequest& request, std::chrono::milliseconds time
     candidate_ = 0;
   }
   if (paths_.empty()) return done(fail(Errc::unavailable, "the coordinator is off or unreachable"));
+  const Value body = to_request(request);
   const std::string to = paths_[candidate_ % paths_.size()];
   node_.peers.request(
-      grant_route, {.node = to, .body = to_request(request), .timeout = timeout},
+      route_for_grant(grant_route, body), {.node = to, .body = body, .timeout = timeout},
       [this, to, tried = candidate_, done = std::move(done)](const Result<Value>& response) mutable {
         Result<Value> result = read_grant_response(to, response);
         if (!response || (!result && result.error().code() == Errc::unavailable)) candidate_ = tried + 1;
@@ -50,7 +56,7 @@ void GrantLink::send(const GrantRequest& request, std::chrono::milliseconds time
 void GrantLink::receive(const PeerCall& call, NodeDone reply) {
   const std::optional<std::string> writer = writer_to_relay_to(node_.peers, node_.leadership);
   if (!writer) return serve(call.from.subject, call.body, std::move(reply));
-  node_.peers.request(relayed_grant_route,
+  node_.peers.request(route_for_grant(relayed_grant_route, call.body),
                       {.node = *writer, .body = Value(call.body).set("node", call.from.subject)},
                       std::move(reply));
 }
