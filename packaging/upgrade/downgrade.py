@@ -150,6 +150,8 @@ class Downgrade:
             "ignores --replace-unhealthy of these deployments": list(_document(self.state / "deployment-options.json")),
             "ignores --format and --skip-watched of these receivers":
                 [row["name"] for row in self._rows("notify.json", "extended_receivers")],
+            "does not run these runbooks, even for users or on a schedule, because of --for":
+                [runbook["name"] for runbook in self._runbooks() if runbook.get("for")],
             "does not run these runbooks, because of keep_available or ignore_services":
                 [runbook["name"] for runbook in self._runbooks() if {"keep_available", "ignore_services"} & set(runbook["job"])],
         }

@@ -146,6 +146,8 @@ ROUTES = [
     ("POST", "/peer/leases", "node"),
     ("POST", "/peer/leases/batch", "node"),
     ("POST", "/peer/leases/relayed", "node"),
+    ("POST", "/peer/service-jobs", "node"),
+    ("POST", "/peer/service-jobs/relayed", "node"),
     ("POST", "/peer/stores/relayed", "node"),
     ("POST", "/peer/deployments/relayed", "node"),
     ("POST", "/peer/deployments", "node"),

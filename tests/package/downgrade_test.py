@@ -61,6 +61,10 @@ class Downgrades(unittest.TestCase):
         state_check = (Path(__file__).resolve().parents[2] / "packaging/preinst.in").read_text()
         self.assertEqual(Downgrade("1.4.0", state_check, old.state, old.settings, old.services).obstacles(), [])
 
+    def test_a_runbook_that_is_granted_to_a_service_is_named(self):
+        files = {"runbooks.json": '{"runbooks": [{"definition": {"name": "heal", "job": {}, "for": ["watcher"]}}]}'}
+        self.assertRegex(self.machine("1.3.0", files).losses()[0], "--for.*heal")
+
     def test_only_a_receiver_that_would_get_nothing_forbids_the_rollback(self):
         for option, obstacles in ('"format": "teams"', 1), ('"format": "ntfy"', 0), ('"skip_watched": true', 0), ("damaged", 0):
             files = {"notify.json": '{"extended_receivers": [{"name": "ops", ' + option + "}]}"}
