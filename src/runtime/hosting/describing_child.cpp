@@ -50,7 +50,7 @@ HostingResult<Value> described(const std::string& service, Result<DeclaredServic
 
 }  // namespace
 
-HostingResult<ChildResult> DescribingChild::run(ChildSpec spec, ServiceSource::Kind kind) {
+HostingResult<ChildResult> DescribingChild::run(ChildSpec spec) {
   spec.time_limit = limit_;
   std::optional<ChildResult> end;
   const auto child = ChildProcess::start(loop_, spec, [&](ChildResult result) {
@@ -58,8 +58,7 @@ HostingResult<ChildResult> DescribingChild::run(ChildSpec spec, ServiceSource::K
     loop_.stop();
   });
   if (!child)
-    return failed_step("load", "cannot start a process to load the service: " + child.error().message() +
-                                   std::string(start_hint(kind, child.error())));
+    return failed_step("load", "cannot start a process to load the service: " + child.error().message());
   loop_.run();
   if (!end) return failed_step("load", "interrupted");
   return *std::move(end);
@@ -101,11 +100,11 @@ HostingResult<Value> DescribingChild::of_library(std::vector<std::string> descri
   spec.argv.insert(spec.argv.end(), {library, service_, shown, output_file});
   spec.environment = {"PATH=/usr/local/bin:/usr/bin:/bin", "LANG=C", "LC_ALL=C"};
   spec.directory = work_;
-  const auto end = run(std::move(spec), ServiceSource::Kind::library);
+  const auto end = run(std::move(spec));
   return end ? parse_result(*end, read_text(output_file), end->output) : failed_step(end.error());
 }
 
-HostingResult<Value> DescribingChild::of_script(const HostLaunch& launch, ServiceSource::Kind kind) {
+HostingResult<Value> DescribingChild::of_python(const HostLaunch& launch) {
   CapturedOutput printed(work_);
   LinePipe errors(loop_,
                   [&](std::string_view line) { printed.write_unfiltered(LogLevel::info, service_, line); });
@@ -119,7 +118,7 @@ HostingResult<Value> DescribingChild::of_script(const HostLaunch& launch, Servic
   spec.directory = launch.directory;
   spec.errors = error_output.get();
   spec.capture_limit = max_description_size;
-  const auto end = run(std::move(spec), kind);
+  const auto end = run(std::move(spec));
   if (!end) return failed_step(end.error());
   errors.finish();
   const auto description = parse_result(*end, end->output, printed.text());
@@ -130,7 +129,7 @@ HostingResult<Value> DescribingChild::of_script(const HostLaunch& launch, Servic
   return complete;
 }
 
-HostingResult<Value> DescribingChild::of_host(HostLaunch launch) {
+HostingResult<Value> DescribingChild::of_host(HostLaunch launch, ServiceSource::Kind kind) {
   launch.start_timeout = limit_;
   CapturedOutput printed(work_);
   CallStatsTable calls;
@@ -148,7 +147,7 @@ HostingResult<Value> DescribingChild::of_host(HostLaunch launch) {
   // Replace the quoted last line by more of the output: any of the lines may name the cause.
   FailureReason reason = start_failure_reason(result->error());
   reason.message.resize(std::min(reason.message.size(), reason.message.find("; its last output: ")));
-  reason.message += start_hint(ServiceSource::Kind::command, result->error());
+  reason.message += start_hint(kind, result->error());
   reason.message += last_output(printed.text());
   return failed_step(std::move(reason));
 }

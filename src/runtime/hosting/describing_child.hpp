@@ -29,13 +29,13 @@ class DescribingChild {
   /// messages.
   [[nodiscard]] HostingResult<Value> of_library(std::vector<std::string> describer,
                                                 const std::string& library, const std::string& shown);
-  /// Gets the description from the SDK for Python or Node.js, with the command of `launch`.
-  [[nodiscard]] HostingResult<Value> of_script(const HostLaunch& launch, ServiceSource::Kind kind);
+  /// Gets the description from the SDK for Python, with the command of `order`.
+  [[nodiscard]] HostingResult<Value> of_python(const HostLaunch& launch);
   /// Starts the process as a node does, until it has sent `hello`.
-  [[nodiscard]] HostingResult<Value> of_host(HostLaunch launch);
+  [[nodiscard]] HostingResult<Value> of_host(HostLaunch launch, ServiceSource::Kind kind);
 
  private:
-  [[nodiscard]] HostingResult<ChildResult> run(ChildSpec spec, ServiceSource::Kind kind);
+  [[nodiscard]] HostingResult<ChildResult> run(ChildSpec spec);
   /// `output`: the description it has written; `printed`: its other output.
   [[nodiscard]] HostingResult<Value> parse_result(const ChildResult& end, const std::string& output,
                                                   const std::string& printed) const;

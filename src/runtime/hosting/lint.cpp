@@ -282,13 +282,13 @@ class Linter {
 
   HostingResult<Value> describe_service(const ExaminationResult& found) {
     DescribingChild child(loop_, name_, temporary_.path(), request_.load_limit);
-    if (found.kind == Kind::command) return child.of_host(launch_for(found));
-    if (found.kind == Kind::nodejs) return child.of_script(launch_for(found), found.kind);
+    if (found.kind == Kind::command || found.kind == Kind::nodejs)
+      return child.of_host(launch_for(found), found.kind);
     if (found.kind != Kind::python)
       return child.of_library(request_.describer, found.staged_library, found.shown);
     script_ = read_text(place_ / "main.py");
     sources_.push_back({shown(name_ + "/main.py"), script_});
-    return child.of_script(launch_for(found), found.kind);
+    return child.of_python(launch_for(found));
   }
 
   /// As a node would start the process, but ignoring `start = "manual"`.

@@ -75,7 +75,7 @@ class DescriptionChecker {
     if (method["description"].as_string().empty())
       add_method_finding(name, " has no description", Level::warning);
     if (const Value& warning = description_["warnings"][name];
-        warning.is_string())  // from the SDK for Python or Node.js
+        warning.is_string())  // from the SDK for Python
       add_method_finding(name, ' ' + warning.as_string(), Level::warning);
     if (method["public"].as_bool() && method["role"].as_string() == "admin")
       add_method_finding(

@@ -80,7 +80,7 @@ Result<int> new_service(const Invocation& args, CliContext& cli) {
   if (!made) return fail(made.error());
   print_new_service(*made, name, cli);
   if (args.text("lang", "cpp") == "typescript")
-    cli.terminal.note("with Node.js before 22.13, first run `npm install` in " +
+    cli.terminal.note("with Node.js before 22.18, first run `npm install` in " +
                       quoted_for_shell(made->folder) + '\n');
   const bool is_program = args.text("lang", "cpp") == "program";
   print_next_steps(*made, is_program ? "services " + name : "call " + name + ".greet name=you", services,
