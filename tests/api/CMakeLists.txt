@@ -7,7 +7,7 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     unix_socket host_python host_cpp host_crash host_limits host_hostile host_reload host_packages host_types memory timers exclusive program_updates
     deploy packages written_settings config_set page monitoring trace_export service_page session browser jobs job_permissions repeat
     out_of_memory documents privilege health_checks health_routing vars runbooks schedules notify notify_refusals receivers mail later_release
-    program_runner program_process
+    program_runner program_process node_sdk_calls
     program_folder program_requirements program_habits
     isolated_calls store_commands store_kits fleet_kits)
   add_test(NAME api.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)

@@ -46,6 +46,14 @@ host_test(ansible_plugins ${Python3_EXECUTABLE} -m unittest discover -s sdk/ansi
 
 find_program(NODE_JS node)
 if(NODE_JS)
+  host_test(node_sdk_conformance ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py
+            --service ${CMAKE_CURRENT_SOURCE_DIR}/services/node -- ${NODE_JS} ${PROJECT_SOURCE_DIR}/sdk/node/dist/main.js)
+  host_test(node_sdk_process ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/node_sdk_test.py)
+  file(GLOB node_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sdk/node/tests/*.test.*js)
+  foreach(file ${node_tests})
+    get_filename_component(name ${file} NAME_WE)
+    host_test(node_sdk_${name} ${NODE_JS} ${file})
+  endforeach()
   conforms(node ${NODE_JS} host.js)
   host_test(node_clock ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/node_clock_test.py)
 endif()

@@ -86,7 +86,7 @@ async function ask(service, method, args, options) {
         return await (0, base_service_1.members_of)(service, `cluster.${method}`).proxy._node[method](args, options);
     }
     catch (error) {
-        if (!(error instanceof errors_1.RpcError) || error.code !== errors_1.Errc.method_not_found || error.data?.code === 'not_found')
+        if (!(error instanceof errors_1.RpcError) || error.code !== errors_1.Errc.method_not_found)
             throw error;
         throw new errors_1.RpcError(errors_1.Errc.unavailable, `cluster.${method}: p2p_admin on this node is too old; upgrade it`);
     }

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.make_proxy = make_proxy;
 // `proxy.service.method(args, options)`. Names between the service and the method select a node.
+const node_util_1 = require("node:util");
 const callee_1 = require("./callee");
 const MOST_CACHED = 1000; // members of one proxy; names may come from a caller
 const PROBED_BY_JAVASCRIPT = ['then', 'toJSON'];
@@ -14,6 +15,8 @@ function make_proxy(peer) {
         for (const own of ['name', 'length'])
             Reflect.deleteProperty(self, own);
         const get = (_, name) => {
+            if (name === node_util_1.inspect.custom || name === Symbol.toPrimitive)
+                return () => ['proxy', ...names].join('.');
             if (typeof name === 'symbol' || PROBED_BY_JAVASCRIPT.includes(name))
                 return undefined;
             const value = member([...names, name]);

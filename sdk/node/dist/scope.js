@@ -4,6 +4,7 @@ exports.shared = exports.Scope = void 0;
 exports.context = context;
 // Scope: the call or background task to which the running code belongs. It follows promises and callbacks.
 const node_async_hooks_1 = require("node:async_hooks");
+const node_events_1 = require("node:events");
 class Scope {
     #reason;
     #controller; // these two are created on demand: most calls need neither
@@ -30,7 +31,10 @@ class Scope {
         return this.#reason !== undefined;
     }
     get signal() {
-        this.#controller ??= new AbortController();
+        if (!this.#controller) {
+            this.#controller = new AbortController();
+            (0, node_events_1.setMaxListeners)(Infinity, this.#controller.signal); // many concurrent calls may share it
+        }
         if (this.#reason)
             this.#controller.abort(this.#reason);
         return this.#controller.signal;

@@ -124,7 +124,7 @@ class Compiler {
             case 'properties':
                 return all_of(Object.entries(argument).map(([name, member]) => this.#member(name, member)));
             case 'patternProperties':
-                return all_of(Object.entries(argument).map(([pattern, member]) => this.#members(member, matcher(pattern))));
+                return all_of(Object.entries(argument).map(([pattern, member]) => this.#members(member, (0, value_rules_1.matcher)(pattern))));
             case 'additionalProperties':
                 return this.#members(argument, is_additional(schema));
             case 'propertyNames': {
@@ -173,13 +173,9 @@ class Compiler {
         };
     }
 }
-function matcher(pattern) {
-    const expression = new RegExp(pattern, 'u');
-    return (name) => expression.test(name);
-}
 function is_additional(schema) {
     const names = new Set(Object.keys(schema.properties ?? {}));
-    const patterns = Object.keys(schema.patternProperties ?? {}).map(matcher);
+    const patterns = Object.keys(schema.patternProperties ?? {}).map(value_rules_1.matcher);
     return (name) => !names.has(name) && !patterns.some((fits) => fits(name));
 }
 /** Handles absent members. As in the node, one that has a default is never missing. */

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.value_rule = value_rule;
+exports.matcher = matcher;
 const values_1 = require("./values");
 const TYPES = ['string', 'integer', 'number', 'boolean', 'null', 'array', 'object'];
 const amount = (value) => (typeof value === 'number' || typeof value === 'bigint' ? value : undefined);
@@ -23,14 +24,24 @@ const RULES = {
     minProperties: bound(members, (size, limit) => size >= limit, 'must have % or more members'),
     maxProperties: bound(members, (size, limit) => size <= limit, 'must have % or fewer members'),
     pattern(pattern) {
-        const expression = new RegExp(pattern, 'u');
-        return (value) => (typeof value === 'string' && !expression.test(value) ? `must match ${pattern}` : undefined);
+        const fits = matcher(pattern);
+        return (value) => (typeof value === 'string' && !fits(value) ? `must match ${pattern}` : undefined);
     },
     uniqueItems: (wanted) => (value) => wanted && Array.isArray(value) && new Set(value.map(canonical)).size < value.length ? 'must not repeat an item' : undefined,
 };
 /** Returns undefined for an annotation, such as `description` or `format`. */
 function value_rule(keyword, argument) {
     return Object.hasOwn(RULES, keyword) ? RULES[keyword]?.(argument) : undefined;
+}
+function matcher(pattern) {
+    let expression;
+    try {
+        expression = new RegExp(pattern, 'u');
+    }
+    catch {
+        expression = new RegExp(pattern); // Unicode mode refuses common escapes such as \-
+    }
+    return (text) => expression.test(text);
 }
 function type_of(value) {
     if (value === null)

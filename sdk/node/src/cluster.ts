@@ -148,7 +148,7 @@ async function ask<Result>(service: object, method: string, args: object, option
   try {
     return await members_of(service, `cluster.${method}`).proxy._node[method](args, options);
   } catch (error) {
-    if (!(error instanceof RpcError) || error.code !== Errc.method_not_found || error.data?.code === 'not_found') throw error;
+    if (!(error instanceof RpcError) || error.code !== Errc.method_not_found) throw error;
     throw new RpcError(Errc.unavailable, `cluster.${method}: p2p_admin on this node is too old; upgrade it`);
   }
 }

@@ -1,4 +1,5 @@
 // `proxy.service.method(args, options)`. Names between the service and the method select a node.
+import { inspect } from 'node:util';
 import { Callee } from './callee';
 import type { Peer } from './peer';
 import type { Untyped } from './types';
@@ -14,6 +15,7 @@ export function make_proxy(peer: Peer): Untyped {
     const self = names.length < 2 ? {} : callee.call.bind(callee);
     for (const own of ['name', 'length']) Reflect.deleteProperty(self, own);
     const get = (_: object, name: string | symbol): object | undefined => {
+      if (name === inspect.custom || name === Symbol.toPrimitive) return () => ['proxy', ...names].join('.');
       if (typeof name === 'symbol' || PROBED_BY_JAVASCRIPT.includes(name)) return undefined;
       const value = member([...names, name]);
       if (cached++ < MOST_CACHED) Object.defineProperty(self, name, { value, configurable: true, writable: true });

@@ -1,5 +1,6 @@
 // Scope: the call or background task to which the running code belongs. It follows promises and callbacks.
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { setMaxListeners } from 'node:events';
 import type { RpcError } from './errors';
 import type { Call, Caller, Members } from './types';
 
@@ -37,7 +38,10 @@ export class Scope implements Call {
   }
 
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
+    if (!this.#controller) {
+      this.#controller = new AbortController();
+      setMaxListeners(Infinity, this.#controller.signal); // many concurrent calls may share it
+    }
     if (this.#reason) this.#controller.abort(this.#reason);
     return this.#controller.signal;
   }

@@ -3,7 +3,7 @@
 import { Errc, RpcError } from './errors';
 import type { Schema } from './schema';
 import type { Untyped } from './types';
-import { value_rule } from './value_rules';
+import { matcher, value_rule } from './value_rules';
 import { is_object } from './values';
 
 const MOST_ERRORS = 20;
@@ -170,11 +170,6 @@ class Compiler {
       for (const name in value) if (applies(name)) walk.enter(name, value[name], check);
     };
   }
-}
-
-function matcher(pattern: string): (name: string) => boolean {
-  const expression = new RegExp(pattern, 'u');
-  return (name) => expression.test(name);
 }
 
 function is_additional(schema: Schema): (name: string) => boolean {

@@ -30,8 +30,8 @@ const RULES: Record<string, (argument: Untyped) => Rule> = {
   minProperties: bound(members, (size, limit) => size >= limit, 'must have % or more members'),
   maxProperties: bound(members, (size, limit) => size <= limit, 'must have % or fewer members'),
   pattern(pattern) {
-    const expression = new RegExp(pattern, 'u');
-    return (value) => (typeof value === 'string' && !expression.test(value) ? `must match ${pattern}` : undefined);
+    const fits = matcher(pattern);
+    return (value) => (typeof value === 'string' && !fits(value) ? `must match ${pattern}` : undefined);
   },
   uniqueItems: (wanted) => (value) =>
     wanted && Array.isArray(value) && new Set(value.map(canonical)).size < value.length ? 'must not repeat an item' : undefined,
@@ -40,6 +40,16 @@ const RULES: Record<string, (argument: Untyped) => Rule> = {
 /** Returns undefined for an annotation, such as `description` or `format`. */
 export function value_rule(keyword: string, argument: unknown): Rule | undefined {
   return Object.hasOwn(RULES, keyword) ? RULES[keyword]?.(argument) : undefined;
+}
+
+export function matcher(pattern: string): (text: string) => boolean {
+  let expression: RegExp;
+  try {
+    expression = new RegExp(pattern, 'u');
+  } catch {
+    expression = new RegExp(pattern); // Unicode mode refuses common escapes such as \-
+  }
+  return (text) => expression.test(text);
 }
 
 function type_of(value: unknown): string {
