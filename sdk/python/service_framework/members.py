@@ -43,12 +43,13 @@ class Members:
             "type": "object",
             "properties": {name: {**one.shape.schema, **one.default} for name, one in members.items()},
         }
-        if self._required:
+        # Without `required`, stubs assume that a result has all members, like a struct of C++.
+        if self._required or not (strict or all(one.default for one in members.values())):
             self.schema["required"] = self._required
         if strict and not rest:
             self.schema["additionalProperties"] = False
-        elif rest and rest.schema:
-            self.schema["additionalProperties"] = rest.schema
+        elif rest:
+            self.schema["additionalProperties"] = rest.schema or True
 
     def read(self, given: Any) -> dict[str, Any]:
         """Checks and converts `given`. Raises Misfit with all problems."""

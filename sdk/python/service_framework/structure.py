@@ -3,6 +3,7 @@ object of it."""
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import typing
 from typing import Any, Callable
@@ -61,7 +62,20 @@ def _make(hint: Any, shape_of: ShapeOf) -> Shape:
         except ValueError as refused:  # raised by its __post_init__
             raise misfit(str(refused)) from refused
 
-    return Shape(members.schema, "object", read)
+    properties = {**members.schema["properties"], **_computed_fields(hint, shape_of)}
+    return Shape({**members.schema, "properties": properties}, "object", read)
+
+
+def _computed_fields(whole: Any, shape_of: ShapeOf) -> dict[str, Schema]:
+    """A dataclass sends its fields with init=False, but does not read them."""
+    kind: Any = typing.get_origin(whole) or whole
+    schemas: dict[str, Schema] = {}
+    for field in dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ():
+        if not field.init:
+            schemas[field.name] = {"readOnly": True}
+            with contextlib.suppress(TypeError, NameError):  # any type is allowed here
+                schemas[field.name].update(shape_of(field_hints(whole)[field.name]).schema)
+    return schemas
 
 
 def _members(whole: Any, shape_of: ShapeOf) -> dict[str, Member]:
@@ -82,6 +96,9 @@ def _is_required(kind: Any, name: str, hint: Any) -> bool:
 
 
 def _field(field: dataclasses.Field[Any], shape: Shape) -> Member:
-    if field.default_factory is not dataclasses.MISSING:  # may differ each time, so it is not in the schema
+    factory: Any = field.default_factory
+    if factory in (list, dict, set):
+        return member(shape, factory())
+    if factory is not dataclasses.MISSING:  # may differ each time, so it is not in the schema
         return member(shape)._replace(required=False)
     return member(shape, REQUIRED if field.default is dataclasses.MISSING else field.default)

@@ -113,7 +113,7 @@ class Schemas(unittest.TestCase):
                 "type": "object",
                 "properties": {
                     "most": {"type": "integer"},
-                    "names": {"type": "array", "items": {"type": "string"}},
+                    "names": {"type": "array", "items": {"type": "string"}, "default": []},
                     "note": {"type": ["string", "null"], "default": None},
                 },
                 "required": ["most"],
