@@ -1,6 +1,7 @@
 import { type Clock } from './clock';
 import type { Log } from './log';
 import type { Metrics } from './metrics';
+import { Scope } from './scope';
 import type { Task, Work } from './types';
 export declare class Background {
     #private;
@@ -9,6 +10,7 @@ export declare class Background {
     private readonly metrics;
     private readonly service;
     constructor(clock: Clock, log: Log, metrics: Metrics, service: () => object);
+    get tasks(): Iterable<Scope>;
     readonly spawn: (work: Work) => Task;
     readonly every: (seconds: number, tick: Work, name?: string) => Task;
     readonly sleep: (seconds: number) => Promise<void>;

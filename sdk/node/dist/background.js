@@ -25,6 +25,9 @@ class Background {
         this.service = service;
         this.#changed = new clock_1.Condition(clock);
     }
+    get tasks() {
+        return this.#tasks.keys();
+    }
     spawn = (work) => {
         check_work('spawn', work);
         return this.#start(name_of(work, this.spawn), (scope) => this.#run(work, scope));

@@ -1,4 +1,4 @@
-import { type Peer } from './peer';
+import { type Peer, type Pending } from './peer';
 import type { BroadcastOptions, CallOptions } from './proxy_types';
 interface Options extends CallOptions {
     stream?: boolean;
@@ -11,5 +11,16 @@ export declare class Callee {
     private readonly peer;
     constructor(peer: Peer, names: string[]);
     call(args?: unknown, options?: Options): Promise<unknown> | AsyncIterableIterator<unknown>;
+}
+/** The unread items of a stream, and how it has ended. */
+export declare class Inbox implements Pending {
+    #private;
+    readonly items: unknown[];
+    constructor(peer: Peer);
+    readonly take: (items: unknown[]) => void;
+    resolve(): void;
+    reject(error: unknown): void;
+    /** Throws the stream's error after its last item. */
+    has_more(): Promise<boolean>;
 }
 export {};

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Callee = void 0;
+exports.Inbox = exports.Callee = void 0;
 // Callee: a method of another service, and the three ways to call it: for its result, for its items, and on many nodes.
 const clock_1 = require("./clock");
 const errors_1 = require("./errors");
@@ -137,6 +137,7 @@ class Inbox {
         return false;
     }
 }
+exports.Inbox = Inbox;
 function answers_in(response) {
     const { results } = response;
     return results.map((row) => ({ result: null, duration_ms: 0, ...row, error: row.error ? errors_1.RpcError.read(row.error) : null }));

@@ -1,6 +1,7 @@
 import { type Clock } from './clock';
 import { Log } from './log';
 import { type Transport } from './peer';
+import { type Scope } from './scope';
 import type { ServiceClass } from './types';
 export interface HostOptions {
     transport: Transport;
@@ -16,6 +17,7 @@ export declare class Host {
     readonly log: Log;
     constructor(options: HostOptions);
     get service(): object | undefined;
+    get tasks(): Iterable<Scope>;
     /** Resolves when it has sent `ready` or `failed`. */
     start(load: Load): Promise<void>;
     receive(text: string): void;

@@ -34,6 +34,9 @@ class Host {
     get service() {
         return this.#life?.service;
     }
+    get tasks() {
+        return this.#life?.background.tasks ?? [];
+    }
     /** Resolves when it has sent `ready` or `failed`. */
     async start(load) {
         this.#configured = outside_calls(() => this.#start(load));

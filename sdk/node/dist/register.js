@@ -3,7 +3,8 @@ var __importDefault = (this && this.__importDefault) || function (mod) {
     return (mod && mod.__esModule) ? mod : { "default": mod };
 };
 Object.defineProperty(exports, "__esModule", { value: true });
-// Loading this file lets `require` and `import` find this package without node_modules: node --require register.js ...
+// Loading this file lets `require` and `import` find this package without node_modules, and `import` load TypeScript:
+// node --require register.js ...
 const node_module_1 = __importDefault(require("node:module"));
 const node_url_1 = require("node:url");
 const node_worker_threads_1 = require("node:worker_threads");
@@ -19,6 +20,6 @@ loader._resolveFilename = (specifier, ...rest) => {
     }
 };
 if (loader.registerHooks)
-    loader.registerHooks({ resolve: resolve_1.resolve });
+    loader.registerHooks({ resolve: resolve_1.resolve, load: resolve_1.load });
 else if (node_worker_threads_1.isMainThread)
     loader.register?.((0, node_url_1.pathToFileURL)(require.resolve('./resolve')).href);

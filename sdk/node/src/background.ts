@@ -26,6 +26,10 @@ export class Background {
     this.#changed = new Condition(clock);
   }
 
+  get tasks(): Iterable<Scope> {
+    return this.#tasks.keys();
+  }
+
   readonly spawn = (work: Work): Task => {
     check_work('spawn', work);
     return this.#start(name_of(work, this.spawn), (scope) => this.#run(work, scope));

@@ -112,7 +112,7 @@ export class Callee {
 }
 
 /** The unread items of a stream, and how it has ended. */
-class Inbox implements Pending {
+export class Inbox implements Pending {
   readonly items: unknown[] = [];
   readonly #changed: Condition;
   #end: { error?: unknown } | undefined;

@@ -6,7 +6,7 @@ import { start_failure } from './failure';
 import { Life } from './life';
 import { Log } from './log';
 import { Peer, type Transport } from './peer';
-import { shared } from './scope';
+import { type Scope, shared } from './scope';
 import type { ServiceClass, Welcome } from './types';
 import { encode } from './values';
 
@@ -42,6 +42,10 @@ export class Host {
 
   get service(): object | undefined {
     return this.#life?.service;
+  }
+
+  get tasks(): Iterable<Scope> {
+    return this.#life?.background.tasks ?? [];
   }
 
   /** Resolves when it has sent `ready` or `failed`. */

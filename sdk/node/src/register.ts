@@ -1,8 +1,9 @@
-// Loading this file lets `require` and `import` find this package without node_modules: node --require register.js ...
+// Loading this file lets `require` and `import` find this package without node_modules, and `import` load TypeScript:
+// node --require register.js ...
 import Module from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
-import { own_file, resolve } from './resolve';
+import { load, own_file, resolve } from './resolve';
 
 const loader = Module as unknown as {
   _resolveFilename(specifier: string, ...rest: unknown[]): string;
@@ -21,5 +22,5 @@ loader._resolveFilename = (specifier, ...rest) => {
   }
 };
 
-if (loader.registerHooks) loader.registerHooks({ resolve });
+if (loader.registerHooks) loader.registerHooks({ resolve, load });
 else if (isMainThread) loader.register?.(pathToFileURL(require.resolve('./resolve')).href);

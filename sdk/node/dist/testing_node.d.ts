@@ -1,0 +1,52 @@
+import { Host } from './host';
+import { Peer } from './peer';
+import { Replacements } from './testing_calls';
+import { SimulatedClock } from './testing_clock';
+import type { Caller, LogLevel, MethodOptions, ServiceClass, Welcome } from './types';
+export interface LogLine {
+    level: LogLevel;
+    message: string;
+    fields: Record<string, unknown>;
+}
+interface Declared {
+    name: string;
+    methods: (MethodOptions & {
+        name: string;
+    })[];
+}
+export declare class SimulatedNode {
+    #private;
+    readonly id: string;
+    readonly logs: LogLine[];
+    readonly metrics: Map<string, number>;
+    readonly progress: {
+        value: number;
+        text: string;
+    }[];
+    readonly invalidations: object[];
+    readonly clock: SimulatedClock;
+    readonly host: Host;
+    readonly peer: Peer;
+    readonly replacements: Replacements;
+    caller: Caller;
+    declared: Declared;
+    constructor(id: string, folder: string, io_wait: number);
+    fail(what: string, cause?: unknown): void;
+    /** Throws those that have not been thrown yet. */
+    throw_failures(): void;
+    warn(message: string): void;
+    start(kind: ServiceClass, welcome: Welcome): Promise<void>;
+    configure(config: object): Promise<void>;
+    stop(): Promise<unknown>;
+    options_of(method: string): MethodOptions | undefined;
+    /** The result of a stream is the list of its items. */
+    call(method: string, args: object): {
+        id: number;
+        result: Promise<unknown>;
+    };
+    stream(method: string, args: object): {
+        id: number;
+        items: AsyncGenerator<unknown>;
+    };
+}
+export {};

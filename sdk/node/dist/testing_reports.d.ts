@@ -1,0 +1,17 @@
+import { type Answer, type Handlers } from './testing_calls';
+import type { Untyped } from './types';
+export interface EmittedEvent {
+    /** Without the service's name. */
+    name: string;
+    data: Untyped;
+}
+export declare class Reports {
+    #private;
+    private readonly node_id;
+    private readonly service_name;
+    readonly events: EmittedEvent[];
+    readonly problems: Map<string, string>;
+    readonly handlers: Handlers;
+    constructor(node_id: string, service_name: () => string);
+    subscribe(service: string, event: string, answer: Answer): void;
+}

@@ -1,0 +1,9 @@
+import { type Table } from './testing_toml';
+export declare class Settings {
+    #private;
+    constructor(folder: string);
+    /** A given `config` stands for the variables too, unless `vars` is also given. */
+    config(given: Table | undefined, vars: Record<string, string> | undefined): Table;
+    /** "reset" goes to all handlers of the node's own events, whose names have a colon. */
+    handlers_of(event: string): string[];
+}

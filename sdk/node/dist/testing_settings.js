@@ -1,0 +1,44 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Settings = void 0;
+// What the test kit takes from service.toml: `config`, `vars` and `events`.
+const node_fs_1 = require("node:fs");
+const node_path_1 = require("node:path");
+const testing_toml_1 = require("./testing_toml");
+const values_1 = require("./values");
+class Settings {
+    #file;
+    #document;
+    constructor(folder) {
+        this.#file = (0, node_path_1.join)(folder, 'service.toml');
+        this.#document = (0, node_fs_1.existsSync)(this.#file) ? (0, testing_toml_1.read_toml)((0, node_fs_1.readFileSync)(this.#file, 'utf8'), this.#file) : {};
+    }
+    /** A given `config` stands for the variables too, unless `vars` is also given. */
+    config(given, vars) {
+        const config = { ...(given ?? this.#table('config')) };
+        if (given && !vars)
+            return config;
+        for (const [key, name] of Object.entries(this.#table('vars'))) {
+            config[key] = vars?.[String(name)];
+            if (typeof config[key] !== 'string')
+                throw new TypeError(`${this.#file}: vars.${key} needs a text; pass vars: { ${name}: '...' }`);
+        }
+        return config;
+    }
+    /** "reset" goes to all handlers of the node's own events, whose names have a colon. */
+    handlers_of(event) {
+        const table = this.#table('events');
+        const key = Object.hasOwn(table, event) ? event : event.replace(/:.*/, ':*');
+        const keys = Object.keys(table).filter((each) => (event === 'reset' ? each.includes(':') : each === key));
+        if (keys.length === 0)
+            throw new TypeError(`deliver: events in ${this.#file} has no handler for ${event}`);
+        return [...new Set(keys.map((each) => String(table[each])))].sort();
+    }
+    #table(name) {
+        const table = this.#document[name] ?? {};
+        if (!(0, values_1.is_object)(table))
+            throw new TypeError(`${this.#file}: ${name} must be a table`);
+        return table;
+    }
+}
+exports.Settings = Settings;

@@ -1,0 +1,42 @@
+// What the test kit takes from service.toml: `config`, `vars` and `events`.
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { read_toml, type Table } from './testing_toml';
+import { is_object } from './values';
+
+export class Settings {
+  readonly #file: string;
+  readonly #document: Table;
+
+  constructor(folder: string) {
+    this.#file = join(folder, 'service.toml');
+    this.#document = existsSync(this.#file) ? read_toml(readFileSync(this.#file, 'utf8'), this.#file) : {};
+  }
+
+  /** A given `config` stands for the variables too, unless `vars` is also given. */
+  config(given: Table | undefined, vars: Record<string, string> | undefined): Table {
+    const config = { ...(given ?? this.#table('config')) };
+    if (given && !vars) return config;
+    for (const [key, name] of Object.entries(this.#table('vars'))) {
+      config[key] = vars?.[String(name)];
+      if (typeof config[key] !== 'string')
+        throw new TypeError(`${this.#file}: vars.${key} needs a text; pass vars: { ${name}: '...' }`);
+    }
+    return config;
+  }
+
+  /** "reset" goes to all handlers of the node's own events, whose names have a colon. */
+  handlers_of(event: string): string[] {
+    const table = this.#table('events');
+    const key = Object.hasOwn(table, event) ? event : event.replace(/:.*/, ':*');
+    const keys = Object.keys(table).filter((each) => (event === 'reset' ? each.includes(':') : each === key));
+    if (keys.length === 0) throw new TypeError(`deliver: events in ${this.#file} has no handler for ${event}`);
+    return [...new Set(keys.map((each) => String(table[each])))].sort();
+  }
+
+  #table(name: string): Table {
+    const table = this.#document[name] ?? {};
+    if (!is_object(table)) throw new TypeError(`${this.#file}: ${name} must be a table`);
+    return table;
+  }
+}
