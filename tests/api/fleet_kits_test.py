@@ -1,4 +1,4 @@
-"""One scenario of runbooks, machines and problems gives the same results in Python and C++, on a node and in the test kits."""
+"""One scenario of runbooks, machines and problems gives the same results in all three SDKs, on a node and in the test kits."""
 
 import json
 import pathlib
@@ -8,6 +8,7 @@ import sys
 import unittest
 
 import node as harness
+import nodejs
 from node import Node, NodeCase
 from wire import until
 
@@ -157,6 +158,15 @@ class Scenario(NodeCase):
     def test_the_node_serves_cpp(self):
         self.play_on_node("probe_cpp")
 
+    @nodejs.needed
+    def test_the_node_serves_nodejs(self):
+        self.play_on_node(nodejs.install_probe(self.node))
+
+    @nodejs.needed
+    def test_the_kit_serves_nodejs(self):
+        with nodejs.probe_in_kit() as send:
+            self.play(send, lambda name: send("revoke", name), lambda: send("problems"))
+
     def test_the_kit_serves_python(self):
         with ServiceHarness(self.node.folders.services / "probe", node_id="ctl") as kit:
             kit.fleet.set_node("ctl", role="coordinator")
@@ -181,6 +191,8 @@ class Scenario(NodeCase):
         methods = self.node.get("/methods?service=system").json["methods"]
         self.assertEqual({each["path"].removeprefix("system/") for each in methods if each["role"] == "admin"}, ADMIN_METHODS)
         self.assertEqual(set(re.findall(r'"(\w+)"', (ROOT / "src/core/model/admin_methods.hpp").read_text())), ADMIN_METHODS)
+        listed = re.search("ADMIN_METHODS = `([^`]*)`", (nodejs.SDK / "src/testing_calls.ts").read_text())[1]
+        self.assertEqual(set(listed.split()), ADMIN_METHODS)
 
     def test_the_refusal_of_an_admin_method_points_to_runbooks(self):
         for service in ("probe", "isolated"):

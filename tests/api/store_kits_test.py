@@ -1,4 +1,4 @@
-"""One scenario of scans and writes gives the same results in Python and C++, on a node and in the test kits."""
+"""One scenario of scans and writes gives the same results in Python, C++ and Node.js, on a node and in the test kits."""
 
 import json
 import pathlib
@@ -6,6 +6,7 @@ import subprocess
 import sys
 
 import node as harness
+import nodejs
 from node import NodeCase
 
 SDK = pathlib.Path(__file__).parents[2] / "sdk"
@@ -109,6 +110,15 @@ class Scenario(NodeCase):
 
     def test_the_node_serves_cpp(self):
         self.play_on_node("probe_cpp")
+
+    @nodejs.needed
+    def test_the_node_serves_nodejs(self):
+        self.play_on_node(nodejs.install_probe(self.node))
+
+    @nodejs.needed
+    def test_the_kit_serves_nodejs(self):
+        with nodejs.probe_in_kit() as send:
+            self.play(lambda params: send("ask", params))
 
     def test_the_kit_serves_python(self):
         with ServiceHarness(self.node.folders.services / "probe") as kit:

@@ -119,17 +119,12 @@ class NewService(InFolders):
     def test_a_running_node_loads_it(self):
         node = Node(folders=self.folders)
         self.addCleanup(node.close)
-        here = environment(self.folders, P2P_COORD=f"127.0.0.1:{node.port}", P2P_ADMIN=str(PROGRAM))
         for name in LANGUAGES:
             self.assertEqual(self.run_program("new", "service", name, "--lang", name, "-q")[0], 0)
             answer = {"greeting": "hello, you", "node_id": node.id}
             self.assertEqual(node.wait_call(f"{name}/greet", {"name": "you"}), answer)
             refused = node.rpc(f"{name}/set_greeting", {"greeting": ""})
             self.assertEqual((refused.status, refused.code), (422, "invalid_params"), refused)
-        if "node" in LANGUAGES:  # it has no test kit
-            test = self.folders.services / "node/test.sh"
-            done = subprocess.run([test], env=here, capture_output=True, text=True, timeout=60, check=False)
-            self.assertEqual((done.returncode, done.stdout), (0, "node: ok\n"), done.stderr)
         self.assertNotIn("| ERROR |", node.log())
 
 
@@ -145,11 +140,12 @@ class GeneratedTests(InFolders):
 
     def test_they_pass_without_a_node_and_fail_when_the_service_is_wrong(self):
         # The script does not link the runtime that an SDK with sanitizers needs.
-        for language, file in [("python", "main.py")] + ([] if SANITIZED else [("cpp", "main.cpp")]):
+        for language in [each for each in LANGUAGES if each != "cpp" or not SANITIZED]:
+            file = {"cpp": "main.cpp", "python": "main.py", "node": "main.js"}[language]
             folder = self.generate(f"in-{language}", language)
             code, output = self.run_tests(folder / "test.sh")
             self.assertEqual((code, output.splitlines()[-1]), (0, f"in-{language}: ok"), output)
-            (folder / file).write_text((folder / file).read_text().replace('"hello"', '"bye"'))
+            (folder / file).write_text((folder / file).read_text().replace("hello", "bye"))
             code, output = self.run_tests(folder / "test.sh")
             self.assertNotEqual(code, 0)
             self.assertIn("hello, world", output)

@@ -33,6 +33,17 @@ JAVASCRIPT = """module.exports = class Run {
   }
 };
 """
+ES_MODULE = """import { writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { BaseService, cluster } from 'p2p-admin-service';
+export default class Run extends BaseService {
+  static methods = { about: { public: true } };
+  async about() {
+    writeFileSync(`${this.data_dir}/first`, (await cluster.nodes(this))[0].id);
+    return { account: userInfo().username, file: `${this.data_dir}/first` };
+  }
+}
+"""
 # Kills the first process, and prints the seconds until all others have ended.
 TIME_THE_END = """
 import os, select, signal, sys, time
@@ -70,6 +81,14 @@ class Services(AccountCase, ExecutableFiles):
         host = (images.ROOT / "services/examples/node_clock/host.js").read_text()
         files = {"main.py": None, "main.js": JAVASCRIPT, "host.js": host}
         self.assertTrue(self.deploy("script", ACCOUNT + 'command = ["node", "host.js"]', files)["pong"])
+
+    def test_the_installed_node_js_sdk_runs_services_and_their_tests(self):
+        self.ctl.run("p2p_admin new service made --lang node --dir /root/new && /root/new/made/test.sh")
+        files = {"main.py": None, "main.mjs": ES_MODULE}
+        with self.assertRaisesRegex(AssertionError, "install Node.js"):
+            self.deploy("modern", ACCOUNT + 'nodejs = "absent"', files)
+        about = self.deploy("modern", ACCOUNT + 'nodejs = "node"\nlimits.memory_mib = 128', files)
+        self.assertEqual(self.ctl.read(about["file"]), "ctl")
 
     def test_reloads_lose_and_repeat_no_call(self):
         about, versions, done = self.deploy("busy"), [], threading.Event()
