@@ -139,7 +139,8 @@ class Services(NodeCase):
 
     def test_typescript_runs_from_its_source_and_errors_have_its_lines(self):
         folder = self.generate_typescript("fresh")
-        write(folder / "main.ts", "import { word } from './word.js';" + (folder / "main.ts").read_text().replace("'hello'", "word"))
+        source = (folder / "main.ts").read_text().replace("'hello'", "word")
+        write(folder / "main.ts", "import { word } from './word.js';" + source)
         write(folder / "word.js", "export const word = 'stale';")
         for mistake in ("let x: = 1;", "throw new Error('no');"):
             write(folder / "word.ts", "interface A {\n}\nexport const word = '';\n" + mistake)

@@ -548,6 +548,9 @@ def main():
         sys.exit(f"{PROGRAM} is missing: build it, or name it in P2P_ADMIN")
     if re.search(r"guide: background -->\n```sh\n.*--listen 0\.0\.0\.0", asked.guide.read_text()):
         leave_hosts_network()
+    if "--lang node\n" in asked.guide.read_text() and not shutil.which("node"):
+        print("skipped: Node.js is not installed (apt install nodejs)")
+        sys.exit(77)
     guide = Guide(asked.guide, asked.verbose)
     try:
         count = guide.run()

@@ -14,7 +14,7 @@ const MOST_DAILY_STARTS = 200;
 const MOST_FINISHED = 20;
 const MOST_WAIT = 3600;
 const DAY_MS = 86_400_000;
-const DEADLINE_MARGIN = 2; // seconds that a wait leaves to its caller
+const DEADLINE_MARGIN = 2; // seconds that a wait leaves to its caller, or a quarter of the caller's time
 const STATUSES = ['alive', 'suspected', 'dead', 'left'];
 /** What the copies of one service see of the cluster. Time passes with the clock of each harness that uses it. */
 class Fleet {
@@ -81,7 +81,7 @@ class Fleet {
         return [...this.#machines.values()].sort((one, other) => (one.id < other.id ? -1 : 1));
     }
     #start(name, nodes, params, key) {
-        (0, testing_errors_1.check)((0, testing_errors_1.is_text)(name, 1, Infinity), 'name: expected the name of a runbook');
+        (0, testing_errors_1.check)(typeof name === 'string' && /^[a-z][a-z0-9_-]{0,55}$/.test(name), 'name: expected the name of a runbook');
         (0, testing_errors_1.check)(nodes === null || (Array.isArray(nodes) && nodes.length > 0), 'nodes: expected a list of at least one machine');
         (0, testing_errors_1.check)((0, testing_errors_1.is_text)(key, 1, 255), 'key: expected 1 to 255 bytes');
         const request = { name, nodes: nodes && new Set(nodes), params };
@@ -129,9 +129,15 @@ class Fleet {
     }
     #check_limits({ runbook, nodes }, batch = Infinity) {
         if (this.#running().length >= MOST_RUNNING)
-            throw (0, testing_errors_1.node_error)('rate_limited', `a service may have at most ${MOST_RUNNING} running jobs`, { reason: 'running' });
+            throw (0, testing_errors_1.node_error)('rate_limited', `a service may have at most ${MOST_RUNNING} running jobs`, {
+                reason: 'running',
+                retry_after: 10,
+            });
         if (this.#of_last_day().length >= MOST_DAILY_STARTS)
-            throw (0, testing_errors_1.node_error)('rate_limited', `a service may start at most ${MOST_DAILY_STARTS} jobs per day`, { reason: 'daily' });
+            throw (0, testing_errors_1.node_error)('rate_limited', `a service may start at most ${MOST_DAILY_STARTS} jobs per day`, {
+                reason: 'daily',
+                retry_after: 600,
+            });
         const busy = this.#running().flatMap((job) => (job.runbook === runbook ? job.results.filter(testing_runbook_1.was_reached) : []));
         if (busy.length > 0 && busy.length + nodes.length > batch)
             throw (0, testing_errors_1.node_error)('conflict', `runbook ${runbook}: another job would exceed its batch; try again when the last has ended`);
@@ -142,7 +148,8 @@ class Fleet {
         const job = this.#jobs.find((each) => each.id === id);
         if (!job || !this.#is_kept(job))
             throw new errors_1.RpcError(0, `this service has no job ${id}`, { code: 'not_found' });
-        const until = clock.now() + Math.min(wait, (0, scope_1.context)().remaining - DEADLINE_MARGIN) * 1000;
+        const { remaining } = (0, scope_1.context)();
+        const until = clock.now() + Math.min(wait, remaining - Math.min(remaining / 4, DEADLINE_MARGIN)) * 1000;
         const left = () => Math.min(until - clock.now(), job.ends - this.#now());
         while (left() > 0 && !(0, scope_1.context)().cancelled)
             await clock.sleep(Math.min(left(), 1000)); // the test may revoke it meanwhile

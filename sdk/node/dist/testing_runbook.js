@@ -14,7 +14,7 @@ function values_for({ params: patterns = {}, defaults }, given) {
         (0, testing_errors_1.check)(Object.hasOwn(patterns, name), `unknown parameter ${name}; it takes ${Object.keys(patterns).join(', ') || 'none'}`);
     const values = {};
     for (const [param, pattern] of Object.entries(patterns)) {
-        const value = given[param] ?? defaults?.[param];
+        const value = { ...defaults, ...given }[param];
         (0, testing_errors_1.check)(value !== undefined, `parameter ${param}: has no default, and needs a value that matches ${pattern}`);
         const is_valid = (0, testing_errors_1.is_text)(value, 0, 2048) && !value.includes('\0');
         (0, testing_errors_1.check)(is_valid, `parameter ${param}: the value must be a string of at most 2,048 bytes, without NUL bytes`, { param });

@@ -15,7 +15,7 @@ const MOST_DAILY_STARTS = 200;
 const MOST_FINISHED = 20;
 const MOST_WAIT = 3600;
 const DAY_MS = 86_400_000;
-const DEADLINE_MARGIN = 2; // seconds that a wait leaves to its caller
+const DEADLINE_MARGIN = 2; // seconds that a wait leaves to its caller, or a quarter of the caller's time
 const STATUSES = ['alive', 'suspected', 'dead', 'left'];
 
 export interface StartedJob {
@@ -115,7 +115,7 @@ export class Fleet {
   }
 
   #start(name: unknown, nodes: unknown, params: unknown, key: unknown): string {
-    check(is_text(name, 1, Infinity), 'name: expected the name of a runbook');
+    check(typeof name === 'string' && /^[a-z][a-z0-9_-]{0,55}$/.test(name), 'name: expected the name of a runbook');
     check(nodes === null || (Array.isArray(nodes) && nodes.length > 0), 'nodes: expected a list of at least one machine');
     check(is_text(key, 1, 255), 'key: expected 1 to 255 bytes');
     const request = { name, nodes: nodes && new Set<string>(nodes), params };
@@ -165,9 +165,15 @@ export class Fleet {
 
   #check_limits({ runbook, nodes }: StartedJob, batch = Infinity): void {
     if (this.#running().length >= MOST_RUNNING)
-      throw node_error('rate_limited', `a service may have at most ${MOST_RUNNING} running jobs`, { reason: 'running' });
+      throw node_error('rate_limited', `a service may have at most ${MOST_RUNNING} running jobs`, {
+        reason: 'running',
+        retry_after: 10,
+      });
     if (this.#of_last_day().length >= MOST_DAILY_STARTS)
-      throw node_error('rate_limited', `a service may start at most ${MOST_DAILY_STARTS} jobs per day`, { reason: 'daily' });
+      throw node_error('rate_limited', `a service may start at most ${MOST_DAILY_STARTS} jobs per day`, {
+        reason: 'daily',
+        retry_after: 600,
+      });
     const busy = this.#running().flatMap((job) => (job.runbook === runbook ? job.results.filter(was_reached) : []));
     if (busy.length > 0 && busy.length + nodes.length > batch)
       throw node_error('conflict', `runbook ${runbook}: another job would exceed its batch; try again when the last has ended`);
@@ -178,7 +184,8 @@ export class Fleet {
     check(typeof wait === 'number' && wait >= 0 && wait <= MOST_WAIT, `wait: expected 0 to ${MOST_WAIT} seconds`);
     const job = this.#jobs.find((each) => each.id === id);
     if (!job || !this.#is_kept(job)) throw new RpcError(0, `this service has no job ${id}`, { code: 'not_found' });
-    const until = clock.now() + Math.min(wait, context().remaining - DEADLINE_MARGIN) * 1000;
+    const { remaining } = context();
+    const until = clock.now() + Math.min(wait, remaining - Math.min(remaining / 4, DEADLINE_MARGIN)) * 1000;
     const left = (): number => Math.min(until - clock.now(), job.ends - this.#now());
     while (left() > 0 && !context().cancelled) await clock.sleep(Math.min(left(), 1000)); // the test may revoke it meanwhile
     const running = this.#now() < job.ends;
