@@ -23,7 +23,7 @@ PAGE = {
     "ui/page.js": "first",
     "ui/logo.png": LOGO,
 }
-SANDBOX = "sandbox allow-scripts allow-forms"
+SANDBOX = "sandbox allow-scripts allow-forms allow-downloads"
 
 
 class ServicePages(ClusterCase):
@@ -58,6 +58,14 @@ class ServicePages(ClusterCase):
         self.assertEqual(node.request("GET", "/ui/services/hello/logo.png").body, LOGO)
         folder = node.request("GET", "/ui/services/hello")
         self.assertEqual((folder.status, folder.headers["location"]), (302, "hello/"))
+
+    def test_a_file_is_an_attachment_only_on_request(self):
+        node = self.start()
+        for query, disposition in {"v=2": None, "download": "attachment", "download=": "attachment",
+                                   "download=a;b%0A.png&v=2": "attachment; filename*=UTF-8''a%3Bb%0A.png"}.items():
+            answer = node.request("GET", f"/ui/services/hello/logo.png?{query}")
+            self.assertEqual((answer.body, answer.headers.get("content-disposition")), (LOGO, disposition))
+            self.assertTrue(answer.headers["content-security-policy"].endswith(SANDBOX))
 
     def test_only_the_files_of_the_page_are_served(self):
         node = self.start()

@@ -57,12 +57,17 @@ class Run(BaseService):
         return "opened" if phrase == password == "hidden" else "closed"
 """,
     "ui/index.html": """<!doctype html><script src="../../p2p.js"></script><script src="page.js" defer></script>
-<form><button>Save</button><output></output></form><form method="post" action="/health"><button>Post</button></form>""",
+<form><button>Save</button><output></output></form><form method="post" action="/health"><button>Post</button></form>
+<a id="blob" download="blob.csv">Blob</a> <a href="data:text/csv,c,d" download="data.csv">Data</a>
+<a href="list.txt" download>File</a> <a href="list.txt?v=2" download="Zo&euml;'s list.txt"><b>Renamed</b></a>
+<a href="/auth/session" download>Session</a>""",
+    "ui/list.txt": "e,f",
     "ui/page.js": """document.forms[0].onsubmit = async (event) => {
   event.preventDefault();
   const {serial} = await p2p.call("prices.change", {serial: 2n ** 63n - 1n}, {bigint: true});
   document.querySelector("output").textContent = serial;
-};""",
+};
+document.getElementById("blob").href = URL.createObjectURL(new Blob(["a,b"]));""",
 }
 
 

@@ -1,5 +1,6 @@
 // What is typed into a form arrives unchanged. dashboard_test.py starts the nodes.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { button, checkLook, close, open, row } from './page.mjs';
@@ -72,5 +73,23 @@ test("a form on a service's page runs its handler, and cannot post", async () =>
   const refused = page.waitForEvent('console', (message) => message.text().includes("form-action 'none'"));
   await button(frame, 'Post').click({ noWaitAfter: true });
   await refused;
+  await page.context().close();
+});
+
+test("a service's page offers downloads, and still has no access to the session", async () => {
+  const page = await open('pages/prices');
+  const frame = page.frameLocator('iframe');
+  await frame.getByRole('link', { name: 'Blob' }).waitFor(); // the scripts have run
+  for (const [name, file, content] of [['Blob', 'blob.csv', 'a,b'], ['Data', 'data.csv', 'c,d'], ['File', 'list.txt', 'e,f'], ['Renamed', "Zoë's list.txt", 'e,f']]) {
+    const [download] = await Promise.all([page.waitForEvent('download'), frame.getByRole('link', { name }).click()]);
+    assert.deepEqual([download.suggestedFilename(), readFileSync(await download.path(), 'utf8')], [file, content]);
+  }
+  const attempts = await frame.locator('body').evaluate(async () => {
+    const all = [() => document.cookie, () => localStorage.length, () => parent.document.title, () => fetch('/auth/session', { mode: 'no-cors' })];
+    return (await Promise.allSettled(all.map(async (attempt) => attempt()))).map(({ status }) => status);
+  });
+  assert.deepEqual(attempts, Array(4).fill('rejected'));
+  const [response] = await Promise.all([page.waitForResponse(/auth\/session\?download/), frame.getByRole('link', { name: 'Session' }).click()]);
+  assert.ok([401, 403].includes(response.status()), response.statusText());
   await page.context().close();
 });
