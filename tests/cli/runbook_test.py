@@ -135,6 +135,16 @@ class Runbooks(CliCase):
             for words in ("runbook ls", "runbook set a -- id", "run --runbook a"):
                 self.refused("lacks runbooks", "--coord", old.at, *words.split())
 
+    def test_python_grants_a_runbook_to_services_and_revokes_it(self) -> None:
+        with self.assertWarnsRegex(p2p.ClusterWarning, "watcher"):
+            self.cluster.set_runbook("heal", p2p.Command("true"), services="watcher", node="ctl")
+        self.enterContext(warnings.catch_warnings(action="ignore"))
+        self.assertEqual(self.cluster.apply_runbooks(self.cluster.export_runbooks()).unchanged, ["heal"])
+        self.assertRaises(p2p.Conflict, self.cluster.set_runbook, "heal", p2p.Command("id"), node="ctl")
+        self.assertEqual(self.cluster.runbooks()[0].services, ["watcher"])
+        self.cluster.set_runbook("heal", p2p.Command("true"), services=[], node="ctl")
+        self.assertEqual(self.cluster.runbooks()[0].services, [])
+
     def test_python_saves_schedules_and_runs_a_runbook(self) -> None:
         change = self.cluster.set_runbook("py", p2p.Command(f'echo "$P2P_PARAM_N" >{self.mark}'), params={"n": r"\d+"},
                                           defaults={"n": "1"}, cron=LEAP_DAY[1], node="ctl")

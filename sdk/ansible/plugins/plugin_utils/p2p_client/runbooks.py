@@ -25,6 +25,7 @@ class SavedRunbook:
     params: list[Document]  # each has `name`, `pattern` and perhaps `default`
     schedule: Document | None  # with `paused`, the `next` times and the `recent` results
     raw: Document = field(repr=False)
+    services: list[str] = field(default_factory=list)  # that may start it
 
 
 @dataclass(frozen=True)
@@ -60,7 +61,7 @@ async def _change(request: Steps[Document]) -> RunbookChange:
 async def list_runbooks(session: Session, /) -> list[SavedRunbook]:
     """The runbooks that the caller may run."""
     return [SavedRunbook(member(row, "name", str), member(row, "description", str), member(row, "kind", str),
-                         member(row, "params", list), optional(row, "schedule", dict), row)
+                         member(row, "params", list), optional(row, "schedule", dict), row, member(row, "for", list))
             for row in rows(await _response(session.get("/runbooks")), "runbooks")]
 
 
@@ -81,8 +82,9 @@ async def apply_runbooks(session: Session, /, definitions: Iterable[Document], *
 async def set_runbook(session: Session, /, name: str, spec: JobSpec, *, description: str | None = None,
                       params: Mapping[str, str] | None = None, defaults: Mapping[str, str] | None = None,
                       cron: str | None = None, zone: str | None = None, late: float | None = None, dry_run: bool = False,
-                      **selectors: Selector) -> RunbookChange:
-    """Saves a Command, Unit, Reboot or Patch, and starts nothing. `params` has each parameter's pattern."""
+                      services: str | Iterable[str] | None = None, **selectors: Selector) -> RunbookChange:
+    """Saves a Command, Unit, Reboot or Patch, and starts nothing. `params` has each parameter's pattern. `services` is
+    --for: the deployed services that may start it. To replace a runbook that has some, repeat them or pass []."""
     params, defaults = params or {}, defaults or {}
     if unknown := sorted(defaults.keys() - params.keys()):
         raise InvalidParams(f"defaults: no parameter {names_text(unknown)}", "add its pattern to params")
@@ -92,6 +94,8 @@ async def set_runbook(session: Session, /, name: str, spec: JobSpec, *, descript
     declared = [without_none(name=key, pattern=pattern, default=defaults.get(key)) for key, pattern in params.items()]
     definition = without_none(name=name, description=description, job=job, params=declared or None,
                               schedule=without_none(cron=cron, zone=zone, late_ms=milliseconds(late)) or None)
+    if services is not None:
+        definition["for"] = [services] if isinstance(services, str) else list(services)
     return await apply_runbooks(session, [definition], dry_run=dry_run)
 
 
@@ -105,12 +109,12 @@ async def remove_runbook(session: Session, /, name: str) -> RunbookChange:
 
 
 async def pause_runbook(session: Session, /, name: str) -> Document:
-    """Pauses the schedule, and returns it."""
+    """Pauses the schedule and the starts by services, and returns the schedule."""
     session.check_unprotected("pause_runbook")
     return await _response(session.post(path_of("runbooks", name, "pause"), {}, is_idempotent=True))
 
 
 async def resume_runbook(session: Session, /, name: str) -> Document:
-    """Resumes the schedule at its next due time, and returns it."""
+    """Resumes the starts by services, and the schedule at its next due time. Returns the schedule."""
     session.check_unprotected("resume_runbook")
     return await _response(session.post(path_of("runbooks", name, "resume"), {}, is_idempotent=True))
