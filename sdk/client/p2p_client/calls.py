@@ -68,9 +68,10 @@ async def call(session: Session, /, method: str, params: Mapping[str, Any] | Non
 class Items:
     """The items of a streamed method. Closing it cancels the method."""
 
-    def __init__(self, response: Response, max_silence: float | None, on_progress: Callable[[Document], object] | None) -> None:
+    def __init__(self, session: Session, response: Response, max_silence: float | None,
+                 on_progress: Callable[[Document], object] | None) -> None:
         self._response, self._max_silence, self._on_progress = response, max_silence, on_progress
-        self._has_ended = False
+        self._session, self._has_ended = session, False
 
     def close(self) -> None:
         self._response.wire.close()
@@ -78,6 +79,7 @@ class Items:
     async def next(self) -> list[Any]:
         """One item, or none at the end. A method that is no stream has its result as the only item."""
         while not self._has_ended:
+            await self._session.discover()
             try:
                 row, _ = await self._response.next_row(self._max_silence)
             except P2PError as error:
@@ -102,7 +104,8 @@ async def stream(session: Session, /, method: str, params: Mapping[str, Any] | N
     body = dump(without_none(params=dict(params or {}), target=target, timeout_ms=milliseconds(timeout)))
     wait = None if timeout is None else timeout + _MARGIN_SECONDS
     request = Request("POST", path_of("rpc", *_method_path(method)), body, "Accept: application/x-ndjson\r\n", is_streamed=True)
-    return Items(await session.send(request, wait or NEVER), wait, on_progress)  # the response begins with the first item
+    response = await session.send(request, wait or NEVER)  # it begins with the first item
+    return Items(session, response, wait, on_progress)
 
 
 async def post_slow(session: Session, path: str, body: Document, seconds: float, is_idempotent: bool = False) -> Document:

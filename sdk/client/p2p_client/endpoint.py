@@ -23,13 +23,15 @@ from .exchange import Request, Response, exchange
 from .liveness import Liveness
 from .settings import Settings
 from .trust import Identity
-from .waiting import NEVER, blocking, sleep
+from .waiting import NEVER, after, blocking, sleep
 from .wire import Wire
 
 _MAX_IDLE = 16
 _IDLE_SECONDS = 5  # far below the node's limit, so that it does not close a connection while a request is on its way
 _RENEW_SECONDS = 60  # before a token expires
 _BRIEF_TOKEN_SECONDS = 60  # a node issues such a token even if it cannot write its audit log
+_DISCOVERY_SECONDS = 1  # at least, between two requests for the addresses of the coordinators
+_DISCOVERY_RETRY_SECONDS = 10  # after one without a response
 _LOCK_POLL_SECONDS = 0.005
 
 
@@ -53,6 +55,7 @@ class Endpoint:
         self._token: Token | None = None
         credential, cache_dir = settings.credential, settings.cache_dir
         self._saved = SavedToken(cache_dir, credential, str(address)) if credential and cache_dir else None
+        self._discover_at = 0.0
         self._idle: list[tuple[Wire, float]] = []
         self._pid, self._token_lock = os.getpid(), threading.Lock()
 
@@ -93,6 +96,30 @@ class Endpoint:
 
     async def open(self, deadline: float, connect_by: float = NEVER) -> tuple[Wire, str]:
         """A connection, and the token that may be sent on it."""
+        if self.is_discovery_due:
+            await self.discover(deadline, connect_by)
+        return await self._open(deadline, connect_by)
+
+    @property
+    def is_discovery_due(self) -> bool:
+        return self._settings.may_fail_over and time.monotonic() >= self._discover_at
+
+    async def discover(self, deadline: float, connect_by: float = NEVER) -> None:
+        """Asks for the coordinators on a route that needs no scope and writes no audit record. A refusal is left to the next
+        request, which handles it."""
+        self._discover_at = after(_DISCOVERY_RETRY_SECONDS)
+        wire, token = await self._open(deadline, connect_by)
+        try:
+            response = await exchange(wire, Request("GET", "/auth/session"), token, deadline)
+        except BaseException:
+            wire.close()
+            raise
+        self.release(response)
+        self._discover_at = after(_DISCOVERY_SECONDS)
+        if wire.identity.role == "coordinator" and (listed := response.document.get("coordinators")):
+            await blocking(lambda: self._coordinators.add(listed, self.address))
+
+    async def _open(self, deadline: float, connect_by: float) -> tuple[Wire, str]:
         wire = await self._connect(min(deadline, connect_by))
         try:
             self._check_private(wire)

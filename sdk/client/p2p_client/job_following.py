@@ -20,7 +20,7 @@ from .waiting import Tasks, sleep
 
 RECONNECT_SECONDS = 300  # as long as a job waits for its reader
 _MAX_SILENCE_SECONDS = 32  # the node sends a keep-alive every 15 s
-_RECONNECT_PAUSE = 0.5
+_RECONNECT_PAUSE, _DISCOVERY_PAUSE = 0.5, 3
 CLEANUP_SECONDS = 3  # for each request after an interrupt
 _BEYOND_THE_END = 999_999_999_999_999_999
 
@@ -42,6 +42,7 @@ class _Follower:
         try:
             with self._tasks:
                 self._tasks.start(self._read_to_end())
+                self._tasks.start(self._keep_discovering())
                 await self._tasks.run(until=lambda: bool(self._end))
         except P2PError as error:
             error.detail["job_id"] = self._id
@@ -55,6 +56,12 @@ class _Follower:
 
     def _path(self, position: int, *query: tuple[str, object]) -> str:
         return path_of("jobs", self._id, "output", query=[("after", position), ("reader", self._reader), *query])
+
+    async def _keep_discovering(self) -> None:
+        """The coordinator that takes the job over may be added while it runs."""
+        while True:
+            await sleep(_DISCOVERY_PAUSE)
+            await self._session.discover()
 
     async def _read_to_end(self) -> None:
         while not self._end:

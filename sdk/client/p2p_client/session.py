@@ -83,6 +83,12 @@ class Session:
         if self.settings.credential and not set(found) <= set(self._coordinators.addresses):
             await blocking(lambda: self._coordinators.add(list(map(str, found)), None))
 
+    async def discover(self) -> None:
+        """For the reader of a long stream, which sends no requests. The stream itself reports a lost node."""
+        if self._current.is_discovery_due:
+            with contextlib.suppress(P2PError):
+                await self._current.discover(after(_OTHER_COORDINATOR_WAIT))
+
     def account(self, user: str | None) -> str:
         return self.settings.context.user if user is None else user
 
@@ -109,12 +115,18 @@ class Session:
                 renewed.add(endpoint)
             elif effect is Effect.NONE and not named and (named := self._named_in(error)):
                 continue
+            elif effect is Effect.NONE and not named and time.monotonic() < deadline and await self._finds_others(error):
+                continue
             else:
                 pause = pause_before_retry(error, effect, request.is_idempotent, attempt)
                 if pause is None or attempt >= self._retries or time.monotonic() + pause >= deadline:
                     raise outcome_unknown(error) if may_have_run and request.method != "GET" else error
                 attempt += 1
                 await sleep(pause * random.uniform(1, 1.2))
+
+    async def _finds_others(self, error: P2PError) -> bool:
+        is_lost = isinstance(error, (Unreachable, Timeout)) and not error.from_node
+        return is_lost and self.settings.may_fail_over and await blocking(self._coordinators.reload)
 
     def _coordinator(self, address: Address) -> Endpoint:
         return self._others.get(address) or self._others.setdefault(
@@ -144,7 +156,7 @@ class Session:
             try:
                 wire, token = await endpoint.open(deadline, after(wait))
             except P2PError as error:
-                is_replaced = isinstance(error, UntrustedServer) and endpoint is not self._first
+                is_replaced = isinstance(error, UntrustedServer) and not (endpoint is self._first is self._current)
                 if not is_replaced and not isinstance(error, (Unreachable, Timeout)):
                     raise _Failure(error, Effect.NONE) from None
                 errors.append(error)
