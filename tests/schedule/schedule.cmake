@@ -66,6 +66,7 @@ slow(35 network.store_backup)
 slow(25 network.large_packages)
 slow(10 api.isolated_calls network.isolated_calls)
 slow(10 network.connections api.host_hostile network.python_failover)
+slow(30 cli.python_deploy network.python_discovery)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
 set_tests_properties(network.quorum network.failover PROPERTIES PROCESSORS 2)

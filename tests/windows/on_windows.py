@@ -84,6 +84,11 @@ class OnWindows(unittest.TestCase):
             self.assertEqual(result.changed, changed)
         self.assertTrue((self.place / "back/web1/tree/sub/größe").read_bytes() == BINARY)
 
+    def test_a_folder_is_deployed_with_the_version_that_it_has_on_linux(self):
+        done = self.cluster.deploy(os.environ["SERVICE_FOLDER"], node="web1", healthy_for=0, timeout=120)
+        self.assertEqual((done.version, done.left_out), (os.environ["SERVICE_VERSION"], ["sub/key"]))
+        self.assertEqual(self.cluster.call("greeter.version", target="web1"), "hello")
+
     def test_a_file_is_replaced_with_a_backup(self):
         self.shell("echo new >a")
         (self.place / "a").write_bytes(b"old\n")

@@ -20,6 +20,7 @@ from .job_documents import Job, JobMachine, PackageRow, Plan
 from .job_kinds import Command, Configure, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Runbook, Unit, Upgrade
 from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
+from .rollouts import DeployedNode, Deployment
 from .runbooks import RunbookChange, SavedRunbook
 from .variables import VarChange, Variable
 
@@ -36,8 +37,8 @@ else:
 __version__ = "1.4.0"
 __all__ = [
     "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Configure", "Conflict",
-    "ConnectionLost", "CopiedEntry", "CopyResult", "Facts", "FinishUpgrade", "Forbidden", "Frame", "InvalidParams", "Job",
-    "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound", "OutcomeUnknown", "P2PError",
-    "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot", "Results", "Rollback",
-    "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout", "TooLarge", "Unauthenticated", "Unavailable", "Unit",
-    "Unreachable", "UntrustedServer", "Upgrade", "VarChange", "Variable"]
+    "ConnectionLost", "CopiedEntry", "CopyResult", "DeployedNode", "Deployment", "Facts", "FinishUpgrade", "Forbidden", "Frame",
+    "InvalidParams", "Job", "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound",
+    "OutcomeUnknown", "P2PError", "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot",
+    "Results", "Rollback", "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout", "TooLarge", "Unauthenticated",
+    "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade", "VarChange", "Variable"]

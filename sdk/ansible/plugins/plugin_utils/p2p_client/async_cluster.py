@@ -12,7 +12,7 @@ import time
 from collections.abc import AsyncGenerator, Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
-from . import calls, copying, jobs, runbooks, selection, variables
+from . import calls, copying, deploying, jobs, rollouts, runbooks, selection, variables
 from .proxy import Proxy
 from .session import Client, Session
 from .waiting import NEVER, READ, WRITE, Steps, Wait, Work, select_ready
@@ -151,6 +151,12 @@ class AsyncCluster(Client):
     export_runbooks = _method(runbooks.export_runbooks)
     apply_runbooks = _method(runbooks.apply_runbooks)
     runbooks = _method(runbooks.list_runbooks)
+    deploy = _method(deploying.deploy)
+    watch_deployment = _method(deploying.watch_deployment)
+    roll_back_deployment = _method(deploying.roll_back_deployment)
+    remove_deployment = _method(deploying.remove_deployment)
+    deployment = _method(rollouts.deployment)
+    deployments = _method(rollouts.deployments)
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)
     facts = _method(selection.facts)

@@ -7,7 +7,7 @@ import functools
 from collections.abc import Callable, Generator
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from . import calls, channel, copying, jobs, runbooks, selection, variables
+from . import calls, channel, copying, deploying, jobs, rollouts, runbooks, selection, variables
 from .proxy import Proxy
 from .session import Client, Session
 from .waiting import Steps, run_blocking
@@ -64,6 +64,12 @@ class Cluster(Client):
     export_runbooks = _method(runbooks.export_runbooks)
     apply_runbooks = _method(runbooks.apply_runbooks)
     runbooks = _method(runbooks.list_runbooks)
+    deploy = _method(deploying.deploy)
+    watch_deployment = _method(deploying.watch_deployment)
+    roll_back_deployment = _method(deploying.roll_back_deployment)
+    remove_deployment = _method(deploying.remove_deployment)
+    deployment = _method(rollouts.deployment)
+    deployments = _method(rollouts.deployments)
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)
     facts = _method(selection.facts)

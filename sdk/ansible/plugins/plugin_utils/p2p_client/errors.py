@@ -107,7 +107,7 @@ class OutcomeUnknown(P2PError):
 
 
 class PartialFailure(P2PError):
-    """Raised by `Results.check()`. `detail["nodes"]` names the machines that have not succeeded."""
+    """Raised by `Results.check()` and by a rollout. `detail["nodes"]` names the machines that have not succeeded."""
     code = "method_failed"
 
 

@@ -34,11 +34,12 @@ def is_link(facts: os.stat_result) -> bool:
     return stat.S_ISLNK(facts.st_mode) or bool(getattr(facts, "st_reparse_tag", 0) & _NAME_SURROGATE)
 
 
-def open_source(path: str) -> FileIO:
+def open_source(path: str, follows_link: bool = True) -> FileIO:
     """It does not wait if a named pipe has taken the place of the file."""
     if sys.platform == "win32":
         return open(path, "rb", 0)
-    return open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY), "rb", 0)
+    extra = os.O_NONBLOCK | os.O_NOCTTY | (0 if follows_link else os.O_NOFOLLOW)
+    return open(path, "rb", 0, opener=lambda name, flags: os.open(name, flags | extra))
 
 
 def reason(error: OSError) -> str:

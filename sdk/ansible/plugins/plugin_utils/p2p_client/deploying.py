@@ -1,0 +1,160 @@
+"""Deploys, rolls back and removes services. The node plans and runs each rollout. See docs/guide/deploy-services.md."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import os
+import stat
+import tomllib
+
+from .calls import amount, milliseconds, post_slow, without_none
+from .documents import Document, member
+from .errors import Forbidden, InvalidParams, Unavailable
+from .exchange import Request, path_of
+from .packages import CHECK_SECONDS, SMALL_PACKAGE_BYTES, Package, upload
+from .results import names_text, warn
+from .rollouts import Deployment, OnProgress, deployment, deployment_of, follow, report_gaps
+from .selection import Selection, Selector, check_selection, nodes
+from .service_archive import pack, spool_file
+from .service_folder import ServiceFolder, is_virtual_environment
+from .session import Session
+from .waiting import blocking
+
+_SMALL_PACKAGE_ENTRIES = 10_000
+_MAX_COPY_WAITS = 120  # of a minute each, while the coordinators copy a large package
+
+
+def _zero_or_milliseconds(seconds: float | None) -> int | None:
+    return 0 if seconds == 0 else milliseconds(seconds)
+
+
+def _package_members(folder: ServiceFolder, package: Package) -> Document:
+    is_large = package.size > SMALL_PACKAGE_BYTES or len(folder.entries) > _SMALL_PACKAGE_ENTRIES
+    return without_none(service=folder.name, package=package.sha256, service_toml=folder.settings or None,
+                        settings=["large_package"] if is_large else None)
+
+
+def _warn_of_missing_code(folder: ServiceFolder) -> None:
+    """Among many caches, these would go unnoticed in `left_out`."""
+    with contextlib.suppress(tomllib.TOMLDecodeError, RecursionError):  # the nodes report it
+        if "program" not in tomllib.loads(folder.settings.removeprefix("\ufeff")):
+            return
+    packed = {entry.path for entry in folder.entries}
+    for path in folder.left_out:
+        if "requirements.txt" not in packed and path.endswith("/") and is_virtual_environment(folder.file(path)):
+            warn(f"{path} is a virtual environment and is left out; list its packages in requirements.txt")
+    if bytecode := [path for path in folder.left_out if path.endswith(".pyc") and path[:-1] not in packed]:
+        warn(f"{bytecode[0]} has no source and is left out; if the program needs it, add !*.pyc to .deployignore")
+
+
+async def _warn_of_lost_modes(session: Session, folder: ServiceFolder, plan: Deployment) -> None:
+    if not (private := [entry.path for entry in folder.entries if not entry.mode & stat.S_IROTH]):
+        return
+    planned = {node.node for node in plan.nodes if node.step}
+    with contextlib.suppress(Forbidden):  # a token that may deploy need not be allowed to list the nodes
+        if older := [node.id for node in await nodes(session) if node.id in planned and node.version and node.protocol_level < 2]:
+            warn(f"p2p_admin on {names_text(older)} makes these files readable by every user: {names_text(private)}; upgrade it")
+
+
+async def _plan(session: Session, path: str, body: Document) -> Deployment:
+    """Warns before anything changes, so that a program which turns warnings into errors stops here."""
+    plan = deployment_of(await session.post(path, body | {"dry_run": True}, is_idempotent=True))
+    for text in member(plan.raw, "warnings", list):
+        warn(str(text))
+    if plan.removes:
+        warn(f"this removes {plan.service} from {names_text(plan.removes)}")
+    if plan.raw.get("widens_to") is not None:
+        added = names_text(member(plan.raw, "widens_to", list)) or "every node that joins later"
+        warn(f"without selectors, {plan.service} is also installed on {added}; to keep its selection, pass same_nodes=True")
+    if edited := [row["node_id"] for row in plan.raw["nodes"] if row.get("step") and row.get("edits")]:
+        warn(f"this replaces files that were edited by hand on {names_text(edited)}, and saves them in services/.deploy/kept")
+    return plan
+
+
+async def _plan_package(session: Session, body: Document, package: Package) -> Deployment:
+    """An earlier release refuses `service_toml`, which is then removed from `body`. It reads the uploaded package instead."""
+    try:
+        return await _plan(session, "/deployments", body)
+    except InvalidParams as error:
+        if not error.message.startswith("service_toml:") or not body.pop("service_toml", None):
+            raise
+    await upload(session, package)
+    return await _plan(session, "/deployments", body)
+
+
+async def _start(session: Session, body: Document) -> Deployment:
+    waits = 0
+    while True:
+        try:
+            return deployment_of(await post_slow(session, "/deployments", body, max(session.settings.timeout, CHECK_SECONDS)))
+        except Unavailable as error:
+            waits += 1
+            if error.detail.get("reason") != "copying" or waits > _MAX_COPY_WAITS:
+                raise
+
+
+async def deploy(session: Session, /, folder: str | os.PathLike[str], *, canary: bool = False, same_nodes: bool = False,
+                 copies: int | str | None = None, replace_after: float | None = None, replace_unhealthy: float | None = None,
+                 failover: float | None = None, batch: int | str | None = None, max_failures: int | str | None = None,
+                 healthy_for: float | None = None, rollback: bool = True, replace: bool = False, dry_run: bool = False,
+                 detach: bool = False, require_all: bool = False, timeout: float | None = None,
+                 on_progress: OnProgress | None = None, **selectors: Selector) -> Deployment:
+    """Installs the service in `folder` on the selected nodes, and removes it from all others unless it is a `canary`.
+    Waits for the rollout, and raises PartialFailure if a node has failed. An interrupt leaves the rollout running."""
+    if not dry_run:
+        session.check_unprotected("deploy")
+    milliseconds(timeout)  # refuses an invalid one before anything changes
+    selection = Selection(selectors)
+    body = without_none(select=selection.select() or None, canary=canary or None, same_nodes=same_nodes or None, copies=copies,
+                        replace_after_ms=milliseconds(replace_after), failover_ms=milliseconds(failover),
+                        replace_unhealthy_ms=_zero_or_milliseconds(replace_unhealthy), batch=amount("batch", batch),
+                        max_failures=max_failures, healthy_for_ms=_zero_or_milliseconds(healthy_for), rollback=rollback,
+                        replace=replace)
+    source = await blocking(lambda: ServiceFolder(os.fspath(folder)), may_abandon=True)
+    _warn_of_missing_code(source)
+    await check_selection(session, selection)
+    with spool_file() as spool:
+        package = await pack(source, spool)
+        body |= _package_members(source, package)
+        state = await _plan_package(session, body, package)
+        await _warn_of_lost_modes(session, source, state)
+        if not dry_run:
+            await upload(session, package)
+            state = await _start(session, body)
+    if not dry_run and not detach:
+        state = await follow(session, state, timeout, on_progress)
+    return dataclasses.replace(report_gaps(state, require_all), left_out=source.left_out)
+
+
+async def watch_deployment(session: Session, /, name: str, *, require_all: bool = False, timeout: float | None = None,
+                           on_progress: OnProgress | None = None) -> Deployment:
+    """Waits for the service's latest rollout, and raises as `deploy` does."""
+    milliseconds(timeout)
+    return report_gaps(await follow(session, await deployment(session, name), timeout, on_progress), require_all)
+
+
+async def roll_back_deployment(session: Session, /, name: str, *, dry_run: bool = False, detach: bool = False,
+                               require_all: bool = False, timeout: float | None = None,
+                               on_progress: OnProgress | None = None) -> Deployment:
+    """Undoes an unfinished rollout, or else the canaries, or else the last deployment. Waits and raises as `deploy` does."""
+    if not dry_run:
+        session.check_unprotected("roll_back_deployment")
+    milliseconds(timeout)
+    path = path_of("deployments", name, "rollback")
+    state = await _plan(session, path, {})
+    if not dry_run:
+        state = deployment_of(await session.post(path, {}))
+    if not dry_run and not detach:
+        is_undo = member(member(state.raw, "rollout", dict), "rolling_back", bool)
+        state = await follow(session, state, timeout, on_progress, is_undo)
+    return report_gaps(state, require_all)
+
+
+async def remove_deployment(session: Session, /, name: str, *, detach: bool = False, require_all: bool = False,
+                            timeout: float | None = 300) -> Deployment:
+    """Removes the service from all nodes, and waits until no live node has it."""
+    session.check_unprotected("remove_deployment")
+    milliseconds(timeout)
+    state = deployment_of((await session.send(Request("DELETE", path_of("deployments", name)))).document)
+    return report_gaps(state if detach else await follow(session, state, timeout, None), require_all)
