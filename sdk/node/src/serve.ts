@@ -16,5 +16,6 @@ export function serve(folder: string, socket: string): void {
   process.on('unhandledRejection', (error) => host.log.failure('a promise was rejected, and nothing awaited it', error));
   process.on('SIGUSR1', () => {}); // the node sends it to a hung service; by default, Node.js would open its debugger's port
   process.setSourceMapsEnabled(true);
+  Error.stackTraceLimit = 30; // the module loader alone can fill the usual 10 frames
   void host.start(() => load_service(folder));
 }

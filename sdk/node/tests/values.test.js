@@ -35,6 +35,7 @@ test('what would arrive changed is refused with its place', () => {
   }
 });
 
+// Fails on Node.js 24.16, whose own JSON.parse confuses keys; see docs/reference/node-sdk.md.
 test('random documents with large integers and look-alikes survive a round trip', () => {
   const numbers = [0, 2 ** 53 - 1, 2n ** 53n, -(2n ** 63n), 2 ** 60, 0.1234567890123456, 1234567890123456.5, 1e300, null];
   const pieces = ['"', '\\', '\\ud800', ':', ' ', '9007199254740993', '😀', '\n', '__proto__'];
