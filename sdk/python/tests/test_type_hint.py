@@ -119,7 +119,7 @@ class Schemas(unittest.TestCase):
                 "required": ["most"],
             },
         )
-        self.assertNotIn("required", shape_of(Address).schema)
+        self.assertEqual(shape_of(Address).schema["required"], [])
 
     def test_recursive_types_are_supported(self):
         self.assertEqual(shape_of(Tree).schema["properties"]["branches"]["items"], {"type": "object"})
