@@ -67,7 +67,7 @@ class Scenario(NodeCase):
             worker = Node("worker", folders=folders, flags=False, args=[
                 "--node-id", name, "--coord", f"127.0.0.1:{cls.node.port}", "--state-dir", folders.state, "--services-dir", name])
             unittest.addModuleCleanup(worker.close)
-            until(lambda: cls.node.rpc("system/ping", query=f"?target={name}").status == 200, f"{name} joins", 60)
+            until(lambda: cls.node.rpc("system/ping", target=name).status == 200, f"{name} joins", 60)
         worker.stop()
         until(lambda: "left" in [each["status"] for each in cls.node.get("/cluster/nodes").json["nodes"]], "off leaves", 60)
 

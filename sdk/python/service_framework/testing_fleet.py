@@ -189,7 +189,8 @@ class Fleet:
 
     def _fail_as_planned(self, key: str) -> None:
         if self._failures:
-            code, message, data = FAILURES[reason := self._failures.pop()]
+            reason = self._failures.pop()
+            code, message, data = FAILURES[reason]
             raise node_error(code, message, reason=reason, **data, **({"key": key} if data.get("sent") else {}))
 
     def _repeated(self, key: str, request: object) -> _Job | None:
