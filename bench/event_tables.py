@@ -9,25 +9,16 @@ import functools
 import json
 import os
 import pathlib
-import shutil
 import statistics
 import subprocess
 import sys
 from typing import Any
 
-from harness import BUILD, CORES, HERE, Node, children, cpu_ns, free_port, goal, process, wait_until
+from harness import BUILD, CORES, HERE, Node, children, cpu_ns, free_port, goal, install_contender, process, wait_until
 
 MOLECULER = BUILD / "moleculer"
 IN_FLIGHT, CALLS = 100, 3000
 Table = dict[str, Any]
-
-
-def install_moleculer() -> None:
-    source, installed = HERE / "contenders/moleculer", MOLECULER / "node_modules/installed-lock.json"
-    shutil.copytree(source, MOLECULER, dirs_exist_ok=True)
-    if not installed.exists() or installed.read_bytes() != (source / "package-lock.json").read_bytes():
-        subprocess.run(["npm", "ci", "--loglevel=error"], cwd=MOLECULER, check=True)
-        shutil.copy(source / "package-lock.json", installed)
 
 
 class Moleculer:
@@ -107,7 +98,7 @@ def broken_copy(nodes: Nodes) -> Table:
 
 
 def event_tables(place: pathlib.Path, full: bool) -> list[Table]:
-    install_moleculer()
+    install_contender("moleculer")
     with contextlib.ExitStack() as stack:
         nodes = Nodes(stack, place)
         nodes.add("first", "receiver", "receiver_py")

@@ -141,6 +141,17 @@ class Node:
         wait_until(f"service {name}", runs, 180)
 
 
+def install_contender(name: str) -> pathlib.Path:
+    """Copies contenders/NAME into the build tree, with its npm packages."""
+    source, folder = HERE / "contenders" / name, BUILD / name
+    installed = folder / "node_modules/installed-lock.json"
+    shutil.copytree(source, folder, dirs_exist_ok=True)
+    if not installed.exists() or installed.read_bytes() != (source / "package-lock.json").read_bytes():
+        subprocess.run(["npm", "ci", "--loglevel=error"], cwd=folder, check=True)
+        shutil.copy(source / "package-lock.json", installed)
+    return folder
+
+
 def builds():
     return [BUILD, BESIDE] if BESIDE else [BUILD]
 
