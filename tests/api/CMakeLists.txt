@@ -6,7 +6,7 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     cache_redis_refusals openapi cluster_logs map copies shown_accounts moving_service outside_http leftovers
     unix_socket host_python host_cpp host_crash host_limits host_hostile host_reload host_packages host_types memory timers exclusive program_updates
     deploy packages written_settings config_set page monitoring trace_export service_page session browser jobs job_permissions repeat
-    out_of_memory documents privilege health_checks health_routing vars runbooks schedules notify notify_refusals receivers mail later_release
+    out_of_memory documents privilege health_checks health_routing vars runbooks grants schedules notify notify_refusals receivers mail later_release
     program_runner program_process node_sdk_calls
     program_folder program_requirements program_habits
     host_nodejs isolated_calls store_commands store_kits fleet_kits)

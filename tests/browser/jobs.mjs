@@ -139,6 +139,21 @@ test('a unit change waits for a busy machine, and an unknown outcome is retried 
   await close(page);
 });
 
+test('a runbook names its services, and pausing it keeps their grant', async () => {
+  const page = await open('run');
+  await api(page, 'POST', '/runbooks', { runbooks: [{ name: 'heal', job: { command: 'true' }, for: ['watcher', 'guard'] }] });
+  await page.go('runbooks/heal');
+  await page.getByText('watcher, guard').waitFor();
+  await button(page, 'Pause').click();
+  await page.getByText('Paused by').waitFor();
+  await button(page, 'Resume').click();
+  await button(page, 'Pause').waitFor();
+  const book = await api(page, 'GET', '/runbooks/heal');
+  assert.deepEqual([book.for, book.paused_by], [['watcher', 'guard'], null]);
+  await api(page, 'DELETE', '/runbooks/heal');
+  await close(page);
+});
+
 test('a runbook has a form, and its schedule can be paused', async () => {
   const page = await open('run');
   const job = { command: 'echo "$P2P_PARAM_TABLE" >>tables', working_dir: folder, select: { nodes: ['web-*'] } };

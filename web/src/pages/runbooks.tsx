@@ -26,13 +26,13 @@ const t = texts({
   en: {
     title: 'Runbooks', role: 'Runbooks require the admin role or a rule.', none: 'There are no runbooks.', name: 'Name', about: 'Description', schedule: 'Schedule', next: 'Next run (your time)', last: 'Last scheduled run',
     paused: 'Paused by {by}', pause: 'Pause', resume: 'Resume', due: 'Due', result: 'Result', job: 'Job', jobs: 'Jobs', reason: 'Reason', never: 'No run has been due yet.', pattern: 'must match the runbook’s format', formats: 'Formats of the parameters', nodes: 'Nodes',
-    among: 'Leave empty for all machines {which}', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition',
+    among: 'Leave empty for all machines {which}', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition', services: 'Services that may start it',
     minutely: 'Every minute', minutes: 'Every {step} minutes', hourly: 'Every hour', daily: 'Every day at {time}', cron: 'By the cron expression {cron}', lacking: 'The change has not yet reached {nodes}.',
   },
   ru: {
     title: 'Сценарии', role: 'Для сценариев нужна роль admin или правило.', none: 'Сценариев нет.', name: 'Имя', about: 'Описание', schedule: 'Расписание', next: 'Следующий запуск (ваше время)', last: 'Последний по расписанию',
     paused: 'Приостановлено: {by}', pause: 'Приостановить', resume: 'Возобновить', due: 'Время', result: 'Результат', job: 'Задание', jobs: 'Задания', reason: 'Причина', never: 'Запусков пока не было.', pattern: 'в формате, который задан в сценарии', formats: 'Форматы параметров', nodes: 'Узлы',
-    among: 'пусто — все машины {which}', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение',
+    among: 'пусто — все машины {which}', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение', services: 'Сервисы, которые могут его запускать',
     minutely: 'Каждую минуту', minutes: 'Каждые {step} мин', hourly: 'Каждый час', daily: 'Каждый день в {time}', cron: 'По выражению cron {cron}', lacking: 'Изменение ещё не дошло до {nodes}.',
   },
 });
@@ -85,6 +85,7 @@ export function RunbookPage({ name }: { name: string }) {
       <Problems of={{ runbook: name }} />
       {error !== null && <ProblemBox error={error} />}
       {book && <Starter book={book} />}
+      {book && book.for?.length > 0 && <Grants book={book} changed={reload} />}
       {book?.schedule && <ScheduleView book={book} schedule={book.schedule} changed={reload} />}
       {book && <section><h2>{t('jobs')}</h2><Jobs runbook={name} /></section>}
     </>
@@ -141,14 +142,36 @@ function Starter({ book }: { book: Runbook }) {
   );
 }
 
-function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Schedule; changed: () => void }) {
+function PauseButton({ name, isPaused, changed }: { name: string; isPaused: boolean; changed: () => void }) {
   const [error, setError] = useState<unknown>(null);
   const [lacking, setLacking] = useState<string[]>([]);
-  const verb = schedule.paused ? 'resume' : 'pause';
+  const verb = isPaused ? 'resume' : 'pause';
   const toggle = () => {
     setError(null);
-    post<Schedule>(path`/runbooks/${book.name}/${verb}`, {}).then((change) => setLacking(change.unreachable)).then(changed).then(loadProblems, setError);
+    post<Schedule>(path`/runbooks/${name}/${verb}`, {}).then((change) => setLacking(change.unreachable)).then(changed).then(loadProblems, setError);
   };
+  return (
+    <>
+      {lacking.length > 0 && <p class="note warn">{t('lacking', { nodes: lacking.join(', ') })}</p>}
+      <p><ActButton needs="admin" onClick={toggle}>{t(verb)}</ActButton></p>
+      {error !== null && <ProblemBox error={error} />}
+    </>
+  );
+}
+
+/** With a schedule, its button pauses both. */
+function Grants({ book, changed }: { book: Runbook; changed: () => void }) {
+  return (
+    <section>
+      <h2>{t('services')}</h2>
+      <p>{book.for.join(', ')}</p>
+      {book.paused_by && <p class="note warn">{t('paused', { by: book.paused_by })}</p>}
+      {!book.schedule && <PauseButton name={book.name} isPaused={book.paused_by !== null} changed={changed} />}
+    </section>
+  );
+}
+
+function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Schedule; changed: () => void }) {
   const columns: Column<Run>[] = [
     { id: 'due', title: t('due'), value: (run) => Date.parse(run.due), cell: (run) => dateAndTime(run.due) },
     { id: 'result', title: t('result'), value: (run) => run.result, cell: (run) => <Status of={run.result} /> },
@@ -162,9 +185,7 @@ function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Sc
         <div><dt>{schedule.zone}</dt><dd>{cronText(schedule.cron)}</dd></div>
         <div><dt>{t('next')}</dt><dd>{nextOf(schedule)}</dd></div>
       </dl>
-      {lacking.length > 0 && <p class="note warn">{t('lacking', { nodes: lacking.join(', ') })}</p>}
-      <p><ActButton needs="admin" onClick={toggle}>{t(verb)}</ActButton></p>
-      {error !== null && <ProblemBox error={error} />}
+      <PauseButton name={book.name} isPaused={schedule.paused} changed={changed} />
       <Table label={t('schedule')} rows={schedule.recent} columns={columns} id={(run) => run.due + run.result} empty={<p class="mute">{t('never')}</p>} />
     </section>
   );
