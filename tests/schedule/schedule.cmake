@@ -12,7 +12,7 @@ endfunction()
 
 takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
 takes(20 api.map api.moving_service network.service_impact simulation.services)
-takes(10 host.node_sdk_conformance)
+takes(10 host.node_sdk_conformance host.node_sdk_process)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
   api.exclusive network.dial_out_trust)
 takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial demo
