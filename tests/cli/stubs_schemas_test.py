@@ -12,7 +12,7 @@ import sys
 import unittest
 
 from session import Folders, StubNode, main, run
-from type_checkers import PYTHON_PATH, check_python, check_typescript
+from type_checkers import PYTHON_PATH, check_python, check_typescript, reveal_errors
 
 SEED = int(os.environ.get("STUBS_SEED", "1"))
 SERVICES = ["a-b", "a_b", "class", "timeout", "all", "str"]
@@ -78,7 +78,7 @@ class Schemas(unittest.TestCase):
         python = ["import p2p_stubs, p2p_client_stubs",
                   "async def f(a: p2p_stubs.Proxy, b: p2p_client_stubs.AsyncProxy) -> None:"]
         script = ["import type { BaseService } from 'p2p-admin-service';", "declare const a: BaseService['proxy'];"]
-        for service, name in ((service, name) for service in SERVICES for name in rng.sample(METHODS, 7)):
+        for service, name in ((service, name) for service in SERVICES for name in rng.sample(METHODS, 4)):
             schema, good, bad = sample(rng, rng.randrange(4))
             params = {"properties": {"x": {"$ref": "#/$defs/x"}, rng.choice(TEXTS): {}}, "$defs": {"x": schema}}
             self.methods[f"{service}/{name}"] = {"params_schema": params, "result_schema": schema,
@@ -97,6 +97,7 @@ class Schemas(unittest.TestCase):
         self.generate("--check")
         (self.folders.path / "calls.py").write_text("\n".join(python))
         (self.folders.path / "calls.ts").write_text("\n".join(script))
+        reveal_errors(self.folders.path / "p2p_stubs.py")
         check_python(self, self.folders.path, "calls.py")
         check_typescript(self, self.folders.path, "calls.ts")
 

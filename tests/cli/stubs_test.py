@@ -8,7 +8,7 @@ import sys
 import unittest
 
 from session import CliCase, Folders, Node, environment, main, run
-from type_checkers import PYTHON_PATH, check_python, check_typescript
+from type_checkers import PYTHON_PATH, check_python, check_typescript, reveal_errors
 from wire import LOOP, until
 
 SAMPLES = pathlib.Path(__file__).parent / "stubs"
@@ -55,6 +55,7 @@ class FromCluster(CliCase):
         self.works(*PYTHON, "--client", "shop", "system")
         for name in ("service.py", "client.py"):
             shutil.copy(SAMPLES / name, self.place)
+        reveal_errors(self.place / "p2p_client_stubs.py")
         check_python(self, self.place, "service.py", "client.py")
         env = environment(self.node.folders, PYTHONPATH=PYTHON_PATH, P2P_COORD=f"{LOOP}:{self.node.port}",
                           P2P_API_TOKEN=self.node.token())
@@ -63,6 +64,16 @@ class FromCluster(CliCase):
                                          "p2p_stubs.py": (self.place / "p2p_stubs.py").read_text()})
         self.node.wait_call("caller/health_check")
         self.assertEqual(self.node.call("caller/right")["lines"], [{"item": "tea", "count": 1, "tags": []}])
+
+    def test_only_a_deployment_that_should_run_is_expected(self):
+        source = self.place / "counter"
+        source.mkdir()
+        (source / "main.py").write_text(named("desk"))
+        self.works("deploy", source, "--node", self.worker.id, "--yes")
+        self.node.wait_call("desk/health_check")
+        until(lambda: "DeskSellResult" in self.works(*PYTHON, "--out", "-").out, "it has its own name", 60)
+        self.works("deploy", "rm", "counter", "--yes")
+        until(lambda: "DeskSellResult" not in self.works(*PYTHON, "--out", "-").out, "it is gone", 60)
 
     def test_tsc_finds_the_mistakes(self):
         self.works("stubs", "--lang", "typescript", "shop", "system")

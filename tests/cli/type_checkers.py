@@ -15,12 +15,16 @@ SDK = pathlib.Path(__file__).resolve().parents[2] / "sdk"
 PYTHON_PATH = f"{SDK / 'python'}:{SDK / 'client'}"
 
 
+def reveal_errors(stubs):
+    """Lets mypy report errors in the generated file itself, except for the intended ones."""
+    intended = 'disable-error-code="empty-body, no-overload-impl, override, misc"'
+    stubs.write_text(stubs.read_text().replace("ignore-errors", intended, 1))
+
+
 def check_python(case, folder, *files):
     if shutil.which("mypy") is None:
         raise unittest.SkipTest("mypy is not installed (apt install mypy)")
     cache = PROGRAM.parent / "mypy" / type(case).__name__
-    # The SDKs have a test of their own.
-    (folder / "mypy.ini").write_text("[mypy]\n[mypy-service_framework.*,p2p_client.*]\nignore_errors = True\n")
     compare(case, folder, files, ["mypy", "--strict", "--cache-dir", cache, *files], r"^(\S+):(\d+): error")
 
 

@@ -3,7 +3,6 @@ object of it."""
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import typing
 from typing import Any, Callable
@@ -12,7 +11,7 @@ from .hints import field_hints
 from .members import REQUIRED, Member, Members, member
 from .misfit import misfit
 from .model import is_model, model_shape
-from .shape import Schema, Shape
+from .shape import PLAIN, Schema, Shape
 
 ShapeOf = Callable[[Any], Shape]  # the shape of a field, from its type hint
 QUALIFIERS = ("Required", "NotRequired", "ReadOnly")  # of typing or typing_extensions
@@ -62,19 +61,20 @@ def _make(hint: Any, shape_of: ShapeOf) -> Shape:
         except ValueError as refused:  # raised by its __post_init__
             raise misfit(str(refused)) from refused
 
-    properties = {**members.schema["properties"], **_computed_fields(hint, shape_of)}
+    properties = {**members.schema["properties"], **_computed_fields(hint)}
     return Shape({**members.schema, "properties": properties}, "object", read)
 
 
-def _computed_fields(whole: Any, shape_of: ShapeOf) -> dict[str, Schema]:
-    """A dataclass sends its fields with init=False, but does not read them."""
+def _computed_fields(whole: Any) -> dict[str, Schema]:
+    """A dataclass sends its fields with init=False, but does not read them. Only simple types are described, because
+    these fields may have any type, and the node limits the depth of a schema."""
     kind: Any = typing.get_origin(whole) or whole
     schemas: dict[str, Schema] = {}
     for field in dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ():
         if not field.init:
-            schemas[field.name] = {"readOnly": True}
-            with contextlib.suppress(TypeError, NameError):  # any type is allowed here
-                schemas[field.name].update(shape_of(field_hints(whole)[field.name]).schema)
+            hint = field_hints(whole).get(field.name)
+            schema = next((shape.schema for plain, shape in PLAIN.items() if plain is hint), {})
+            schemas[field.name] = {**schema, "readOnly": True}
     return schemas
 
 

@@ -181,8 +181,9 @@ Method read_method(const Value& document) {
   Method method;
   method.description = string_or_empty(document["description"]);
   method.params = read_params(document["params_schema"], method.loosened);
-  method.result = SchemaReader(document["result_schema"], method.loosened).read(document["result_schema"]);
   method.is_stream = document["stream"] == Value(true);
+  const Value& result = method.is_stream ? document["result_schema"]["items"] : document["result_schema"];
+  method.result = SchemaReader(result, method.loosened).read(result);
   method.is_public = document["public"] != Value(false);
   method.is_broadcastable = document["broadcastable"] != Value(false);
   // Lint reports the inherited methods as C++ declares them, and a folder must give the same stubs as a cluster.

@@ -47,12 +47,11 @@ std::string wrapped(std::string_view pattern, const std::string& hint) {
   return fmt::format(fmt::runtime(pattern), hint);
 }
 
-/// The signatures overlap, and override those of the SDK, on purpose.
 std::string overloads(const std::vector<std::string>& signatures) {
   std::string text;
   for (const std::string& signature : signatures) {
-    if (signatures.size() > 1) text += "        @_overload  # type: ignore\n";
-    text += fmt::format("        def {}: ...  # type: ignore\n", signature);
+    if (signatures.size() > 1) text += "        @_overload\n";
+    text += fmt::format("        def {}: ...\n", signature);
   }
   return text;
 }
@@ -102,7 +101,7 @@ class PythonModule {
   void add_proxy(const ProxyStyle& style) {
     std::map<std::string, std::string> members;
     for (const auto& [service, methods] : services_) members[service] = add_service(service, methods, style);
-    classes_ += fmt::format("\n    class {}(_Options, _UntypedProxy):  # type: ignore\n{}", style.name,
+    classes_ += fmt::format("\n    class {}(_Options, _UntypedProxy):\n{}", style.name,
                             lookups(members, style.proxy_options, "_UnknownService"));
   }
 
@@ -142,7 +141,8 @@ class PythonModule {
     PythonMethod added{name, &method, unique + "_Method", "Mapping[str, Any]", unique + "_Result"};
     if (method.params.parts.empty())
       added.params = types_.typed_dict(method.params, Use::argument, stem + "Params");
-    classes_ += fmt::format("\n    {} = {}\n", added.result,
+    // Without Union, mypy would take an alias of None for a variable.
+    classes_ += fmt::format("\n    {} = Union[{}]\n", added.result,
                             types_.hint(method.result, Use::result, stem + "Result"));
     classes_ += fmt::format(
         "    class {}(_Method[{}], Generic[_R]):\n        def __call__(__self{}) -> _R:\n            {}\n",

@@ -66,7 +66,7 @@ inline constexpr std::string_view python_answers = R"(
         @_overload
         def __getitem__(self: _Self, index: slice) -> _Self: ...
 
-    class _Answers(_Rows[_Answer[_T]], _UntypedAnswers):  # type: ignore
+    class _Answers(_Rows[_Answer[_T]], _UntypedAnswers):
         """Has typed results, and is still accepted in place of the SDK's list."""
 )";
 

@@ -8,9 +8,11 @@
 namespace p2p::stubs {
 namespace {
 
+/// The overloads overlap and override on purpose. With ignore-errors, mypy also skips comparing each pair of them, which takes
+/// ten seconds for a hundred methods. It still checks the callers.
 constexpr std::string_view python_imports = R"(# flake8: noqa
 # fmt: off
-# mypy: disable-error-code="empty-body, no-overload-impl, override", no-warn-unused-ignores
+# mypy: ignore-errors
 from __future__ import annotations
 
 import datetime, decimal, enum, ipaddress, pathlib, uuid
