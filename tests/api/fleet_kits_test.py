@@ -72,7 +72,9 @@ class Scenario(NodeCase):
         until(lambda: "left" in [each["status"] for each in cls.node.get("/cluster/nodes").json["nodes"]], "off leaves", 60)
 
     def ask(self, function, method="ask", **arguments):
-        return self.send(method, {"function": function, "arguments": arguments})
+        result = self.send(method, {"function": function, "arguments": arguments})
+        is_invalid = isinstance(result, dict) and result.get("error") == "invalid_params"
+        return error() if is_invalid else result  # the kits lack the reasons that a node's parser adds
 
     def start(self, name, **options):
         self.assertIsInstance(id := self.ask("start_runbook", name=name, **options), str)
@@ -145,8 +147,9 @@ class Scenario(NodeCase):
 
     def play_on_node(self, service):
         def problems():
-            words = ("status", "--coord", f"127.0.0.1:{self.node.port}", "--state-dir", self.node.folders.state)
-            return dict(re.findall(rf"\b{service} on ctl: (\S+): (.*)", harness.run_program(self.node.folders, *words)[1]))
+            _, out, _ = harness.run_program(self.node.folders, "status", "--coord", f"127.0.0.1:{self.node.port}",
+                                            env={"P2P_STATE_DIR": str(self.node.folders.state)})
+            return dict(re.findall(rf"\b{service} on ctl: (\S+): (.*)", out))
         self.node.wait_service(service, lambda entry: entry["status"] == "running", 300)
         self.grant([service], "exit", "paired", "slow")
         self.play(lambda method, params: self.node.call(f"{service}/{method}", params),
@@ -189,7 +192,7 @@ class Scenario(NodeCase):
 
     def test_the_kits_know_every_admin_method(self):
         methods = self.node.get("/methods?service=system").json["methods"]
-        self.assertEqual({each["path"].removeprefix("system/") for each in methods if each["role"] == "admin"}, ADMIN_METHODS)
+        self.assertEqual({each["method"].removeprefix("system/") for each in methods if each["role"] == "admin"}, ADMIN_METHODS)
         self.assertEqual(set(re.findall(r'"(\w+)"', (ROOT / "src/core/model/admin_methods.hpp").read_text())), ADMIN_METHODS)
         listed = re.search("ADMIN_METHODS = `([^`]*)`", (nodejs.SDK / "src/testing_calls.ts").read_text())[1]
         self.assertEqual(set(listed.split()), ADMIN_METHODS)

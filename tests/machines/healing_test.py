@@ -32,7 +32,8 @@ class Healing(MachinesTest):
         show(self.host, HAS_OWN_ACCOUNT)
 
     def jobs(self):
-        return json.loads(self.ctl.run("p2p_admin jobs -o json", code=None).out)["jobs"]
+        jobs = json.loads(self.ctl.run("p2p_admin jobs -o json", code=None).out)["jobs"]
+        return [job for job in jobs if job["by"] == "for:nginx_healer"]
 
     def status(self):
         return self.ctl.run("p2p_admin status", code=None).out
@@ -50,7 +51,7 @@ class Healing(MachinesTest):
         show(self.other, SERVES + " | head -2")
         wait_for("the end of the job", lambda: self.jobs()[0]["status"] == "done")
         show(self.ctl, "p2p_admin jobs")
-        record, = json.loads(show(self.ctl, "p2p_admin audit --action job.start -o json"))["records"]
+        record, = json.loads(show(self.ctl, "p2p_admin audit --user for:nginx_healer --action job.start -o json"))["records"]
         self.assertEqual((record["actor"], record["params"]["service_node"]), ("for:nginx_healer", self.host.name))
         self.assertIn(self.other.name, show(self.ctl, "p2p_admin audit --user for:nginx_healer"))
         self.assertNotIn("nginx is down", self.status())
