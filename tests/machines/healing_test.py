@@ -51,7 +51,7 @@ class Healing(MachinesTest):
         show(self.other, SERVES + " | head -2")
         wait_for("the end of the job", lambda: self.jobs()[0]["status"] == "done")
         show(self.ctl, "p2p_admin jobs")
-        record, = json.loads(show(self.ctl, "p2p_admin audit --user for:nginx_healer --action job.start -o json"))["records"]
+        record, = json.loads(show(self.ctl, "p2p_admin audit --user for:nginx_healer --action job.start -o json"))["audit"]
         self.assertEqual((record["actor"], record["params"]["service_node"]), ("for:nginx_healer", self.host.name))
         self.assertIn(self.other.name, show(self.ctl, "p2p_admin audit --user for:nginx_healer"))
         self.assertNotIn("nginx is down", self.status())

@@ -3,6 +3,7 @@ import unittest
 from typing import Any
 from unittest import mock
 
+from service_framework import Errc, RpcError
 from service_framework.testing import Fleet, Outcome, ServiceHarness
 
 RUNBOOK = "heal-nginx"
@@ -84,6 +85,11 @@ class Healer(unittest.TestCase):
         self.healer.advance(300)
         self.assertEqual(self.restarted(), ["web-1"])
         self.assertIn("still running", self.healer.problems["web-1"])
+
+    def test_the_key_of_a_job_that_is_gone_is_not_repeated(self) -> None:
+        self.healer.replace("_node.start_runbook", RpcError(Errc.conflict, "gone", {"reason": "key_used"}))
+        self.crash("web-1")
+        self.assertIn("gave up after 2 restarts; gone", self.healer.problems["web-1"])
 
     def test_a_missing_grant_is_reported_for_any_number_of_machines(self) -> None:
         self.fleet.revoke(RUNBOOK)
