@@ -73,7 +73,7 @@ def _computed_fields(whole: Any) -> dict[str, Schema]:
     for field in dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ():
         if not field.init:
             hint = field_hints(whole).get(field.name)
-            schema = next((shape.schema for plain, shape in PLAIN.items() if plain is hint), {})
+            schema: Schema = next((shape.schema for plain, shape in PLAIN.items() if plain is hint), {})
             schemas[field.name] = {**schema, "readOnly": True}
     return schemas
 
