@@ -116,7 +116,7 @@ void add_service_page_routes(ServicePages& pages) {
       {.verb = "GET", .pattern = "/ui/services/{name}", .handler = &to_service_folder,
        .policy = policies::everyone},
       {.verb = "GET", .pattern = "/ui/services/{name}/{path...}", .handler = bound(&service_page, pages),
-       .policy = policies::everyone},
+       .policy = policies::everyone, .query = {"download"}},
   });
   // clang-format on
 }
