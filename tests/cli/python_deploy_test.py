@@ -69,6 +69,8 @@ class Deployments(unittest.TestCase):
                 self.assertEqual(self.versions("shop"), ["one", "one"])
                 await cluster.remove_deployment("shop")
                 self.assertEqual(self.versions("shop"), [None, None])
+                await cluster.deploy(second, node=BOTH, **AT_ONCE)  # while the removed copies may still be loaded
+                self.assertEqual(self.versions("shop"), ["two", "two"])
 
         asyncio.run(try_and_remove())
 
@@ -106,7 +108,7 @@ class Deployments(unittest.TestCase):
             plan = self.cluster.deploy(folder, copies=1, failover=20, replace_after=5, replace_unhealthy=7, dry_run=True)
         wanted = {"wanted": 1, "exclusive": True, "failover_ms": 20_000, "replace_after_ms": 5000, "replace_unhealthy_ms": 7000}
         self.assertEqual({key: plan.raw["copies"][key] for key in wanted}, wanted)
-        self.assertEqual(self.ctl.get(f"/packages/{plan.version}").status, 404)
+        self.assertEqual(self.ctl.get(f"/packages/{plan.version}").json["received"], 0)
         self.assertRaises(p2p.NotFound, self.cluster.deployment, "single")
 
     def test_mistakes_deploy_nothing(self):

@@ -153,7 +153,7 @@ async def roll_back_deployment(session: Session, /, name: str, *, dry_run: bool 
 
 async def remove_deployment(session: Session, /, name: str, *, detach: bool = False, require_all: bool = False,
                             timeout: float | None = 300) -> Deployment:
-    """Removes the service from all nodes, and waits until no live node has it."""
+    """Removes the service from all nodes, and waits until no live node has its files."""
     session.check_unprotected("remove_deployment")
     milliseconds(timeout)
     state = deployment_of((await session.send(Request("DELETE", path_of("deployments", name)))).document)

@@ -274,13 +274,18 @@ void Deployments::report_one(const std::string& service, std::move_only_function
   ServiceReport own = keeper_.report(service);
   if (!own.is_by_hand) return done(std::move(own));
   const auto hash_of_folder = [folder = std::filesystem::path(node_.config.services_dir) / service] {
+    // A removed service stays loaded for a moment after its folder is gone.
+    if (std::error_code error; !std::filesystem::exists(folder, error) && !error)
+      return std::optional<std::string>();
     const Result<Package> package = pack_folder(folder);
-    return package ? package->hash : std::string();
+    return std::optional(package ? package->hash : std::string());
   };
-  run_on_pool(node_.loop, alive_, hash_of_folder, [own, done = std::move(done)](std::string package) mutable {
-    own.package = std::move(package);
-    done(std::move(own));
-  });
+  run_on_pool(node_.loop, alive_, hash_of_folder,
+              [own, done = std::move(done)](const std::optional<std::string>& package) mutable {
+                own.is_by_hand = package.has_value();
+                own.package = package.value_or("");
+                done(std::move(own));
+              });
 }
 
 void Deployments::report(const std::string& from, std::uint64_t version, const std::string& also,
