@@ -7,7 +7,7 @@ import dataclasses
 import uuid
 from typing import Optional
 
-from service_framework import BaseService, RpcError, cluster
+from service_framework import BaseService, RpcError, cluster, service_method
 
 PROBE_SECONDS, PAUSE_SECONDS, JOB_SECONDS = 5, 2, 120
 MOST_PROBES = 100
@@ -24,10 +24,19 @@ class Incident:
 
 
 class Run(BaseService):
+    def __init__(self) -> None:
+        super().__init__()
+        self.info.description = "Restarts nginx where it does not respond"
+
     async def initialize(self) -> None:
         self.good_checks: collections.Counter[str] = collections.Counter()
         self.probes = asyncio.Semaphore(MOST_PROBES)
         self.every(self.config["interval"], self.check)
+
+    @service_method(description="Returns the recent restarts of each machine", public=True, idempotent=True)
+    async def incidents(self) -> dict[str, Incident]:
+        entries = {node: await cluster.store_get(self, node) for node in await cluster.store_keys(self)}
+        return {node: Incident(**entry.value) for node, entry in entries.items() if entry.version}
 
     async def check(self) -> None:
         key, _, value = self.config["label"].partition("=")

@@ -45,6 +45,7 @@ class Healer(unittest.TestCase):
         self.fleet.set_node("db-1", address="db-1")
         self.crash("web-2", "web-3", "db-1")
         self.assertEqual((self.restarted(), self.healer.problems), (["web-2"], {}))
+        self.assertEqual(self.healer.call("incidents")["web-2"]["restarts"], 1)
 
     def test_one_failed_probe_restarts_nothing(self) -> None:
         self.crash("web-1", seconds=6)
