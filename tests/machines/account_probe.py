@@ -94,6 +94,11 @@ class Run(BaseService):
         return (await cluster.store_scan(self, "previous")).entries[0].value
 
     @service_method(public=True)
+    async def report(self, text: str) -> None:
+        for machine in await cluster.nodes(self):
+            await (cluster.raise_problem(self, machine.id, text) if text else cluster.clear_problem(self, machine.id))
+
+    @service_method(public=True)
     async def say(self, text: str) -> None:
         self.logger.info("logger %s", text)
         os.write(sys.__stdout__.fileno(), f"stdout {text}\n".encode())

@@ -122,7 +122,7 @@ class Services(AccountCase, ExecutableFiles):
         wait_for("the old unit to end", lambda: not self.ctl.succeeds(f"systemctl is-active '{old['unit']}'"))
         self.assertEqual(self.shell("twice", "cat word >>$DATA/lines && cat $DATA/lines"), "waiting\nnew\nold\nnew")
 
-    def test_variables_the_store_pages_and_logs_work(self):
+    def test_variables_the_store_pages_problems_and_logs_work(self):
         set_password = "p2p_admin var set PASSWORD --node '*' --for shop --healthy-for 0"
         self.ctl.run(set_password, "first-secret")
         about = self.deploy("shop", ACCOUNT + 'vars = { password = "PASSWORD" }', {"ui/index.html": "<title>Shop</title>"})
@@ -136,6 +136,11 @@ class Services(AccountCase, ExecutableFiles):
         self.assertEqual(self.call("shop.swap", value="again"), "stored")
 
         self.assertIn("<title>Shop</title>", self.ctl.run("curl -fsk https://127.0.0.1:8001/ui/services/shop/").out)
+
+        self.call("shop.report", text="refuses second-secret")
+        self.assertIn("shop: ctl: refuses ***", self.ctl.run("p2p_admin status", code=None).out)
+        self.call("shop.report", text="")
+        self.assertNotIn("service_raised", self.ctl.run("p2p_admin status", code=None).out)
 
         self.call("shop.say", text="says second-secret")
         for source in "logger", "stdout", "stderr":

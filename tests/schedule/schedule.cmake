@@ -57,7 +57,7 @@ slow(55 network.endpoints)
 slow(90 network.grants)
 slow(20 api.grants)
 slow(50 api.receivers api.notify network.disk_reserve network.large_inventory network.runbooks openapi.tools)
-slow(50 network.notify_handover network.program_rollouts)
+slow(50 network.service_problems network.notify_handover network.program_rollouts)
 slow(25 api.notify_refusals network.first_visit)
 slow(20 api.leftovers api.outside_http)
 slow(20 api.cluster_figures api.events api.examples api.host_crash api.system network.audit network.channels

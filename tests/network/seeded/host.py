@@ -46,7 +46,7 @@ class Host(Machine):
         (self.root / "tmp").chmod(0o1777)
         self.write("boot_id", "")
         done("chown", "-R", f"{self.user}:{self.user}", self.root, self.home)
-        shared = {str(HERE.parents[1]), str(PROGRAM.parent)}
+        shared = {str(HERE.parents[1]), str(PROGRAM.parent), str(self.program.parent)}
         self.namespaces = subprocess.Popen(
             [str(IP), "netns", "exec", self.space, "unshare", "--uts", "sh", "-c", BUILD_ROOT, self.name, self.root, self.home,
              ledger.traces, HERE / "seeded/stand_ins", " ".join(sorted(shared))], stdin=subprocess.PIPE, stdout=subprocess.PIPE)

@@ -49,6 +49,8 @@ class Seen(enum.Enum):
     JOB_RETRIED = "a job was retried"
     REBOOTED = "a job rebooted a machine"
     SCHEDULED = "a schedule ran"
+    SERVICE_STARTED = "a service started a runbook"
+    KEY_SHARED = "two copies got the same job for one key"
     COPIED = "a file was copied"
     DEPLOYED = "a deployed version was installed"
     SECRET_USED = "a service used a secret"
