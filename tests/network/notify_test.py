@@ -7,22 +7,13 @@ import unittest
 sys.dont_write_bytecode = True
 from deploy_test import fill_disk, small_disk
 from dial_out import HubCase, HubNetwork
-from machines import Machine, done, network_of
+from machines import done
 from notify_kit import Receiver
 from quorum import QuorumCase
+from receivers import receiver_on
 from seeded.host import Host
 from seeded.ledger import Ledger
 from wire import until
-
-
-def receiver_on(case: unittest.TestCase, machines: list[Machine], port: int, *words: str) -> Receiver:
-    receiver = Receiver(case)
-    for machine in machines:
-        with network_of(machine):
-            url = receiver.listen(port)
-    status, printed = machines[0].tool(machines[0].program, "notify", "set", *words, text=url)
-    case.assertEqual(status, 0, printed)
-    return receiver
 
 
 def wait_beats(monitor: Receiver, count: int) -> None:

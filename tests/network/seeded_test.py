@@ -27,7 +27,7 @@ from seeded.situations import SEEN_PREFIX, Seen
 # Each with the situations that it is here for.
 FIXED_SEEDS = {
     6: [Seen.FREEZE, Seen.FAILED_OVER, Seen.CLOCK_STEP, Seen.SAVED_WHOLE],
-    43: [Seen.STALL, Seen.OUTLASTED_STALL, Seen.MOVED, Seen.DRAINED, Seen.TOLD_FAILURE],
+    43: [Seen.STALL, Seen.OUTLASTED_STALL, Seen.MOVED, Seen.DRAINED, Seen.TOLD_FAILURE, Seen.SERVICE_STARTED],
     137: [Seen.TWICE, Seen.STANDBY_RUNNING, Seen.STANDBY_RETURNED, Seen.TAKEN_BACK, Seen.SUPERSEDED, Seen.FULL_DISK],
     343: [Seen.RECOVERED_OUTDATED, Seen.REPORTED_LOSS],  # three coordinators
 }

@@ -9,7 +9,7 @@ import uuid
 
 sys.dont_write_bytecode = True
 from dial_out import HubCase, hub_cluster
-from notify_test import receiver_on
+from receivers import receiver_on
 from watcher_kit import SOURCE, ask, deploy, wait_running
 from wire import until
 
@@ -38,9 +38,9 @@ class ServiceProblems(HubCase):
 
     def listed(self):
         def complete():
-            rows = self.ctl.ran_json("status")["cluster_problems"]["summary"]
+            rows = self.ctl.ran_json("status")["problems"]
             return not any(row["code"] in ("node_silent", "node_missing") for row in rows) and [rows]
-        return sorted(row["text"] for row in until(complete, self.ctl.text, 90)[0] if row["kind"] == "raised")
+        return sorted(row["problem"] for row in until(complete, self.ctl.text, 90)[0] if row["kind"] == "raised")
 
     def catch_up(self, receiver, machine):
         """Until the receiver has everything that has happened so far."""

@@ -8,7 +8,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
 from machines import PROGRAM as NEW, Machines, NetworkCase, done
 from mixed_cluster import OLD, check_programs
-from notify_test import receiver_on
+from receivers import receiver_on
 from seeded.host import Host
 from seeded.ledger import Ledger
 from watcher_kit import ask, deploy
