@@ -16,7 +16,7 @@ from typing import Any, Callable, NamedTuple
 
 from .enum_form import enum_forms
 from .misfit import Misfit, expected, misfit
-from .text_form import TEXT_FORMS, TextForm, read_datetime
+from .text_form import TEXT_FORMS, TextForm, read_datetime, unfrozen
 
 Schema = dict[str, Any]
 
@@ -174,7 +174,7 @@ PLAIN: dict[Any, Shape] = {
     bool: _exactly(bool, "boolean"),
     float: Shape({"type": "number"}, "number", _read_number, float),
     bytes: Shape({"type": "string", "contentEncoding": "base64"}, "base64 string", _read_bytes),
-    datetime: Shape({"type": "string", "format": "date-time"}, "date and time", _read_datetime),
+    unfrozen(datetime): Shape({"type": "string", "format": "date-time"}, "date and time", _read_datetime),
     timedelta: Shape({"type": "number"}, "number of seconds", _read_timedelta),
     **{kind: _text_shape(kind, form) for kind, form in TEXT_FORMS.items()},
     dict: _exactly(dict, "object"),

@@ -9,7 +9,7 @@ Errors: a failed call raises RpcError. What a node would only log raises Service
 step: an exception in a timer, a task or cleanup(). So does a call to a method that the test has not replaced.
 
 Threads: the service has an event loop in a thread of its own. The harness's methods return when it is idle again. They
-are not awaited, in an async test either.
+are not awaited, in an async test either, but keep the servers on the test's own loop running.
 
 Limits: the simulated clock is asyncio's; the modules `time` and `datetime` keep the real time. Roles, the result cache and
 the limits of a node do not apply, except those of the store and of events.

@@ -120,14 +120,14 @@ class Replacements:
         raise RpcError(Errc.method_not_found, message)
 
 
-async def within(seconds: float | None, work: Any) -> Any:
-    """Raises RpcError when `work` takes longer; a TimeoutError of its own stays what it is."""
+async def within(seconds: float | None, work: Any, *deadlines: asyncio.Future[Any]) -> Any:
+    """Raises RpcError when `work` takes longer or a deadline ends first; a TimeoutError of its own stays what it is."""
     task = asyncio.ensure_future(work)
     try:
-        done, _ = await asyncio.wait({task}, timeout=seconds)
+        done, _ = await asyncio.wait({task, *deadlines}, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
     finally:
         task.cancel()
-    if not done:
+    if task not in done:
         raise RpcError(Errc.timeout, "the deadline has passed")
     return task.result()
 

@@ -2,27 +2,32 @@
 
 It runs in a thread of its own, so that a test may have another event loop or none.
 
-Threads, child processes and sockets take real time. `finish` therefore lets the clock follow real time while there are
-any. `advance` waits for jobs in threads and for child processes, but for each at most `job_wait` seconds, since some never
-end. It cannot know whether a socket will become readable, and waits `io_wait` seconds before each jump.
+Threads, child processes and sockets take real time. While there are any, `finish` lets timers run by real time
+(testing_clock.py), and `advance` holds the clock for a limited time (testing_work.py).
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextvars
+import dataclasses
 import selectors
+import sys
 import threading
-import time
 from typing import Any, Callable, Coroutine, TypeVar
 
+from .testing_clock import Clock, real_time
+from .testing_outer_loop import has_sockets, loop_of_test, run_ready
+from .testing_work import RealWork
 from .threads import Threads
 
 T = TypeVar("T")
 POLL = 0.01  # seconds between checks of jobs and child processes
 STUCK = 60.0  # seconds for which the loop may be busy without a break
 TICK = 1e-6  # timers that are so close run together, so that rounding does not lose the last one
-POOLS = ("service-", "asyncio")  # the names of threads that are idle when they have no job
+TURN = 0.001  # seconds between iterations of the test's own loop
+QUIET = 0.5  # seconds of a step after which the test's loop runs even if it has no sockets
+INSIDE = ("asyncio.tasks", "asyncio.locks", "asyncio.queues", "asyncio.taskgroups", "asyncio.base_events", "service_framework.")
 
 owner: contextvars.ContextVar[SimulatedLoop | None] = contextvars.ContextVar("service_framework.testing", default=None)
 
@@ -52,22 +57,32 @@ class _Task(asyncio.Task[Any]):
         return not self.done() and super().cancel(*args, **named)
 
 
+@dataclasses.dataclass
+class _Step:
+    """What a test waits for."""
+
+    task: asyncio.Task[Any] | None = None
+    settled: threading.Event = dataclasses.field(default_factory=threading.Event)
+
+
+def _calling_module() -> str:
+    return str(sys._getframe(2).f_globals.get("__name__"))
+
+
 class SimulatedLoop(asyncio.SelectorEventLoop):
     def __init__(self, job_wait: float, io_wait: float, failed: Callable[[str, BaseException | None], None]) -> None:
         self._sockets = _Selector()
         self._sockets.idle = self._idle
         super().__init__(self._sockets)
         self._clock_resolution = TICK
-        self._job_wait, self._io_wait, self._failed = job_wait, io_wait, failed
-        self._now = self._until = 0.0
-        self._moved = self._was_idle = time.monotonic()
-        self._awaited: asyncio.Task[Any] | None = None  # by finish()
-        self._settled: threading.Event | None = None  # None while the test does not wait
-        self._jobs: list[tuple[float, Callable[[], bool]]] = []  # when each began, and whether it has ended
+        self._failed = failed
+        self._clock = Clock(self)
+        self._work = RealWork(self._clock, self._sockets, job_wait, io_wait)
+        self._until = 0.0
+        self._moved = self._was_idle = real_time()
+        self._steps: list[_Step] = []  # a server of the test may use the harness during a step; the last one goes first
         self._failed_tasks: list[asyncio.Task[Any]] = []
         self._pool: Threads | None = None
-        self._other_threads = set(threading.enumerate())
-        self.ignore_open_sockets()
         self.set_exception_handler(lambda _, event: failed(event["message"], event.get("exception")))
         self._thread = threading.Thread(target=self._serve, name="service-loop", daemon=True)
         self._thread.start()
@@ -79,17 +94,21 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         tasks: list[asyncio.Task[T]] = []
 
         def begin() -> None:
-            self._awaited = asyncio.Task(work, loop=self)
-            # The waits for what it has started begin at its end.
-            self._awaited.add_done_callback(lambda _: setattr(self, "_moved", time.monotonic()))
-            tasks.append(self._awaited)
+            tasks.append(asyncio.Task(work, loop=self))
+            tasks[0].add_done_callback(end)
+            self._steps[-1].task = tasks[0]
+
+        def end(_: object) -> None:
+            self._moved = real_time()  # the waits for what it has started begin at its end
+            if len(self._steps) == 1:
+                self._clock.end_call()
 
         self._settle(begin)
         return tasks[0].result()
 
     def advance(self, seconds: float) -> None:
         def begin() -> None:
-            self._until = self._now + seconds
+            self._until = max(self._until, self._clock.now) + seconds
 
         self._settle(begin)
 
@@ -109,23 +128,38 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     def _settle(self, begin: Callable[[], None]) -> None:
         if threading.current_thread() is self._thread:
             raise RuntimeError("a replacement cannot use the harness of the service that has called it")
-        settled = threading.Event()
+        step = _Step()
 
-        def step() -> None:
+        def enter() -> None:
             owner.set(self)
-            self._settled, self._moved = settled, time.monotonic()
+            self._steps.append(step)
+            self._work.begin_step()
+            self._moved = real_time()
             begin()
 
-        self._was_idle = time.monotonic()
-        self.call_soon_threadsafe(step)
-        while not settled.wait(1):
-            if time.monotonic() - self._was_idle > STUCK:
+        self.call_soon_threadsafe(enter)
+        self._wait_for(step)
+
+    def _wait_for(self, step: _Step) -> None:
+        began = self._was_idle = real_time()
+        outer = None if isinstance(loop_of_test(), SimulatedLoop) else loop_of_test()
+        while not step.settled.wait(TURN if outer else 1):
+            if real_time() - self._was_idle > STUCK:
                 raise ServiceFailure(f"the service has kept its event loop busy for {STUCK:g} s; use run_blocking for long work")
+            if outer and (has_sockets(outer) or real_time() - began > QUIET):
+                run_ready(outer)
 
     # ---- the clock
 
     def time(self) -> float:
-        return self._now
+        if not _calling_module().startswith(("asyncio.", "service_framework.")) and threading.current_thread() is self._thread:
+            self._clock.note_reader()
+        return self._clock.now
+
+    def call_at(self, *args: Any, **named: Any) -> asyncio.TimerHandle:
+        handle = super().call_at(*args, **named)
+        self._clock.add(handle)
+        return handle
 
     def _serve(self) -> None:
         while True:
@@ -136,50 +170,58 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def _idle(self, gap: float | None) -> float:
         """Called when nothing is ready to run, `gap` seconds before the next timer. Returns the real time to wait."""
-        real = self._was_idle = time.monotonic()
-        if self._settled is None:
+        self._was_idle = real_time()
+        if not self._steps:
             return STUCK
-        self._jobs = [(began, has_ended) for began, has_ended in self._jobs if not has_ended()]
-        if self._awaited and not self._awaited.done():
-            if gap is None or ((self._jobs or self._may_be_woken()) and real - self._moved < gap):
-                return POLL
-            return self._jump(gap)
-        if any(real - min(began, self._moved) < self._job_wait for began, _ in self._jobs):
-            return POLL
-        if self._may_be_woken() and real - self._moved < self._io_wait:
-            return POLL
-        if gap is not None and self._now + gap <= self._until + TICK:
-            return self._jump(gap)
-        self._now = max(self._now, self._until)
-        self._settled.set()
-        self._settled = self._awaited = None
+        self._work.look()
+        if getattr(self, "_ready"):  # a thread may have added a callback just before its end
+            return 0
+        task = self._steps[-1].task
+        if task is None or task.done():
+            return self._idle_in_background(gap)
+        if gap is None or self._work.may_end_a_call():
+            return min(POLL, self._clock.follow_real_time())
+        self._clock.jump(gap)
         return 0
 
-    def _jump(self, seconds: float) -> float:
-        if not getattr(self, "_ready"):  # a thread may have added a callback just before its end
-            self._now += seconds
-            self._moved = time.monotonic()
+    def _idle_in_background(self, gap: float | None) -> float:
+        held, until = real_time() - self._moved, self._until + TICK
+        if self._work.holds_clock(held, until):
+            return POLL
+        if gap is not None and self._clock.now + gap <= until:
+            self._work.give_up(held, until)
+            self._clock.jump(gap)
+        else:
+            self._clock.jump(max(0.0, self._until - self._clock.now))
+            self._steps.pop().settled.set()
+        self._moved = real_time()
         return 0
 
     # ---- work that takes real time
 
     def ignore_open_sockets(self) -> None:
         """Declares that the sockets opened so far are the kit's."""
-        self._own_sockets = len(self._sockets.get_map())
+        self._work.ignore_open_sockets()
 
-    def _may_be_woken(self) -> bool:
-        threads = set(threading.enumerate()) - self._other_threads
-        return len(self._sockets.get_map()) > self._own_sockets or any(not one.name.startswith(POOLS) for one in threads)
+    def create_future(self) -> asyncio.Future[Any]:
+        future, module = super().create_future(), _calling_module()
+        if module == "asyncio.futures":  # wrap_future(): the result comes from a pool, or from another loop
+            self._watch(future)
+        elif not module.startswith(INSIDE):
+            self._work.futures.add(future)
+        return future
 
     def _watch(self, job: asyncio.Future[T]) -> asyncio.Future[T]:
-        self._jobs.append((time.monotonic(), job.done))
+        self._work.jobs.append(job.done)
         return job
 
     def watch_pool(self, pool: Threads) -> None:
         """Waits for the jobs of `pool`, and lets end() stop its threads, which otherwise last as long as the process."""
         run, work = pool.run, pool._work
 
-        def work_until_end() -> None:
+        def work_until_end(depth: int = 2) -> None:
+            if depth:  # freezegun shows the real time to code that is within five frames of the module threading
+                return work_until_end(depth - 1)
             try:
                 work()
             except _EndOfPool:
@@ -188,9 +230,6 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         vars(pool).update(run=lambda *args, **named: self._watch(run(*args, **named)), _work=work_until_end)
         self._pool = pool
 
-    def run_in_executor(self, *args: Any, **named: Any) -> asyncio.Future[Any]:
-        return self._watch(super().run_in_executor(*args, **named))
-
     async def subprocess_exec(self, *args: Any, **named: Any) -> Any:
         return self._watch_process(await super().subprocess_exec(*args, **named))
 
@@ -198,7 +237,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         return self._watch_process(await super().subprocess_shell(*args, **named))
 
     def _watch_process(self, made: tuple[asyncio.SubprocessTransport, Any]) -> Any:
-        self._jobs.append((time.monotonic(), lambda: made[0].get_returncode() is not None))
+        self._work.jobs.append(lambda: made[0].get_returncode() is not None)
         return made
 
     def create_task(self, *args: Any, **named: Any) -> asyncio.Task[Any]:

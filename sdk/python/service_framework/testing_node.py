@@ -181,15 +181,16 @@ class SimulatedNode:
 
     async def items(self, method: str, arguments: Params) -> AsyncGenerator[Any, None]:
         seconds, params = self._request(method, arguments)
-        now = asyncio.get_running_loop().time
-        deadline = now() + seconds
+        expired: asyncio.Future[Any] = asyncio.ensure_future(asyncio.wait({asyncio.Future()}, timeout=seconds))
         items: Any = self._link.items("invoke", params)
-        while found := await within(deadline - now(), next_of(items)):
-            try:
+        try:
+            while found := await within(None, next_of(items), expired):
                 yield found[0]
-            except GeneratorExit:
-                await items.aclose()
-                raise
+        except GeneratorExit:
+            await items.aclose()
+            raise
+        finally:
+            expired.cancel()
 
     def _own(self, method: str, /, *unnamed: Any, **arguments: Any) -> Any:
         arguments.update(zip(self._methods[method].parameters.schema["properties"], unnamed))

@@ -21,6 +21,11 @@ class TextForm(NamedTuple):
     read: Callable[[str], Any]  # raises ValueError or ArithmeticError
 
 
+def unfrozen(kind: Any) -> Any:
+    """`date` or `datetime` for the subclass that freezegun puts in its place during a test."""
+    return kind.__base__ if isinstance(kind, type) and kind.__module__ == "freezegun.api" else kind
+
+
 def _plain(text: str) -> str:
     """Python 3.9 and 3.10 read neither "Z" nor fractions of other than 3 or 6 digits."""
     text = re.sub(r"\.(\d+)", lambda fraction: "." + fraction[1][:6].ljust(6, "0"), text, count=1)
@@ -49,7 +54,7 @@ def _read_decimal(text: str) -> Decimal:
 
 PATHS = (pathlib.Path, pathlib.PurePath, pathlib.PosixPath, pathlib.PurePosixPath)
 TEXT_FORMS: dict[type, TextForm] = {
-    date: TextForm("date", "date like 2025-01-31", date.fromisoformat),
+    unfrozen(date): TextForm("date", "date like 2025-01-31", date.fromisoformat),
     time: TextForm("time", "time like 12:30:00", _read_time),
     Decimal: TextForm("decimal", "number like 1.50", _read_decimal),
     uuid.UUID: TextForm("uuid", "UUID like 123e4567-e89b-12d3-a456-426614174000", uuid.UUID),

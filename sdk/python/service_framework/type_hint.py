@@ -21,6 +21,7 @@ from .hints import field_hints
 from .misfit import Misfit, expected, misfit, read_each
 from .shape import PLAIN, Shape, enum_shape, kinds_of, literal_shape, with_null
 from .structure import QUALIFIERS, once, structure
+from .text_form import unfrozen
 
 
 NoneType = type(None)  # Python 3.9 has no other name for it
@@ -29,7 +30,7 @@ NoneType = type(None)  # Python 3.9 has no other name for it
 def shape_of(hint: Any) -> Shape:
     """Raises TypeError for an unsupported type."""
     hint = getattr(hint, "__supertype__", hint)  # a NewType is read like its base type
-    origin, arguments = get_origin(hint) or hint, get_args(hint)
+    origin, arguments = get_origin(hint) or unfrozen(hint), get_args(hint)
     if hasattr(origin, "__value__"):  # `type Names = list[str]`, from Python 3.12
         value = origin.__value__[arguments] if arguments else origin.__value__
         return once(hint, {}, lambda: shape_of(value))
