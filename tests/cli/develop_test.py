@@ -174,6 +174,14 @@ class Lint(InFolders):
             ),
         )
 
+    def test_a_missing_part_of_the_first_implementation_is_a_warning_with_its_line(self):
+        (folder := self.folders.services / "old").mkdir(parents=True)
+        (folder / "main.py").write_text("from layers.service import BaseService\nclass Run(BaseService):\n"
+                                        "    def initialize(self): self.context.get_shared('network')\n")
+        code, out, _ = self.run_program("lint", "services/old")
+        self.assertEqual(code, 0, out)
+        self.assertRegex(out, r'services/old/main.py:3: warning: get_shared\("network"\).*cluster.nodes')
+
     def test_an_error_has_a_path_relative_to_the_current_directory(self):
         self.folders.put("prices", BROKEN)
         error = "main.cpp:2:56: error: use of undeclared identifier 'nothing'\n"

@@ -23,7 +23,7 @@ from .log_handler import LogHandler
 from .method import methods_of
 from .node import Node
 from .proxy import SimpleLocalProxy
-from .source import describe, load, make
+from .source import describe, legacy_scan, load, make
 
 
 def serve(folder: str, path: str) -> int:
@@ -74,7 +74,9 @@ def described(folder: str) -> dict[str, Any]:
         service = make(kind, SimpleLocalProxy(Node()))
         methods = methods_of(service)
         warnings = {name: method.warning for name, method in methods.items() if method.warning}
-        return {**describe(service, methods), "warnings": warnings}
+        scan = legacy_scan(kind, folder)
+        gaps = {"source_warnings": [gap._asdict() for gap in scan.gaps()]} if scan else {}
+        return {**describe(service, methods), "warnings": warnings, **gaps}
 
     try:
         kind = load(folder)

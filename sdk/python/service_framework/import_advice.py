@@ -1,7 +1,7 @@
 """import_advice: what to write instead of an import that cannot work in a service.
 
 main.py is no part of a package, so `from .helper import x` fails; and a file of the service can be hidden by another
-module of its name.
+module of its name. Most modules of the first implementation do not exist.
 """
 
 from __future__ import annotations
@@ -12,7 +12,10 @@ import sys
 import traceback
 import types
 
+from .layers import import_gap
+
 RELATIVE = re.compile(r"\s*from\s+(\.+)\s*([\w.]*)\s+import\s+(\([^)]*\)|[^\n;#]*)")
+NO_NAME = re.compile(r"cannot import name '(\w+)'")
 NO_ATTRIBUTE = re.compile(r"module '([\w.]+)' has no attribute")
 
 
@@ -20,11 +23,19 @@ def import_advice(error: BaseException, folder: str) -> str:
     """Empty when there is none. `folder` is the service's."""
     if isinstance(error, ImportError) and "relative import" in str(error):
         return _advice_for_relative(error, folder)
+    if isinstance(error, ImportError) and (advice := _advice_for_legacy(error, folder)):
+        return advice
     module = error.name if isinstance(error, ImportError) else getattr(error, "obj", None)
     name = module.__name__ if isinstance(module, types.ModuleType) else module
     if name is None and (found := NO_ATTRIBUTE.match(str(error))):  # Python 3.9 has no `obj`
         name = found[1]
     return _advice_for_hidden(name.partition(".")[0], folder) if isinstance(name, str) else ""
+
+
+def _advice_for_legacy(error: ImportError, folder: str) -> str:
+    name = "methods.system" if error.name == "methods" and "layers" in sys.modules else error.name or ""
+    member = NO_NAME.match(str(error))
+    return "" if _files(folder, name.partition(".")[0]) else import_gap(f"{name}.{member[1]}" if member else name)
 
 
 def _advice_for_relative(error: ImportError, folder: str) -> str:

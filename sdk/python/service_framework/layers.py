@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Any, Callable
 from . import base_service
 from .declaration import declared_methods, service_method
 from .facts import ServiceInfo, facts_of, name_of, runtime_of
+from .legacy_advice import missing, missing_shared, replacement, warn_once
 from .metrics_state import MetricsState, MetricType
 from .status import ServiceStatus
 
@@ -30,18 +31,45 @@ if TYPE_CHECKING:
     from .proxy import SimpleLocalProxy
 
 
+class _Config(types.SimpleNamespace):
+    __slots__ = ("_service",)  # not among its vars(), which a service may return
+    _name = "self.context.config"
+
+    def __getattr__(self, attribute: str) -> Any:
+        raise _lacks(self, attribute)
+
+
+def _lacks(owner: Any, attribute: str) -> AttributeError:
+    """Logs a warning as well, because hasattr() hides the error. Python and the SDK probe for names of their own."""
+    asker = sys._getframe(2).f_globals.get("__name__", "")
+    if attribute.startswith("_") or asker.startswith("service_framework."):
+        return AttributeError(attribute)
+    name = f"{owner._name}.{attribute}"
+    message = missing(name, replacement(name))
+    warn_once(owner._service, message)
+    return AttributeError(message)
+
+
 class NodeContext:
     """`self.context`: the node, and what the services in this process share."""
 
-    def __init__(self, welcome: dict[str, Any]) -> None:
-        self.config = types.SimpleNamespace(
+    _name = "self.context"
+
+    def __init__(self, welcome: dict[str, Any], service: str = "") -> None:
+        self.config = _Config(
             node_id=welcome.get("node", ""),
             coordinator_mode=welcome.get("role") == "coordinator",
             port=welcome.get("port"),
         )
+        self._service = self.config._service = service
         self._shared: dict[str, Any] = {}
 
+    def __getattr__(self, attribute: str) -> Any:
+        raise _lacks(self, attribute)
+
     def get_shared(self, name: str, default: Any = None) -> Any:
+        if name not in self._shared:
+            warn_once(self._service, missing_shared(name))
         return self._shared.get(name, default)
 
     def set_shared(self, name: str, value: Any) -> None:
@@ -54,7 +82,7 @@ class BaseService(base_service.BaseService):
         facts = facts_of(self)
         if facts.runtime is None:
             raise AttributeError("self.context is not available before initialize()")
-        return NodeContext(facts.welcome)
+        return NodeContext(facts.welcome, type(self).SERVICE_NAME)
 
     if TYPE_CHECKING:
         metrics: MetricsState
@@ -145,6 +173,16 @@ NAMES: dict[str, Any] = {
     "service_method": service_method,
     "track_metrics": track_metrics,
 }
+
+
+def import_gap(name: str) -> str:
+    """The warning for an import such as `layers.network` or `layers.service.ServiceManager`; empty if it needs none."""
+    package, module, member, *_ = *name.split("."), "", ""
+    if package == "layers" and module in ("service", "service_framework"):
+        return "" if member in ("", "*", *NAMES) else missing(name, replacement(member))
+    if (package == "layers" and module not in ("", "*")) or (package == "methods" and module in ("system", "log_collector")):
+        return missing(f"{package}.{module}", replacement(f"{package}.{module}"))
+    return ""
 
 
 class _Finder(importlib.abc.MetaPathFinder, importlib.abc.Loader):

@@ -14,7 +14,7 @@ from importlib.machinery import (
     FileFinder,
     SourceFileLoader,
 )
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import layers
 from .base_service import BaseService
@@ -23,12 +23,16 @@ from .declaration import BadDeclaration
 from .facts import Facts, info_of, name_of
 from .hints import signature
 from .legacy import is_legacy, set_legacy
+from .legacy_advice import is_first_mention, missing_shared, warn_once
 from .life import has_hand_over
 from .method import Method
 from .nearest import did_you_mean
 from .proxy import SimpleLocalProxy
 
+if TYPE_CHECKING:
+    from .legacy_scan import Scan
 
+MENTIONS_LEGACY = re.compile(rb"(from|import) layers\b|\.get_shared\(")
 IMPORTS_FRAMEWORK = re.compile(rb"^\s*(from\s+service_framework\b|import\s([\w., ]*[, ])?service_framework\b)", re.M)
 
 
@@ -49,7 +53,25 @@ def load(folder: str) -> type[BaseService]:
     if _is_legacy(run):
         set_legacy()
         _open(run)
+    if scan := legacy_scan(run, folder):
+        _warn_about_gaps(run.SERVICE_NAME, scan)
     return run
+
+
+def legacy_scan(run: type[BaseService], folder: str) -> Scan | None:
+    """None for a service that shows no sign of the first implementation."""
+    if not (issubclass(run, layers.BaseService) or _FreshLoader.mentions_legacy):
+        return None
+    from .legacy_scan import Scan  # only these services pay for it
+
+    return Scan(folder)
+
+
+def _warn_about_gaps(service: str, scan: Scan) -> None:
+    for gap in scan.gaps():
+        warn_once(service, gap.message, f"{gap.file}:{gap.line}: ")
+    for key in scan.own_shared:  # the service may look for its own value before it has set it
+        is_first_mention(service, missing_shared(key))
 
 
 def _is_legacy(run: type[BaseService]) -> bool:
@@ -68,13 +90,15 @@ class _FreshLoader(SourceFileLoader):
     """Always compiles the source. Python would reuse cached bytecode when size and modification time in seconds are
     the same, but a service may change twice in a second."""
 
-    imports_framework = False  # whether a module of the service does
+    imports_framework = mentions_legacy = False  # whether a module of the service does
 
     def get_code(self, fullname: str) -> Any:
         path = self.get_filename(fullname)
         source = self.get_data(path)
         if IMPORTS_FRAMEWORK.search(source):
             _FreshLoader.imports_framework = True
+        if MENTIONS_LEGACY.search(source):
+            _FreshLoader.mentions_legacy = True
         return self.source_to_code(source, path)
 
 

@@ -37,7 +37,7 @@ def use_legacy_rules(used: bool) -> None:
 @functools.cache
 def _load_once(folder: pathlib.Path) -> tuple[type[BaseService], bool]:
     use_legacy_rules(False)
-    source._FreshLoader.imports_framework = False
+    source._FreshLoader.imports_framework = source._FreshLoader.mentions_legacy = False
     hooks = list(sys.path_hooks)
     try:
         return source.load(str(folder)), legacy.is_legacy()
