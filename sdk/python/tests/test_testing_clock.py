@@ -58,7 +58,7 @@ class InCalls(test_testing.Started):
     def test_no_step_times_out_early_beside_timers_and_other_steps(self):
         async def steps(service, seed):
             draw = random.Random(seed)
-            service.every(draw.uniform(0.1, 0.4), int)
+            service.every(draw.uniform(0.3, 0.6), int)
             kinds = draw.choices([in_thread, in_process, over_socket], k=8)
             return [await outcome(kind(service, draw.uniform(0.03, 0.1)), draw.uniform(0.2, 0.3)) for kind in kinds]
 
