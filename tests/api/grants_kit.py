@@ -6,7 +6,7 @@ import pathlib
 from wire import UnixConnection, exchange, expect_status, until
 
 SOURCE = '''import asyncio
-from service_framework import BaseService, Errc, RpcError, cluster, service_method
+from service_framework import BaseService, RpcError, cluster, service_method
 
 class Run(BaseService):
     async def one(self, function, first, options):
@@ -14,7 +14,7 @@ class Run(BaseService):
             result = await getattr(cluster, function)(self, first, **options)
             return result._asdict() | {"nodes": [row._asdict() for row in result.nodes]} if function == "job" else result
         except RpcError as error:
-            return {"error": Errc(error.code).name, "message": error.message, **(error.data or {})}
+            return {"error": error.data["code"], "message": error.message, **error.data}
 
     @service_method(public=True, timeout=100)
     async def ask(self, requests: list):

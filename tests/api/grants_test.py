@@ -14,7 +14,9 @@ class Grants(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.node = harness.Node(services={"watcher": {"main.py": SOURCE, "service.toml": 'role = "admin"\n'},
-                                          "looper": {"main.py": source_named("healer")}}, port=free_ports(1)[0])
+                                          "looper": {"main.py": source_named("healer")},
+                                          "isolated": {"main.py": SOURCE, "service.toml": 'isolation = "auto"\n'}},
+                                port=free_ports(1)[0])
         cls.addClassCleanup(cls.node.close)
         cls.watcher, cls.looper = (Watcher(cls.node.socket, name).ready() for name in ("watcher", "healer"))
 
@@ -60,8 +62,8 @@ class Grants(unittest.TestCase):
               "the refusal is recorded")
 
     def test_it_sees_only_its_own_jobs_and_no_token_has_its_name(self):
-        self.grant("shared", "true", to=["watcher", "looper"])
-        own = self.watcher.run("shared")["id"]
+        self.grant("shared", "true", to=["watcher", "looper", "isolated"])
+        own = Watcher(self.node.socket, "isolated").ready().run("shared")["id"]
         users = ended(self.node, self.node.post("/jobs", {"runbook": "shared"}))["job_id"]
         for service, job in ((self.looper, own), (self.watcher, users), (self.watcher, "none")):
             self.assertEqual([refusal(service.job(job, wait)) for wait in (0, 5)], ["not_found"] * 2)
