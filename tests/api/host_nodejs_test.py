@@ -111,7 +111,7 @@ class Services(NodeCase):
         archive = folder.parent / self.run_in(folder.parent, "npm", "pack", "--silent", "--offline", nodejs.SDK).strip()
         self.run_in(folder, "npm", "install", "--offline", "--no-audit", archive)
         self.assertRegex(self.run_in(folder, "node", "--test"), "pass 2")
-        self.cli("deploy", folder, "--all", "--yes")
+        self.cli("deploy", folder, "--yes")
         self.wait_greeting("packed", "hello")
         self.assertEqual(self.node.rpc("packed/set_greeting", {"greeting": ""}).code, "invalid_params")
 
@@ -128,7 +128,7 @@ class Services(NodeCase):
     def test_the_typescript_template_is_checked_tested_and_deployed_without_its_compiler(self):
         folder = self.generate_typescript("typed")
         self.assertRegex(self.run_in(folder, "./test.sh"), "(?s)pass 2.*typed: ok")
-        self.cli("deploy", folder, "--all", "--yes")
+        self.cli("deploy", folder, "--yes")
         self.wait_greeting("typed", "hello")
         deployed = {path.name for path in (self.node.folders.services / "typed/node_modules").iterdir()}
         self.assertEqual(deployed & {"sucrase", "typescript", "@typescript"}, {"sucrase"})
