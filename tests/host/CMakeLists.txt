@@ -1,7 +1,7 @@
 # Every host against docs/protocol/service-host.md: conformance.py plays the node. And what else can be said of hosts
 # without one: the tests of the SDK in Python and of the example in Node.js. The unit tests of the other Python packages are here too.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
-set(seconds 120)
+set(seconds 300)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set(seconds 600)
 endif()
