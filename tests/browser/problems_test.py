@@ -27,6 +27,13 @@ class Run(BaseService):
             return {{"status": "unhealthy", "reason": "lost the connection to `orders` <b>db</b>"}}
         return {{"status": "healthy"}}
 """
+WATCHER = """
+from service_framework import BaseService, cluster
+
+class Run(BaseService):
+    async def initialize(self):
+        await cluster.raise_problem(self, "nginx/web-1", "<b>down</b>")
+"""
 
 
 class Problems(BrowserCase):
@@ -57,6 +64,13 @@ class Problems(BrowserCase):
         worker.stop()
         self.machine("worker", "web-1", *coord)
         chat.wait("resolved", "lost the connection")
+
+    def test_a_problem_that_a_service_has_raised(self):
+        (folder := self.folders.path / "services-ctl/watcher").mkdir(parents=True)
+        (folder / "main.py").write_text(WATCHER)
+        ctl = self.machine("coordinator", "ctl")
+        until(lambda: "service_raised" in str(ctl.get("/cluster/problems").json), "the problem is raised", 60)
+        self.in_browser("problems_raised.mjs", ctl)
 
     def test_a_failed_scheduled_run(self):
         clock = Clock(self.folders.path)

@@ -138,7 +138,7 @@ class Services(AccountCase, ExecutableFiles):
         self.assertIn("<title>Shop</title>", self.ctl.run("curl -fsk https://127.0.0.1:8001/ui/services/shop/").out)
 
         self.call("shop.report", text="refuses second-secret")
-        self.assertIn("shop: ctl: refuses ***", self.ctl.run("p2p_admin status", code=None).out)
+        self.assertIn("shop: coordinator-8001: refuses ***", self.ctl.run("p2p_admin status", code=None).out)
         self.call("shop.report", text="")
         self.assertNotIn("service_raised", self.ctl.run("p2p_admin status", code=None).out)
 
