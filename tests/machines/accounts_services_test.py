@@ -88,7 +88,7 @@ class Services(AccountCase, ExecutableFiles):
         with self.assertRaisesRegex(AssertionError, "install Node.js"):
             self.deploy("modern", ACCOUNT + 'nodejs = "absent"', files)
         about = self.deploy("modern", ACCOUNT + 'nodejs = "node"\nlimits.memory_mib = 128', files)
-        self.assertEqual(self.ctl.read(about["file"]), "ctl")
+        self.assertEqual(self.ctl.read(about["file"]), "coordinator-8001")
 
     def test_reloads_lose_and_repeat_no_call(self):
         about, versions, done = self.deploy("busy"), [], threading.Event()

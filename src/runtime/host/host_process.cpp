@@ -153,6 +153,7 @@ void HostProcess::remember_line(std::string_view line) {
 }
 
 void HostProcess::on_exit(const ChildResult& result) {
+  lacks_program_ = result.not_started && result.not_started->code() == Errc::not_found;
   if (fence_) std::exchange(fence_, {})->remove(this);
   if (unit_ && why_.empty()) why_ = unit_->end_reason();
   output_.finish();

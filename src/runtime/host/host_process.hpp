@@ -48,6 +48,8 @@ class HostProcess {
   }
   /// Whether the node or a limit has ended it.
   [[nodiscard]] bool knows_reason() const noexcept { return !why_.empty(); }
+  /// Whether it has ended because its unit did not find the program.
+  [[nodiscard]] bool lacks_program() const noexcept { return lacks_program_; }
   /// Checks the limits; call it once per second.
   void check_limits();
   /// Ends the process. kill(): at once. terminate_gracefully(): SIGUSR1, so that it can log what it is doing;
@@ -98,6 +100,7 @@ class HostProcess {
   std::uint64_t lines_dropped_ = 0;
   Instant lines_counted_at_{};
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
+  bool lacks_program_ = false;
 };
 
 }  // namespace p2p

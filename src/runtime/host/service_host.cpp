@@ -573,6 +573,7 @@ void ServiceHost::on_closed(const std::string& why, bool by_us) {
 void ServiceHost::on_exit(std::string why, const std::string& last_line) {
   mark_.reset();
   was_ended_by_node_ = process_->knows_reason();
+  if (process_->lacks_program() && !launch_.program) fail_start({Errc::not_found, "it " + why});
   if (!last_line.empty()) last_line_ = "; its last output: " + last_line;
   loop_.post([process = std::shared_ptr<HostProcess>(std::move(process_))] {
   });  // keep it alive: this is its callback
