@@ -41,7 +41,7 @@ class ServiceActions(NetworkCase):
         other = self.net.all["other"] = Host(self.other, "worker", ledger)
         self.addCleanup(done, "umount", "--lazy", other.home)
         self.addCleanup(other.namespaces.communicate)
-        other.env["P2P_SYSTEM_SERVICES_ALLOW"] = "nginx"
+        other.env["P2P_SYSTEM_SERVICES_ALLOW"] = "nginx.service"
         other.boot("--coord", self.ctl.at, "--join-token", self.ctl.run("token", "join", "-q").strip())
         until(other.is_ready, other.text, 60)
         self.ctl.wait_nodes("ctl", "web", "other")
@@ -65,11 +65,12 @@ class ServiceActions(NetworkCase):
         self.assert_grant_is_refused("other runs an earlier release")
         self.upgrade(self.other)
         until(lambda: self.ctl.run(*grant("nginx")) is not None, self.ctl.text, 60)
-        self.assertEqual(self.ctl.json("runbook", "show", "nginx")["for"], ["watcher"])
+        self.assertEqual(self.ctl.json("runbook", "ls")["runbooks"][0]["for"], ["watcher"])
 
     def test_an_old_writer_refuses_a_grant_but_sends_problems(self):
         self.start(OLD)
         self.other.joins(self.ctl)
+        self.ctl.wait_nodes("ctl", "web", "other")
         self.ctl.program = NEW  # only its command line
         self.assert_grant_is_refused("release")
         refused = ask(self.web, "start_runbook", name="nginx")
