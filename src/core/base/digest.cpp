@@ -102,11 +102,11 @@ Digest hkdf_sha256(std::string_view key, std::string_view label) {
 
 std::string hex(std::string_view bytes) {
   constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  text.reserve(bytes.size() * 2);
+  std::string text(bytes.size() * 2, '0');
+  auto digit = text.begin();
   for (const char byte : bytes) {
-    text += digits[static_cast<unsigned char>(byte) >> 4];
-    text += digits[static_cast<unsigned char>(byte) & 15];
+    *digit++ = digits[static_cast<unsigned char>(byte) >> 4];
+    *digit++ = digits[static_cast<unsigned char>(byte) & 15];
   }
   return text;
 }

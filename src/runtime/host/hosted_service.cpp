@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
+#include <fmt/compile.h>
 
 #include "framework/service_instance.hpp"
 #include "host/service_host.hpp"
@@ -21,7 +21,7 @@ Value invoke_params(const std::string& method, Value arguments, const Context& c
                              {"role", role_name(context.caller.role)},
                              {"node", context.caller.node}});
   params.set("trace",
-             fmt::format("00-{:016x}{:016x}-{:016x}-{:02x}", context.trace[0], context.trace[1],
+             fmt::format(FMT_COMPILE("00-{:016x}{:016x}-{:016x}-{:02x}"), context.trace[0], context.trace[1],
                          record == nullptr ? 0 : record->span, record == nullptr ? 1 : record->trace_flags));
   if (std::string state = context.tracestate(); !state.empty()) params.set("tracestate", std::move(state));
   return params;

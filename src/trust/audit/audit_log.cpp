@@ -91,13 +91,14 @@ void AuditLog::append_start(AuditRecord record) {
     failed_.fetch_add(1, std::memory_order_relaxed);
     return;
   }
-  starts_.try_emplace(call, std::move(start));
+  starts_.try_emplace(starts_.end(), call, std::move(start));
   has_new_start_ = true;
   if (!std::exchange(watches_starts_, true)) wake_.notify_one();
 }
 
 std::vector<AuditLog::Start> AuditLog::take_starts(bool all) {
   std::vector<Start> due;
+  due.reserve(starts_.size());
   while (!starts_.empty() && (all || starts_.begin()->second.due <= clock_.now()))
     due.push_back(std::move(starts_.extract(starts_.begin()).mapped()));
   return due;
@@ -303,6 +304,7 @@ bool AuditLog::remove_file(const AuditRemoval& old) {
 void AuditLog::process_by_file(std::vector<Item> batch, bool last) {
   const auto day_of = [](WallTime time) { return std::chrono::floor<std::chrono::days>(time); };
   std::vector<Item> part;
+  part.reserve(batch.size());
   for (Item& item : batch) {
     const bool went_back = item.time + tolerated_step < newest_;
     if (!part.empty() && (went_back || day_of(item.time) != day_of(part.front().time)))

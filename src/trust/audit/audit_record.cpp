@@ -11,6 +11,7 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t text_limit = 1024, jti_shown = 8, hash_length = 64;
+constexpr std::size_t usual_body_bytes = 480, seal_room = 192;  // reserved, so that the strings need not grow
 // More than the longest command, 96 KiB. A whole record must stay below the 1 MiB that is read at a start.
 constexpr std::size_t params_limit = std::size_t{128} * 1024;
 // Parameters that a record may show are written and hashed in one spelling of numbers and escapes, whatever the client's
@@ -19,8 +20,9 @@ constexpr std::size_t normalised_limit = 4096;
 constexpr std::string_view seq_key = R"({"seq":)", ts_key = R"(,"ts":")", prev_key = R"(,"prev":")",
                            hash_key = R"(,"hash":")", end = "\"}";
 
+/// `key` includes its punctuation.
 void append_member(std::string& out, std::string_view key, std::string_view text) {
-  out.append(",\"").append(key).append("\":");
+  out.append(key);
   json::write_string(text.substr(0, text_limit), out);
 }
 
@@ -77,35 +79,42 @@ void AuditRecord::set_params(const Value& value, bool in_full) {
 
 std::string audit_body(const AuditRecord& record, std::string_view node, WallTime time) {
   std::string out;
-  append_member(out, "ts", rfc3339(time));
-  append_member(out, "node", node);
-  append_member(out, "actor", record.actor);
-  append_member(out, "role", record.role);
-  if (!record.rule.empty() && record.decision == "allow") append_member(out, "rule", record.rule);
-  append_member(out, "amr", record.amr);
-  append_member(out, "jti", std::string_view(record.jti).substr(0, jti_shown));
-  append_member(out, "peer", record.peer);
-  append_member(out, "action", record.action);
-  if (!record.starts.empty()) append_member(out, "starts", record.starts);
-  append_member(out, "object", record.object);
-  append_member(out, "params_sha256", record.params_sha256);
+  out.reserve(usual_body_bytes);
+  append_member(out, R"(,"ts":)", rfc3339(time));
+  append_member(out, R"(,"node":)", node);
+  append_member(out, R"(,"actor":)", record.actor);
+  append_member(out, R"(,"role":)", record.role);
+  if (!record.rule.empty() && record.decision == "allow") append_member(out, R"(,"rule":)", record.rule);
+  append_member(out, R"(,"amr":)", record.amr);
+  append_member(out, R"(,"jti":)", std::string_view(record.jti).substr(0, jti_shown));
+  append_member(out, R"(,"peer":)", record.peer);
+  append_member(out, R"(,"action":)", record.action);
+  if (!record.starts.empty()) append_member(out, R"(,"starts":)", record.starts);
+  append_member(out, R"(,"object":)", record.object);
+  append_member(out, R"(,"params_sha256":)", record.params_sha256);
   if (record.params) {
     out += R"(,"params":)";
     json::write(*record.params, out);
   }
   if (record.params_cut) out += R"(,"params_cut":true)";
-  append_member(out, "decision", record.decision);
-  append_member(out, "outcome", record.outcome);
+  append_member(out, R"(,"decision":)", record.decision);
+  append_member(out, R"(,"outcome":)", record.outcome);
   out.append(R"(,"ms":)").append(std::to_string(record.ms));
   if (record.count > 0) out.append(R"(,"count":)").append(std::to_string(record.count));
-  append_member(out, "trace_id", record.trace_id);
+  append_member(out, R"(,"trace_id":)", record.trace_id);
   if (record.call > 0) out.append(R"(,"call":)").append(std::to_string(record.call));
   return out;
 }
 
 std::string seal_audit(std::string_view body, AuditLink& link) {
-  std::string line(seq_key);
-  line.append(std::to_string(link.seq + 1)).append(body).append(prev_key).append(link.hash).append(end);
+  std::string line;
+  line.reserve(body.size() + seal_room);
+  line.append(seq_key)
+      .append(std::to_string(link.seq + 1))
+      .append(body)
+      .append(prev_key)
+      .append(link.hash)
+      .append(end);
   std::string hash = hex(as_text(sha256(line)));
   line.pop_back();
   line.append(hash_key).append(hash).append(end).append("\n");
