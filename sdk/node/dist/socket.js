@@ -1,14 +1,16 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.SocketTransport = void 0;
-// SocketTransport: the Unix socket to the node. The messages of one tick share one write. The process ends with the connection.
+// SocketTransport: the Unix socket to the node. The messages of one tick share writes. The process ends with the connection.
 const node_net_1 = require("node:net");
 const frames_1 = require("./frames");
 const FAREWELL_MS = 5000; // to send the last messages
+// With larger batches, concurrent calls travel as one group, and each process on their way waits for the previous one.
+const MESSAGES_PER_WRITE = 20;
 class SocketTransport {
     #socket;
     #writer = new frames_1.FrameWriter((bytes) => this.#socket.writable && this.#socket.write(bytes));
-    #flush_is_due = false;
+    #unsent = 0; // messages
     #drained;
     #exit_code = 0;
     constructor(path, receive) {
@@ -32,13 +34,11 @@ class SocketTransport {
     }
     send(text, at_once) {
         this.#writer.add(text);
-        if (at_once) {
-            this.#writer.flush();
-        }
-        else if (!this.#flush_is_due) {
-            this.#flush_is_due = true;
+        this.#unsent += 1;
+        if (at_once || this.#unsent === MESSAGES_PER_WRITE)
+            this.#flush();
+        else if (this.#unsent === 1)
             process.nextTick(this.#flush);
-        }
     }
     drained() {
         this.#drained ??= new Promise((resolve) => {
@@ -56,7 +56,7 @@ class SocketTransport {
         setTimeout(() => this.#socket.destroy(), FAREWELL_MS);
     }
     #flush = () => {
-        this.#flush_is_due = false;
+        this.#unsent = 0;
         this.#writer.flush();
     };
     #report(error) {

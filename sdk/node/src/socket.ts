@@ -1,14 +1,16 @@
-// SocketTransport: the Unix socket to the node. The messages of one tick share one write. The process ends with the connection.
+// SocketTransport: the Unix socket to the node. The messages of one tick share writes. The process ends with the connection.
 import { connect, type Socket } from 'node:net';
 import { FrameReader, FrameWriter } from './frames';
 import type { Transport } from './peer';
 
 const FAREWELL_MS = 5000; // to send the last messages
+// With larger batches, concurrent calls travel as one group, and each process on their way waits for the previous one.
+const MESSAGES_PER_WRITE = 20;
 
 export class SocketTransport implements Transport {
   readonly #socket: Socket;
   readonly #writer = new FrameWriter((bytes) => this.#socket.writable && this.#socket.write(bytes));
-  #flush_is_due = false;
+  #unsent = 0; // messages
   #drained: Promise<void> | undefined;
   #exit_code = 0;
 
@@ -34,12 +36,9 @@ export class SocketTransport implements Transport {
 
   send(text: string, at_once?: boolean): void {
     this.#writer.add(text);
-    if (at_once) {
-      this.#writer.flush();
-    } else if (!this.#flush_is_due) {
-      this.#flush_is_due = true;
-      process.nextTick(this.#flush);
-    }
+    this.#unsent += 1;
+    if (at_once || this.#unsent === MESSAGES_PER_WRITE) this.#flush();
+    else if (this.#unsent === 1) process.nextTick(this.#flush);
   }
 
   drained(): Promise<void> {
@@ -60,7 +59,7 @@ export class SocketTransport implements Transport {
   }
 
   readonly #flush = (): void => {
-    this.#flush_is_due = false;
+    this.#unsent = 0;
     this.#writer.flush();
   };
 
