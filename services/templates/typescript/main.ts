@@ -7,25 +7,27 @@ export default class Run extends BaseService {
 
   // `public: true`: callable from outside, by HTTP, the command line and other nodes. The default is false: callable
   // only by services of this node. `role` is the minimum role of the caller. `params` is a JSON Schema: arguments that
-  // do not match it are rejected.
+  // do not match it are rejected. `result` is one too, from which `p2p_admin stubs` makes types for callers.
   static methods = {
     greet: {
       description: 'Greets someone by name',
       public: true,
       role: 'viewer',
       params: takes({ name: { type: 'string', default: 'world' } }),
+      result: takes({ greeting: { type: 'string' }, node_id: { type: 'string' } }, 'greeting', 'node_id'),
     },
     set_greeting: {
       description: 'Sets the greeting to use instead of hello',
       public: true,
       role: 'operator',
       params: takes({ greeting: { type: 'string' } }, 'greeting'),
+      result: { type: 'null' },
     },
   } satisfies Methods;
 
   greeting = 'hello';
 
-  greet({ name }: Infer<typeof Run.methods.greet.params>) {
+  greet({ name }: Infer<typeof Run.methods.greet.params>): Infer<typeof Run.methods.greet.result> {
     return { greeting: `${this.greeting}, ${name}`, node_id: this.node_id };
   }
 
