@@ -39,11 +39,11 @@ class Watcher:
     def __init__(self, socket, name="watcher"):
         self.socket, self.name = socket, name
 
-    def ask(self, *requests):
+    def ask(self, *requests, headers=None):
         with contextlib.closing(UnixConnection(str(self.socket), timeout=100)) as node:
             token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
             response = exchange(node, "POST", f"/rpc/{self.name}/ask",
-                                {"params": {"requests": requests}, "target": "local", "id": "1"}, token)
+                                {"params": {"requests": requests}, "target": "local", "id": "1"}, token, headers)
         expect_status(response.status == 200, response.json)
         return response.json["result"]
 

@@ -61,13 +61,23 @@ class Grants(unittest.TestCase):
         until(lambda: [row for row in self.node.audit() if (row["object"], row["decision"]) == ("runbook theirs", "deny")],
               "the refusal is recorded")
 
-    def test_it_sees_only_its_own_jobs_and_no_token_has_its_name(self):
+    def test_it_sees_only_its_own_jobs(self):
         self.grant("shared", "true", to=["watcher", "looper", "isolated"])
         own = Watcher(self.node.socket, "isolated").ready().run("shared")["id"]
         users = ended(self.node, self.node.post("/jobs", {"runbook": "shared"}))["job_id"]
         for service, job in ((self.looper, own), (self.watcher, users), (self.watcher, "none")):
             self.assertEqual([refusal(service.job(job, wait)) for wait in (0, 5)], ["not_found"] * 2)
-        self.assertEqual(self.node.request("POST", "/auth/token", {"node_id": "for:watcher"}).status, 422)
+
+    def test_a_token_with_its_name_shares_neither_keys_nor_jobs(self):
+        apply(self.node, book("unit", {"unit": {"name": "p2p-test-absent", "action": "restart"}}, **{"for": ["watcher"]}))
+        own = self.watcher.run("unit", key="named")["id"]
+        token = self.node.token(node_id="for:watcher")
+        self.grant("named", "sleep 1.2", to=[])  # a service's job would be cancelled meanwhile
+        users = ended(self.node, self.node.request("POST", "/jobs", {"runbook": "named", "key": "named"}, token))
+        self.assertEqual((users["by"], users["status"], users.get("automatic")), ("for:watcher", "done", None))
+        self.assertEqual(refusal(self.watcher.job(users["job_id"])), "not_found")
+        narrow = self.node.token(node_id="for:watcher", scopes=["admin:broadcast", "rpc:system/service_action"])
+        self.assertNotIn(own, str(self.node.request("GET", "/jobs", token=narrow).json["jobs"]))
 
     def test_a_job_survives_a_pause_but_not_the_end_of_its_grant(self):
         self.grant("long", self.work.hold)

@@ -67,13 +67,16 @@ class OneCoordinator(HubCase):
         grant(self.ctl, "heal", self.work.hold, "--batch", "1")
         for nodes in (["ctl"], ["web", "ctl"], ["web", "nobody"], []):
             self.assertEqual(self.far.start("heal", nodes=nodes)["error"], "invalid_params", nodes)
-        job = self.far.start("heal", nodes=["web"], key="incident")
+        trace = "5a" * 16
+        [job] = self.far.ask(("start_runbook", "heal", {"nodes": ["web"], "key": "incident"}),
+                             headers={"traceparent": f"00-{trace}-{trace[:16]}-01"})
         self.assertEqual(self.near.start("heal", nodes=["web"], key="incident"), job)
         self.assertEqual(refusal(self.near.start("heal")), "conflict")
         self.work.release()
         self.assertEqual((self.near.job(job)["ok"], self.far.job(job)["ok"], len(self.work.runs())), (True, True, 1))
         record = start_record(self.ctl, job)
         self.assertEqual((record["actor"], record["params"]["service_node"]), ("for:watcher", "edge"))
+        self.assertEqual(record["trace_id"], trace)
 
     def test_an_export_keeps_a_grant_and_set_without_it_warns(self):
         grant(self.ctl, "kept", "true")

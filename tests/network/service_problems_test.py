@@ -106,6 +106,28 @@ class ServiceProblems(HubCase):
         self.assertEqual(self.listed(), [])
         ops.wait("resolved", subject="10.0.0.1")
 
+    def test_a_damaged_file_resolves_nothing_until_it_is_removed(self):
+        self.deploy("--node", "web")
+        ops = self.receiver()
+        for name in "lasting", "over":
+            ask(self.web, "raise_problem", name=name, text="down")
+        ops.wait("problem", subject="over")
+        [hint] = until(lambda: {row["hint"] for row in self.ctl.ran_json("status")["problems"] if row["kind"] == "raised"},
+                       self.ctl.text)
+        self.assertIn("lasting: down", self.ctl.run(*hint.split()[1:]))
+        self.web.stop()
+        (file := self.web.state / "nodes/8001/raised-problems.json").write_text('{"problems": [')
+        self.web.start("worker")
+        wait_running(self.web)
+        ops.wait("problem", "is unreadable", code="raised_problems_not_saved")
+        self.catch_up(ops, self.web)
+        ask(self.web, "raise_problem", name="lasting", text="down")
+        self.assertEqual(ops.events("resolved", code="service_raised"), [])
+        file.unlink()
+        ops.wait("resolved", subject="over")
+        until(lambda: file.exists() and "lasting" in file.read_text(), self.web.text)
+        self.assertEqual((self.listed(), ops.events("resolved", subject="lasting")), (["watcher on web: lasting: down"], []))
+
     def test_a_problem_can_be_muted_and_a_move_does_not_resolve_it(self):
         self.deploy("--node", "web,edge")
         ops = self.receiver()

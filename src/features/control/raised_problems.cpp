@@ -82,6 +82,7 @@ RaisedProblems::RaisedProblems(NodeContext& node, NodeMethods& methods)
 }
 
 void RaisedProblems::tick() {
+  if (!read_error_.empty()) load();
   // A folder may have been removed while the node was off. One that changes during the first scan is registered later.
   if (!node_.services_folder.first_scan_done())
     folders_known_at_ = node_.clock.now() + std::chrono::seconds(5);
@@ -98,8 +99,8 @@ std::vector<FeatureProblem> RaisedProblems::problems() const {
         make_problem(ProblemCode::service_raised, {each.service, each.name, masked_text(each.text)}));
     all.back().id.subject = each.name;  // also if it is a number or an address, which subjects otherwise omit
   }
-  if (!save_error_.empty())
-    all.push_back(make_problem(ProblemCode::raised_problems_not_saved, {save_error_}));
+  if (const std::string& error = read_error_.empty() ? save_error_ : read_error_; !error.empty())
+    all.push_back(make_problem(ProblemCode::raised_problems_not_saved, {error}));
   return all;
 }
 
@@ -121,15 +122,15 @@ Result<Value> RaisedProblems::raise(const ServiceSlot& slot, const Value& params
                        .id = raised_problem_id(given->name),
                        .name = masked_text(given->name),
                        .text = shown_problem_text(given->text)};
-  for (RaisedProblem& known : file_.problems) {
-    if (known.folder != raised.folder || known.id != raised.id) continue;
+  if (RaisedProblem* const known = find(raised)) {
     // A text may change with every call, so it waits for the next tick.
-    if (known.text != raised.text || known.service != raised.service) is_unsaved_ = true;
-    known.text = raised.text;
-    known.service = raised.service;
+    if (known->text != raised.text || known->service != raised.service) is_unsaved_ = true;
+    known->text = raised.text;
+    known->service = raised.service;
     return Value();
   }
   if (auto room = check_room(slot); !room) return fail(room.error());
+  node_.log.warn("Service." + slot.service, "raised the problem {}: {}", raised.name, raised.text);
   file_.problems.push_back(std::move(raised));
   save();
   return Value();
@@ -139,8 +140,17 @@ Result<Value> RaisedProblems::clear(const ServiceSlot& slot, const Value& params
   const Result<ProblemToClear> given = from_request<ProblemToClear>(params);
   if (!given) return fail(given.error());
   const std::string id = raised_problem_id(given->name);
-  return Value(
-      remove_if([&](const RaisedProblem& each) { return each.folder == slot.folder && each.id == id; }));
+  const bool was_raised =
+      remove_if([&](const RaisedProblem& each) { return each.folder == slot.folder && each.id == id; });
+  if (was_raised)
+    node_.log.info("Service." + slot.service, "cleared the problem {}", masked_text(given->name));
+  return Value(was_raised);
+}
+
+RaisedProblem* RaisedProblems::find(const RaisedProblem& wanted) {
+  for (RaisedProblem& known : file_.problems)
+    if (known.folder == wanted.folder && known.id == wanted.id) return &known;
+  return nullptr;
 }
 
 Result<void> RaisedProblems::check_room(const ServiceSlot& slot) const {
@@ -162,21 +172,28 @@ bool RaisedProblems::remove_if(const std::function<bool(const RaisedProblem&)>& 
   return true;
 }
 
+/// An unreadable file is left alone, so that its problems remain unknown after a restart too.
 void RaisedProblems::load() {
+  read_error_.clear();
   const Result<Secret> text = node_.state.read(path_);
   if (!text && text.error().code() == Errc::not_found) return;
   const Result<Value> stored = text ? json::parse(text->reveal()) : fail(text.error());
   Result<RaisedProblemsFile> read = stored ? from_stored<RaisedProblemsFile>(*stored) : fail(stored.error());
-  if (read)
-    file_ = *std::move(read);
-  else
-    node_.log.error("Problems",
-                    "{}: cannot be read ({}); its problems are missing until the services raise them again",
-                    (node_.state.path() / path_).native(), read.error().message());
+  if (!read) {
+    read_error_ = fmt::format(
+        "{} is unreadable, so earlier ones are missing; remove it once the services have repeated their "
+        "checks ({})",
+        (node_.state.path() / path_).native(), read.error().message());
+    return;
+  }
+  file_.unknown = std::move(read->unknown);
+  for (RaisedProblem& saved : read->problems)
+    if (find(saved) == nullptr) file_.problems.push_back(std::move(saved));
 }
 
 void RaisedProblems::save() {
-  is_unsaved_ = false;
+  is_unsaved_ = !read_error_.empty();
+  if (is_unsaved_) return;
   writes_.replace([&state = node_.state, path = path_,
                    text = json::dump(to_stored(file_))] { return state.write(path, text); },
                   [this](const Result<void>& written) {

@@ -45,6 +45,7 @@ class RaisedProblems {
   [[nodiscard]] Result<Value> raise(const ServiceSlot& slot, const Value& params);
   [[nodiscard]] Result<Value> clear(const ServiceSlot& slot, const Value& params);
   [[nodiscard]] Result<void> check_room(const ServiceSlot& slot) const;
+  [[nodiscard]] RaisedProblem* find(const RaisedProblem& wanted);
   bool remove_if(const std::function<bool(const RaisedProblem&)>& has_ended);
   void load();
   void save();
@@ -54,7 +55,7 @@ class RaisedProblems {
   RaisedProblemsFile file_;
   Instant folders_known_at_{};
   bool is_unsaved_ = false;
-  std::string save_error_;
+  std::string read_error_, save_error_;
   WriteQueue writes_{&node_.loop};
 };
 

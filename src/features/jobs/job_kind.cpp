@@ -44,7 +44,8 @@ bool has_unit_scope(const Caller& caller) {
 
 bool is_visible_to_token(const Caller& caller, const JobSummary& job) {
   return check_command_scopes(caller) ||
-         (has_unit_scope(caller) && job.work.kind == unit_kind().name() && job.by == caller.subject);
+         (has_unit_scope(caller) && job.work.kind == unit_kind().name() && job.by == caller.subject &&
+          !(job.is_automatic && job.by.starts_with(grant_prefix)));
 }
 
 Result<CallerPtr> JobKind::admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,

@@ -149,9 +149,13 @@ void limit_raised(std::map<std::string, SeenProblem>& seen, std::map<std::string
   }
 }
 
+bool is_raised(const Value& told) {
+  return told["code"] == Value(problem_type(ProblemCode::service_raised).name);
+}
+
 /// Whether a raised problem has gone with its copy, so that nobody has said that it is over.
 bool is_withdrawn(const Value& told, const ProblemSurvey& survey) {
-  return told["code"] == Value(problem_type(ProblemCode::service_raised).name) &&
+  return is_raised(told) &&
          std::ranges::none_of(machines_of(told),
                               std::bind_front(survey.is_running, plain_text(told["service"])));
 }
@@ -170,6 +174,7 @@ bool is_out_of_sight(const Value& told, const ProblemSurvey& survey) {
   if (passes_to_successor(told, survey)) return true;
   const auto hides = [&](const ProblemIdentity& other) {
     if (other.is(ProblemCode::node_starting)) return told["kind"] != Value("missing");
+    if (other.is(ProblemCode::raised_problems_not_saved)) return is_raised(told);
     return (other.is(ProblemCode::more_units_failed) || other.is(ProblemCode::more_packages_unconfigured)) &&
            told["kind"] == Value(other.kind);
   };

@@ -67,8 +67,6 @@ void read_subject(const Value& value, TokenRequest& request, ValidationErrors& p
     problems.add("node_id", "must not contain control characters", value);
   } else if (request.subject.starts_with("service:")) {
     problems.add("node_id", "must not start with 'service:', which is reserved for services", value);
-  } else if (request.subject.starts_with("for:")) {
-    problems.add("node_id", "must not start with 'for:', which is reserved for the jobs of services", value);
   }
 }
 

@@ -192,14 +192,16 @@ Problem ProblemTexts::text_of_versions(const ProblemRow& row) const {
 std::string ProblemTexts::hint_of(const ProblemRow& row) const {
   const std::string& kind = row.id.kind;
   if (const std::string_view command = command_of_kind(kind); !command.empty()) return std::string(command);
-  if (row.detail) return "services " + cell_text(row.service);
+  const bool is_raised = row.id.is(ProblemCode::service_raised);
+  if (row.detail && !is_raised) return "services " + cell_text(row.service);
   const std::string first = row.nodes.empty() ? "-" : cell_text(row.nodes.front());
-  if (const std::string_view logger = logger_of(kind); !logger.empty())
-    return "logs --logger " + std::string(logger) + (place(row.nodes).empty() ? "" : " --node " + first);
+  const std::string logger = is_raised ? "Service." + cell_text(row.service) : std::string(logger_of(kind));
+  if (!logger.empty())
+    return "logs --logger " + logger + (place(row.nodes).empty() ? "" : " --node " + first);
   if (kind == "boot" || kind == "superseded") return "nodes " + first;
   const std::string coord = coord_option(nodes, Array(row.nodes.begin(), row.nodes.end()));
   if (kind == "service") return "services " + cell_text(row.service) + coord;
-  if (kind == "certificate") return "doctor" + coord;
+  if (kind == "certificate" || kind == "raised") return "doctor" + coord;
   return (kind == "recovery" ? "coordinators dismiss" : "services") + coord;
 }
 

@@ -45,7 +45,10 @@ void GrantCalls::start_runbook(const NodeMethods::Call& call, NodeMethods::Reply
   Result<RunbookStart> start = from_request<RunbookStart>(call.params);
   if (!start) return reply(fail(start.error()));
   if (!start->key) start->key = fmt::format("{:016x}{:016x}", node_.random.next(), node_.random.next());
-  open(call, {.start = *std::move(start)}, {}, std::move(reply));
+  TraceId trace = call.options.trace;
+  if (trace == TraceId()) trace = {node_.random.next(), node_.random.next()};  // a timer has none
+  const std::string traceparent = fmt::format("00-{}-{:016x}-01", trace_text(trace), node_.random.next());
+  open(call, {.start = *std::move(start), .traceparent = traceparent}, {}, std::move(reply));
 }
 
 void GrantCalls::job(const NodeMethods::Call& call, NodeMethods::Reply reply) {

@@ -34,7 +34,8 @@ constexpr std::array grant_request_fields{
     field<&GrantRequest::epoch>("epoch"),
     field<&GrantRequest::start>("start").omit_empty(),
     field<&GrantRequest::not_after>("not_after"),
-    field<&GrantRequest::job>("job").length(0, 300)};
+    field<&GrantRequest::job>("job").length(0, 300),
+    field<&GrantRequest::traceparent>("traceparent").length(0, 55)};
 
 }  // namespace
 

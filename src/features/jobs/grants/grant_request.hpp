@@ -44,6 +44,7 @@ struct GrantRequest {
   std::optional<RunbookStart> start{};
   std::int64_t not_after = 0;  ///< in seconds since 1970, by the writer's clock
   std::string job{};
+  std::string traceparent{};  ///< of the call of `start_runbook`
 
   static const DocumentType document;
 };

@@ -7,6 +7,7 @@
 #include "feature/placements.hpp"
 #include "framework/service_registry.hpp"
 #include "jobs/job_keepers.hpp"
+#include "model/trace_context.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -129,12 +130,14 @@ std::vector<FeatureProblem> GrantWriter::problems() const {
 void GrantWriter::start(const GrantRequest& request, const RunbookStart& wanted, NodeDone done) {
   JobOrigin origin{.by = automatic_caller(grant_subject(request.folder)), .key = wanted.key.value_or("")};
   origin.request.peer = request.node;
+  if (const auto parent = read_traceparent(request.traceparent)) origin.request.trace = parent->trace;
   origin.request.params = Value{{"service_node", request.node}, {"service_epoch", request.epoch}};
   if (auto allowed = check_start(request, wanted); !allowed) {
     if (allowed.error().code() == Errc::forbidden)
       node_.audit.record_denial(AuditEvent{service_caller(request.folder, request.node, Role::none),
                                            request.node, "job.start", "runbook " + wanted.name,
-                                           text_in(allowed.error().detail()["reason"]), "role"});
+                                           text_in(allowed.error().detail()["reason"]), "role",
+                                           origin.request.trace});
     return done(fail(allowed.error()));
   }
   origin.admit = [this, request, wanted] {
@@ -143,8 +146,11 @@ void GrantWriter::start(const GrantRequest& request, const RunbookStart& wanted,
     return allowed ? check_limits(request.folder) : allowed;
   };
   intake_.submit(wanted.spec(), std::move(origin),
-                 [done = std::move(done)](const Result<Value>& job) mutable {
-                   done(job ? Result<Value>((*job)["job_id"]) : job);
+                 [this, folder = request.folder, done = std::move(done)](const Result<Value>& job) mutable {
+                   if (!job) return done(job);
+                   for (const std::string& text : (*job)["warnings"].get<std::vector<std::string>>())
+                     node_.log.warn("Service." + folder, "job {}: {}", text_in((*job)["job_id"]), text);
+                   done((*job)["job_id"]);
                  });
 }
 
