@@ -39,6 +39,11 @@ class Grants(unittest.TestCase):
         self.assertEqual(refusal(self.watcher.start("say", key="k")), "conflict")
         self.assertEqual(len(self.work.runs()), 1)
 
+    def test_the_warnings_of_a_start_are_logged(self):
+        apply(self.node, book("typo", {"command": "true", "select": {"where": ["os.id!=rokcy"]}}, **{"for": ["watcher"]}))
+        until(lambda: isinstance(self.watcher.start("typo"), str), "the facts are known", 60)
+        until(lambda: "excludes nothing" in self.node.log(), "the warning is logged")
+
     def test_bad_arguments_start_nothing(self):
         self.grant("strict", self.work.note, params=[WORD])
         for options in ({"params": {"word": "a b"}}, {"params": {"word": 7}}, {"params": {"other": "a"}}, {"nodes": []},
