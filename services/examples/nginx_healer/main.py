@@ -21,6 +21,7 @@ class Incident:
     id: str
     restarts: int = 0
     last_result: str = ""
+    reported: bool = False
 
 
 class Run(BaseService):
@@ -50,11 +51,16 @@ class Run(BaseService):
             self.good_checks[machine.id] = self.good_checks[machine.id] + 1 if responds else 0
             if not responds and (why := await self.heal(machine)):
                 failures[machine.id] = f"nginx is down: {why}"
-        incidents = await cluster.store_keys(self)
+        incidents = await self.incidents()
+        for node, incident in incidents.items():
+            if incident.reported and node in watched and watched[node].status != "alive":  # clearing it would send "resolved"
+                failures[node] = "nginx was down when the machine was last seen"
         await self.report_failures(failures, {each.id for each in machines}.union(incidents))
-        for node in incidents:
+        for node, incident in incidents.items():
             if node not in watched or self.good_checks[node] >= self.config["stable_checks"]:
                 await cluster.store_delete(self, node)
+            elif incident.reported != (node in failures):
+                await cluster.store_put(self, node, dataclasses.replace(incident, reported=node in failures))
 
     async def responds(self, machine: cluster.Machine, after: float = 0) -> bool:
         await asyncio.sleep(after)

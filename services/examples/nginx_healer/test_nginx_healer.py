@@ -69,6 +69,18 @@ class Healer(unittest.TestCase):
         self.assertIn("gave up", self.healer.problems["web-1"])
         self.assertEqual(len(self.restarted()), 2)
 
+    def test_a_machine_that_goes_off_keeps_its_problem_but_gets_no_new_one(self) -> None:
+        self.fleet.grant(RUNBOOK)
+        self.crash("web-1", "web-2")
+        self.down.remove("web-2")
+        self.healer.advance(5)
+        self.watch("web-1", "dead")
+        self.watch("web-2", "dead")
+        self.healer.advance(5)
+        self.assertEqual(list(self.healer.problems), ["web-1"])
+        self.move()
+        self.assertEqual(list(self.healer.problems), ["web-1"])
+
     def test_a_server_that_keeps_crashing_gets_more_restarts_only_after_a_stable_time(self) -> None:
         for _ in range(3):
             self.crash("web-1")
