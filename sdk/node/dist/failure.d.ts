@@ -2,7 +2,7 @@ import { type ErrorDocument } from './errors';
 /** The node recognizes the mark, and masks the beginning of a secret before it. */
 export declare function shortened(text: string): string;
 export declare function is_error(thrown: unknown): thrown is Error;
-/** `TypeError: x is not a function` */
+/** `TypeError: fetch failed: connect ECONNREFUSED`. Node.js often gives the reason only in the cause. */
 export declare function summary(thrown: unknown): string;
 export declare function traceback_of(thrown: unknown): string | undefined;
 /** Libraries use `code` too, for an exit status or a DOMException, so only JSON-RPC's range is passed on. */

@@ -24,16 +24,32 @@ function shortened(text) {
 function is_error(thrown) {
     return thrown instanceof Error || node_util_1.types.isNativeError(thrown);
 }
-/** `TypeError: x is not a function` */
+/** `TypeError: fetch failed: connect ECONNREFUSED`. Node.js often gives the reason only in the cause. */
 function summary(thrown) {
+    return with_causes(thrown)
+        .map(own_summary)
+        .reduce((text, cause) => (text.includes(cause) ? text : `${text}: ${cause}`));
+}
+/** The first error of an AggregateError counts as its cause. */
+function with_causes(thrown) {
+    const chain = [thrown];
+    for (let error = thrown; is_error(error) && chain.length < MOST_CAUSES;) {
+        error = error.cause ?? error.errors?.[0];
+        if (is_error(error))
+            chain.push(error);
+    }
+    return chain;
+}
+function own_summary(thrown) {
     if (!is_error(thrown))
         return (0, values_1.well_formed)(typeof thrown === 'string' ? thrown : (0, node_util_1.inspect)(thrown));
-    return (0, values_1.well_formed)(thrown.name === 'Error' && thrown.message ? String(thrown.message) : `${thrown.name}: ${thrown.message}`);
+    if (!thrown.message)
+        return (0, values_1.well_formed)(String(thrown.name));
+    return (0, values_1.well_formed)(thrown.name === 'Error' ? String(thrown.message) : `${thrown.name}: ${thrown.message}`);
 }
 function traceback_of(thrown) {
-    const stacks = [];
-    for (let error = thrown; is_error(error) && stacks.length < MOST_CAUSES; error = error.cause)
-        stacks.push(error.stack);
+    const errors = with_causes(thrown).filter(is_error);
+    const stacks = errors.map((error) => error.stack);
     return stacks.length > 0 ? shortened(stacks.join('\nCaused by: ')) : undefined;
 }
 /** Libraries use `code` too, for an exit status or a DOMException, so only JSON-RPC's range is passed on. */

@@ -19,15 +19,32 @@ export function is_error(thrown: unknown): thrown is Error {
   return thrown instanceof Error || types.isNativeError(thrown);
 }
 
-/** `TypeError: x is not a function` */
+/** `TypeError: fetch failed: connect ECONNREFUSED`. Node.js often gives the reason only in the cause. */
 export function summary(thrown: unknown): string {
+  return with_causes(thrown)
+    .map(own_summary)
+    .reduce((text, cause) => (text.includes(cause) ? text : `${text}: ${cause}`));
+}
+
+/** The first error of an AggregateError counts as its cause. */
+function with_causes(thrown: unknown): unknown[] {
+  const chain = [thrown];
+  for (let error = thrown; is_error(error) && chain.length < MOST_CAUSES; ) {
+    error = error.cause ?? (error as AggregateError).errors?.[0];
+    if (is_error(error)) chain.push(error);
+  }
+  return chain;
+}
+
+function own_summary(thrown: unknown): string {
   if (!is_error(thrown)) return well_formed(typeof thrown === 'string' ? thrown : inspect(thrown));
-  return well_formed(thrown.name === 'Error' && thrown.message ? String(thrown.message) : `${thrown.name}: ${thrown.message}`);
+  if (!thrown.message) return well_formed(String(thrown.name));
+  return well_formed(thrown.name === 'Error' ? String(thrown.message) : `${thrown.name}: ${thrown.message}`);
 }
 
 export function traceback_of(thrown: unknown): string | undefined {
-  const stacks = [];
-  for (let error = thrown; is_error(error) && stacks.length < MOST_CAUSES; error = error.cause) stacks.push(error.stack);
+  const errors = with_causes(thrown).filter(is_error);
+  const stacks = errors.map((error) => error.stack);
   return stacks.length > 0 ? shortened(stacks.join('\nCaused by: ')) : undefined;
 }
 
