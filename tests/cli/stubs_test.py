@@ -14,6 +14,13 @@ from wire import LOOP, until
 SAMPLES = pathlib.Path(__file__).parent / "stubs"
 SHOP = (SAMPLES / "shop.py").read_text()
 PYTHON = ("stubs", "--lang", "python")
+TEMPLATE_CALLER = """from p2p_stubs import BaseService
+async def greet(service: BaseService) -> str:
+    first, second = await service.proxy.in_python.greet(), await service.proxy.in_node.greet()
+    print(first["greting"])  # wrong
+    print(second["greting"])  # wrong
+    return first["greeting"] + second["node_id"]
+"""
 
 
 def named(name):
@@ -64,6 +71,14 @@ class FromCluster(CliCase):
                                          "p2p_stubs.py": (self.place / "p2p_stubs.py").read_text()})
         self.node.wait_call("caller/health_check")
         self.assertEqual(self.node.call("caller/right")["lines"], [{"item": "tea", "count": 1, "tags": []}])
+
+    def test_new_services_pass_mypy_and_declare_their_results(self):
+        for language in ("python", "node"):
+            self.works("new", "service", f"in_{language}", "--lang", language, "--dir", "new")
+        folder = self.place / "new/in_python"
+        self.works(*PYTHON, "--dir", "new", "--out", folder)
+        (folder / "caller.py").write_text(TEMPLATE_CALLER)
+        check_python(self, folder, "caller.py", "main.py")
 
     def test_only_a_deployment_that_should_run_is_expected(self):
         source = self.place / "counter"
