@@ -17,13 +17,14 @@ sys.path.insert(0, str(ROOT / "sdk/python"))
 from service_framework.testing import Outcome, ServiceHarness  # noqa: E402
 from service_framework.testing_calls import ADMIN_METHODS  # noqa: E402
 
-PROBE = """from service_framework import BaseService, RpcError, cluster, service_method
+PROBE = """from service_framework import BaseService, Errc, RpcError, cluster, service_method
 class Run(BaseService):
     @service_method(public=True)
     async def ask(self, function: str, arguments: dict):
         try:
             return await getattr(cluster, function)(self, **arguments)
         except RpcError as error:
+            assert Errc(error.code).name == error.data["code"]
             return {"error": error.data["code"], "reason": error.data.get("reason")}
 
     @service_method(public=True, timeout=5)

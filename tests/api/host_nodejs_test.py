@@ -106,6 +106,15 @@ class Services(NodeCase):
             with self.subTest(text):
                 self.assert_refused(self.put(f"wrong{number}", {"main.js": PLAIN} | files), text)
 
+    def test_a_method_can_raise_not_found_although_it_has_no_number(self):
+        for language, file in (("node", "main.js"), ("python", "main.py")):
+            folder = self.generate(f"absent_{language}", language)
+            write(folder / file, (folder / file).read_text().replace("Errc.invalid_params", "Errc.not_found"))
+            self.addCleanup(shutil.rmtree, folder.rename(self.node.folders.services / folder.name))
+            self.wait_greeting(folder.name, "hello")
+            refused = self.node.rpc(f"{folder.name}/set_greeting", {"greeting": ""})
+            self.assertEqual((refused.status, refused.code), (404, "not_found"))
+
     def test_the_sdk_installs_from_npm_pack(self):
         folder = self.generate("packed", "node")
         archive = folder.parent / self.run_in(folder.parent, "npm", "pack", "--silent", "--offline", nodejs.SDK).strip()

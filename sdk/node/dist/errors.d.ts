@@ -18,6 +18,7 @@ export declare const Errc: {
     readonly unavailable: -32011;
     readonly rate_limited: -32012;
     readonly audit_unavailable: -32013;
+    readonly not_found: 0;
 };
 export interface ErrorDocument {
     code: number;

@@ -23,6 +23,7 @@ exports.Errc = {
     unavailable: -32011,
     rate_limited: -32012,
     audit_unavailable: -32013,
+    not_found: 0, // it has no JSON-RPC number, so a node recognizes it by `code` in the data
 };
 class RpcError extends Error {
     code;
@@ -33,6 +34,8 @@ class RpcError extends Error {
         super(message);
         this.code = code;
         this.data = data;
+        if (code === exports.Errc.not_found)
+            this.data = { code: 'not_found', ...data };
     }
     static read(error) {
         return new RpcError(error.code, error.message, error.data);

@@ -4,7 +4,6 @@ exports.Fleet = void 0;
 // The test kit's machines and jobs. Limits and errors follow the node's, which tests/api/fleet_kits_test.py checks.
 const node_crypto_1 = require("node:crypto");
 const node_util_1 = require("node:util");
-const errors_1 = require("./errors");
 const options_1 = require("./options");
 const scope_1 = require("./scope");
 const testing_errors_1 = require("./testing_errors");
@@ -147,7 +146,7 @@ class Fleet {
         (0, testing_errors_1.check)(typeof wait === 'number' && wait >= 0 && wait <= MOST_WAIT, `wait: expected 0 to ${MOST_WAIT} seconds`);
         const job = this.#jobs.find((each) => each.id === id);
         if (!job || !this.#is_kept(job))
-            throw new errors_1.RpcError(0, `this service has no job ${id}`, { code: 'not_found' });
+            throw (0, testing_errors_1.node_error)('not_found', `this service has no job ${id}`);
         const { remaining } = (0, scope_1.context)();
         const until = clock.now() + Math.min(wait, remaining - Math.min(remaining / 4, DEADLINE_MARGIN)) * 1000;
         const left = () => Math.min(until - clock.now(), job.ends - this.#now());

@@ -21,6 +21,7 @@ export const Errc = {
   unavailable: -32011,
   rate_limited: -32012,
   audit_unavailable: -32013,
+  not_found: 0, // it has no JSON-RPC number, so a node recognizes it by `code` in the data
 } as const;
 
 export interface ErrorDocument {
@@ -39,6 +40,7 @@ export class RpcError extends Error {
     readonly data?: Record<string, unknown>,
   ) {
     super(message);
+    if (code === Errc.not_found) this.data = { code: 'not_found', ...data };
   }
 
   static read(error: ErrorDocument): RpcError {

@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Job, JobNode, Machine } from './cluster';
-import { RpcError } from './errors';
 import { check_options } from './options';
 import { context } from './scope';
 import type { Handlers } from './testing_calls';
@@ -183,7 +182,7 @@ export class Fleet {
     check(is_text(id, 1, Infinity), 'id: expected the id of a job');
     check(typeof wait === 'number' && wait >= 0 && wait <= MOST_WAIT, `wait: expected 0 to ${MOST_WAIT} seconds`);
     const job = this.#jobs.find((each) => each.id === id);
-    if (!job || !this.#is_kept(job)) throw new RpcError(0, `this service has no job ${id}`, { code: 'not_found' });
+    if (!job || !this.#is_kept(job)) throw node_error('not_found', `this service has no job ${id}`);
     const { remaining } = context();
     const until = clock.now() + Math.min(wait, remaining - Math.min(remaining / 4, DEADLINE_MARGIN)) * 1000;
     const left = (): number => Math.min(until - clock.now(), job.ends - this.#now());

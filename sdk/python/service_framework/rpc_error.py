@@ -32,6 +32,7 @@ class Errc(enum.IntEnum):
     unavailable = -32011
     rate_limited = -32012
     audit_unavailable = -32013
+    not_found = 0  # it has no JSON-RPC number, so a node recognizes it by `code` in the data
 
 
 class RpcError(RuntimeError):
@@ -43,6 +44,8 @@ class RpcError(RuntimeError):
         self.code = int(code)
         self.message = str(message)
         self.data = data
+        if code is Errc.not_found and (data is None or isinstance(data, dict)):
+            self.data = {"code": "not_found", **(data or {})}
 
     @classmethod
     def read(cls, error: dict[str, Any]) -> RpcError:

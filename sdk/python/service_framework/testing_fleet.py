@@ -9,7 +9,7 @@ import secrets
 from typing import Any, Callable, Iterable, Mapping, NamedTuple, Optional
 
 from .node import Params
-from .rpc_error import Errc, RpcError
+from .rpc_error import Errc
 from .testing_calls import call_deadline
 from .testing_store import node_error, require
 
@@ -239,7 +239,7 @@ class Fleet:
         require(isinstance(id, str) and id != "", "id: expected the id of a job")
         require(wait is None or type(wait) in (int, float) and 0 <= wait <= MOST_WAIT, f"wait: expected 0 to {MOST_WAIT} seconds")
         if id not in self._jobs or not self._is_kept(self._jobs[id]):
-            raise RpcError(0, f"this service has no job {id}", {"code": "not_found"})
+            raise node_error(Errc.not_found, f"this service has no job {id}")
         timeout = call_deadline.get() - loop.time()
         job, until = self._jobs[id], loop.time() + min(wait or 0, timeout - min(timeout / 4, DEADLINE_MARGIN))
         while (left := round(min(until - loop.time(), job.ends - self._now()), 6)) > 0:

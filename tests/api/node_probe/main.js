@@ -1,5 +1,6 @@
 // Runs the scenarios of store_kits_test.py and fleet_kits_test.py, on a node or in kit.js.
-const { BaseService, cluster } = require('p2p-admin-service');
+const assert = require('node:assert/strict');
+const { BaseService, cluster, Errc } = require('p2p-admin-service');
 
 const change = ([kind, key, ...rest]) =>
   kind === 'Put' ? { op: 'put', key, value: rest[0], version: rest[1] } : { op: 'delete', key, version: rest[0] };
@@ -23,6 +24,7 @@ module.exports = class Run extends BaseService {
       return await FUNCTIONS[request.function](this, request.arguments);
     } catch (error) {
       const { code, reason = null, key = null } = error.data;
+      assert.equal(error.code, Errc[code]);
       return request.function.startsWith('store_') ? { error: code, reason, key } : { error: code, reason };
     }
   }
