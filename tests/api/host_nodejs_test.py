@@ -18,7 +18,8 @@ PLAIN = """module.exports = class Run {
   greet() { return process.pid; }
   later() { setTimeout(() => this.proxy._node.store_put({ key: 'done', value: 1 }, { as_service: true }), 50); }
   async saved() { return (await this.proxy._node.store_get({ key: 'done' })).value; }
-  grow() { this.kept = Buffer.alloc(300 << 20, 1); }
+  // It blocks, because a garbage collection above the limit could abort Node.js before the node acts.
+  grow() { Atomics.wait(new Int32Array(new SharedArrayBuffer(300 << 20)).fill(1), 0, 1, 60000); }
   health_check() { return { status: 'unhealthy', reason: 'no database' }; }
 };
 """
