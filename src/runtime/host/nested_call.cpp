@@ -165,6 +165,13 @@ void NestedCall::grant(std::size_t items) {
     home_.run_step(&outer_.context, service_, {nullptr, nullptr}, std::exchange(credit_waiter_, {}));
 }
 
+std::optional<Stop> NestedCall::reason_to_stop(std::int64_t now_ns) const {
+  if (parent_ != nullptr) return std::nullopt;
+  if (outer_.context.deadline_ns <= now_ns) return Stop::timeout;
+  if (outer_.caller != nullptr && home_.revocations().is_revoked(*outer_.caller)) return Stop::cancelled;
+  return std::nullopt;
+}
+
 void NestedCall::stop(Stop why) {
   home_.stop(outer_.context, why);
   if (credit_waiter_)

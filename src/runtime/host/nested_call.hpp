@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include <p2p/detail/runtime.hpp>
@@ -47,10 +48,8 @@ class NestedCall final : private detail::Completion {
     parent_ = nullptr;
     outer_.method = nullptr;  // only the parent kept its generation alive
   }
-  /// Whether the deadline that it inherited has passed, and no parent is left to stop it.
-  [[nodiscard]] bool is_overdue(std::int64_t now_ns) const noexcept {
-    return parent_ == nullptr && outer_.context.deadline_ns <= now_ns;
-  }
+  /// Without a parent to stop it: whether the inherited deadline has passed, or the caller's access was revoked.
+  [[nodiscard]] std::optional<Stop> reason_to_stop(std::int64_t now_ns) const;
 
  private:
   class CreditAwaiter;

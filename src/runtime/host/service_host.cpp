@@ -376,11 +376,11 @@ void ServiceHost::cancel_nested_calls(const Context& context) {
 }
 
 void ServiceHost::stop_overdue_calls(Instant now) {
-  std::vector<std::int64_t> overdue;
+  std::vector<std::pair<std::int64_t, Stop>> overdue;
   for (const auto& [id, call] : nested_)
-    if (call->is_overdue(now.time_since_epoch().count())) overdue.push_back(id);
-  for (const std::int64_t id : overdue)
-    if (const auto call = nested_.find(id); call != nested_.end()) call->second->stop(Stop::timeout);
+    if (const auto why = call->reason_to_stop(now.time_since_epoch().count())) overdue.emplace_back(id, *why);
+  for (const auto& [id, why] : overdue)
+    if (const auto call = nested_.find(id); call != nested_.end()) call->second->stop(why);
 }
 
 void ServiceHost::on_notification(std::string_view method, Value params, std::size_t size) {
