@@ -204,7 +204,7 @@ Result<int> save_runbooks(const Invocation& args, CliContext& cli, NodeSession& 
 Result<int> set_runbook(const Invocation& args, CliContext& cli, NodeSession& session) {
   Value definition{{"name", args.text("NAME")}};
   if (args.has("description")) definition.set("description", args.text("description"));
-  if (const std::vector<std::string> services = args.all("for"); !services.empty())
+  if (const std::vector<std::string>& services = args.all("for"); !services.empty())
     definition.set("for", Array(services.begin(), services.end()));
   for (const auto& [member, value] : {std::pair{"job", runbook_job(args, cli, session)},
                                       {"params", runbook_params(args)},
