@@ -340,7 +340,8 @@ class Guide:
             self.workers.append(node)
             self.ports_of_workers.append(int(port[1]))
             self.ready(node, int(port[1]))
-            return self.until(self.all_know_all, "the nodes do not know one another", READY_SECONDS, node)
+            self.until(self.all_know_all, "the nodes do not know one another", READY_SECONDS, node)
+            return self.until(lambda: self.knows_services_of(int(port[1])), "its services are not known", SETTLE_SECONDS, node)
         self.services = pathlib.Path(folder.strip()) / "services"
         if "--listen 0.0.0.0" in command:  # its CA does not exist yet, and the runner connects only to loopback
             self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -366,6 +367,17 @@ class Guide:
         living = [port for node, port in zip([self.node, *self.workers], [self.port, *self.ports_of_workers])
                   if node.poll() is None]
         return all(self.members(port) >= len(living) for port in living)
+
+    def knows_services_of(self, port):
+        """Whether that worker has started its Python services, and the coordinator lists them."""
+        if not any(self.services_folder().glob("*/main.py")):
+            return True
+        own = self.services_now(port)
+        if any(entry["status"] == "starting" for entry in own.values()):
+            return False
+        running = {name for name, entry in own.items() if entry["status"] == "running"}
+        rows = json.loads(self.ask("GET", "/cluster/nodes", token=self.own_token())[1])["nodes"]
+        return any(row["port"] == port and running <= set(row["services"]) for row in rows)
 
     def members(self, port):
         status, body = self.ask("GET", "/health", token=self.tls and self.own_token(), port=port)
@@ -405,8 +417,8 @@ class Guide:
             self.token = json.loads(self.ask("POST", "/auth/token", '{"node_id": "guide"}')[1])["access_token"]
         return self.token
 
-    def services_now(self):
-        return json.loads(self.ask("GET", "/local/services", token=self.own_token())[1])["services"]
+    def services_now(self, port=None):
+        return json.loads(self.ask("GET", "/local/services", token=self.own_token(), port=port)[1])["services"]
 
     def programs(self):
         """{folder of a service: (its code, stamp of all that lies in it)}."""
