@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "service_layer/dry_run.hpp"
+
 namespace p2p {
 namespace {
 
@@ -25,6 +27,9 @@ Result<void> read_change(const ChangeSteps& steps, ChangeCall& call) {
         !read)
       return read;
   }
+  const Result<Preview> preview = preview_of(call.query);
+  if (!preview) return fail(preview.error());
+  call.is_dry_run = *preview != nullptr;
   return steps.prepare(call);
 }
 
@@ -39,11 +44,10 @@ void start_change(const ChangeSteps& steps, ApiContext& api, const Request& requ
   const auto call = std::make_shared<ChangeCall>(api, request, exchange, steps.action);
   if (auto read = read_change(steps, *call); !read)
     return respond_error(api, request, exchange, read.error());
-  if (call->is_dry_run) return steps.handle(call);
   NodeAudit& audit = api.node.audit();
   if (!(needs_start_record(request) ? audit.writable() : audit.has_room()))
     return respond_error(api, request, exchange, audit.cannot_record(change_not_started));
-  if (!needs_start_record(request)) return steps.handle(call);
+  if (call->is_dry_run || !needs_start_record(request)) return steps.handle(call);
   // Wrappers such as with_where call a copy of the route's handler, so `steps` ends with this call.
   call->event.call =
       audit.record_start(call->event, [handle = steps.handle, &audit, &exchange, call](bool written) {

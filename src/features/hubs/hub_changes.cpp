@@ -13,6 +13,11 @@ namespace {
 
 constexpr std::chrono::milliseconds hub_poll{100};
 
+Value hub_settings(const std::optional<AccessTable::Hub>& hub) {
+  if (!hub) return {};
+  return {{"address", hub->address}, {"port", hub->port}, {"users", hub->admits_users}};
+}
+
 }  // namespace
 
 Result<void> Hubs::check_may_change() const {
@@ -26,7 +31,15 @@ Result<void> Hubs::check_network_mode() const {
               Value{{"hint", "start the coordinator with --listen 0.0.0.0"}});
 }
 
-void Hubs::add(const std::string& id, const AddHubRequest& request, Added done) {
+Result<void> Hubs::preview_hub(const std::string& id, const Edit& edit, Differences& differences) const {
+  AccessTable next = *parts_.table();
+  if (auto edited = edit(next); !edited) return edited;
+  differences.compare("hub " + id, hub_settings(parts_.table()->find_hub(id)),
+                      hub_settings(next.find_hub(id)));
+  return {};
+}
+
+void Hubs::add(const std::string& id, const AddHubRequest& request, const Preview& preview, Added done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const AccessTable::Hub hub = requested_hub(id, request);
   if (auto fits = check_hub_candidate(*node_.peers.machines(), id); !fits) return done(fail(fits.error()));
@@ -34,14 +47,19 @@ void Hubs::add(const std::string& id, const AddHubRequest& request, Added done) 
   const std::optional<AccessTable::Hub>& before = addition->before;
   const bool is_moved = before && (before->address != hub.address || before->port != hub.port);
   const HubLoss loss = is_moved ? HubLoss::of({id}, *parts_.table(), *node_.peers.machines()) : HubLoss();
-  parts_.change_table([&hub](AccessTable& table) { return table.set_hub(hub); },
-                      [this, addition, loss](const Result<Confirmations>& changed) {
-                        if (!changed) return addition->done(fail(changed.error()));
-                        addition->result = {*changed, addition->hub, loss.if_any()};
-                        addition->deadline = node_.clock.now() + connect_time;
-                        follow_table();
-                        check_listening(addition);
-                      });
+  const Edit edit = [&hub](AccessTable& table) { return table.set_hub(hub); };
+  if (preview) {
+    if (auto possible = preview_hub(id, edit, *preview); !possible)
+      return addition->done(fail(possible.error()));
+    return addition->done(AddedHub{.hub = hub, .loss = loss.if_any()});
+  }
+  parts_.change_table(edit, [this, addition, loss](const Result<Confirmations>& changed) {
+    if (!changed) return addition->done(fail(changed.error()));
+    addition->result = {*changed, addition->hub, loss.if_any()};
+    addition->deadline = node_.clock.now() + connect_time;
+    follow_table();
+    check_listening(addition);
+  });
 }
 
 /// A node that has just joined may not have the new table yet, or not know this node.
@@ -100,15 +118,16 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
   addition->done(result);
 }
 
-void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& options, Removed done) {
+void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& options, const Preview& preview,
+                  Removed done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
   reserve_impact(node_, *node_.placements,
                  {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}}, .options = options},
-                 std::bind_front(&Hubs::remove_now, this, id, is_forced, std::move(done)));
+                 std::bind_front(&Hubs::remove_now, this, id, is_forced, preview, std::move(done)));
 }
 
-void Hubs::remove_now(const std::string& id, bool is_forced, const Removed& done,
+void Hubs::remove_now(const std::string& id, bool is_forced, const Preview& preview, const Removed& done,
                       const AssessedImpact& assessed) {
   if (!assessed) return done(fail(assessed.error()));
   const ServiceImpact& impact = **assessed;
@@ -119,12 +138,16 @@ void Hubs::remove_now(const std::string& id, bool is_forced, const Removed& done
     return done(fail(spare.error()));
   }
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
-  parts_.change_table([&id](AccessTable& table) { return table.remove_hub(id); },
-                      [id, loss, done, held = *assessed](const Result<Confirmations>& changed) mutable {
-                        const ServiceImpact released = *std::exchange(held, nullptr);
-                        if (!changed) return done(fail(changed.error()));
-                        done(RemovedHub{*changed, id, loss.if_any(), released});
-                      });
+  const Edit edit = [&id](AccessTable& table) { return table.remove_hub(id); };
+  if (preview) {
+    if (auto possible = preview_hub(id, edit, *preview); !possible) return done(fail(possible.error()));
+    return done(RemovedHub{{}, id, loss.if_any(), impact});
+  }
+  parts_.change_table(edit, [id, loss, done, held = *assessed](const Result<Confirmations>& changed) mutable {
+    const ServiceImpact released = *std::exchange(held, nullptr);
+    if (!changed) return done(fail(changed.error()));
+    done(RemovedHub{*changed, id, loss.if_any(), released});
+  });
 }
 
 }  // namespace p2p

@@ -1,7 +1,7 @@
 // The routes that list, add and remove hubs.
 #include "hubs/hubs.hpp"
 #include "service_layer/api_context.hpp"
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -25,12 +25,15 @@ Route only_in_network_mode(const Hubs& hubs, Route route) {
 
 void add_hub(Hubs& hubs, const RouteChange<AddHubRequest, AddedHub>& change) {
   change.call().event.params = to_request(change.body());
-  hubs.add(hub_in_path(change.call()), change.body(), change);
+  const Preview preview = preview_of(change.call());
+  hubs.add(hub_in_path(change.call()), change.body(), preview, finishing(change, preview));
 }
 
 void remove_hub(Hubs& hubs, const RouteChange<RemoveHubRequest, RemovedHub>& change) {
   change.call().event.params = to_request(change.body());
-  hubs.remove(hub_in_path(change.call()), change.body().is_forced, ImpactOptions::of(change.call()), change);
+  const Preview preview = preview_of(change.call());
+  hubs.remove(hub_in_path(change.call()), change.body().is_forced, ImpactOptions::of(change.call()), preview,
+              finishing(change, preview));
 }
 
 }  // namespace
@@ -54,14 +57,15 @@ void add_hub_routes(HubsContext& node, Hubs& hubs) {
                  "rtt_ms": {"type": ["number", "null"]}, "error": {"type": ["string", "null"]},
                  "failed_step": {"type": ["string", "null"], "description": "dns, connect, proxy, tls or tunnel."}}}}}})"}},
       only_in_network_mode(hubs, change_route<AddHubRequest, AddedHub>(
-          {.verb = "POST", .pattern = "/admin/hubs/{id}", .policy = policies::manage_nodes, .needs_writer = true,
+          {.verb = "POST", .pattern = "/admin/hubs/{id}", .policy = policies::manage_nodes,
+           .query = {"dry_run"}, .needs_writer = true,
            .doc = {.id = "addHub", .tag = "Cluster", .summary = "Make a node a hub, or change its settings",
                    .example = R"({"address": "hub1.example.com:443", "port": 8443})",
                    .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable, Errc::unavailable}}},
           "hub.add", std::bind_front(&add_hub, std::ref(hubs)))),
       change_route<RemoveHubRequest, RemovedHub>(
           {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .policy = policies::manage_nodes,
-           .query = {"keep_available"}, .needs_writer = true,
+           .query = {"dry_run", "keep_available"}, .needs_writer = true,
            .doc = {.id = "removeHub", .tag = "Cluster", .summary = "Let a node stop being a hub",
                    .errors = {Errc::not_found, Errc::conflict, Errc::unavailable}}},
           "hub.remove", std::bind_front(&remove_hub, std::ref(hubs)),

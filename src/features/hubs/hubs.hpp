@@ -16,6 +16,7 @@
 #include "hubs/hub_documents.hpp"
 #include "hubs/hubs_context.hpp"
 #include "hubs/hubs_feature.hpp"
+#include "model/differences.hpp"
 
 namespace p2p {
 
@@ -35,9 +36,10 @@ class Hubs final : public Feature {
   /// GET /cluster/hubs.
   [[nodiscard]] Value list() const;
   /// A node that cannot listen does not become a hub.
-  void add(const std::string& id, const AddHubRequest& request, Added done);
+  void add(const std::string& id, const AddHubRequest& request, const Preview& preview, Added done);
   /// Unless `is_forced`, conflict when machines would lose their only hub.
-  void remove(const std::string& id, bool is_forced, const ImpactOptions& options, Removed done);
+  void remove(const std::string& id, bool is_forced, const ImpactOptions& options, const Preview& preview,
+              Removed done);
   void report_listening(NodeDone done);
 
   void tick() override { follow_table(); }
@@ -54,11 +56,15 @@ class Hubs final : public Feature {
     AddedHub result{};
     Instant deadline{};
   };
+  using Edit = std::function<Result<void>(AccessTable&)>;
   using AdditionPtr = std::shared_ptr<Addition>;
 
   void follow_table();
   [[nodiscard]] Result<void> check_may_change() const;
-  void remove_now(const std::string& id, bool is_forced, const Removed& done, const AssessedImpact& assessed);
+  void remove_now(const std::string& id, bool is_forced, const Preview& preview, const Removed& done,
+                  const AssessedImpact& assessed);
+  [[nodiscard]] Result<void> preview_hub(const std::string& id, const Edit& edit,
+                                         Differences& differences) const;
   void check_listening(const AdditionPtr& addition);
   void wait_for_tunnel(const AdditionPtr& addition);
   void undo(const AdditionPtr& addition, const Error& cause);

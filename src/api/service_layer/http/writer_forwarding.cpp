@@ -20,6 +20,9 @@ constexpr milliseconds longest_change{180'000};
 constexpr milliseconds time_for_former_writer{2000};
 constexpr std::size_t max_forwarded_response = std::size_t{32} << 20;
 
+/// Below this level, a writer notices an unknown `dry_run` only if its name has no %-escapes.
+constexpr int dry_run_level = 15;
+
 std::string text_or_none(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
 std::int64_t number_or_zero(const Value& value) {
   return value.kind() == Value::Kind::integer ? value.as_int() : 0;
@@ -100,19 +103,24 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
     });
   }
 
+  [[nodiscard]] Error writer_lacks(std::string_view parameter) const {
+    return {Errc::conflict,
+            fmt::format("{}: the writer {} runs an earlier release, which lacks it; nothing was changed",
+                        parameter, writer_)};
+  }
+
   /// An earlier release ignores these parameters in a forwarded request, and would make the change.
   [[nodiscard]] Result<void> check_writer_knows_query() const {
     const ClusterViewPtr view = api_.node.peers().members();
     const ClusterMember* const writer = view->find(writer_);
-    if (writer != nullptr && writer->level() >= readiness_level) return {};
+    if (writer != nullptr && writer->level() >= dry_run_level) return {};
     const Result<Query> query = Query::parse(copy_.request.http.query, copy_.request.route->query);
     if (!query) return fail(query.error());
+    if (query->has("dry_run") && !copy_.request.http.query.contains("dry_run"))
+      return fail(writer_lacks("dry_run"));
+    if (writer != nullptr && writer->level() >= readiness_level) return {};
     for (const char* name : {"dry_run", "keep_available"})
-      if (query->has(name))
-        return fail(
-            Errc::conflict,
-            fmt::format("{}: the writer {} runs an earlier release, which lacks it; nothing was changed",
-                        name, writer_));
+      if (query->has(name)) return fail(writer_lacks(name));
     return {};
   }
 
@@ -157,6 +165,9 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
                  : response.error().detail()["sent"] == Value(false);
     if (was_not_handled) return after(writer_check_pause, &Forwarding::attempt);
     if (!response) return report_unknown("its response was lost (" + response.error().message() + ')');
+    if (response->status == 400 &&
+        json::parse(response->body).value_or(Value())["detail"] == Value("unknown query parameter dry_run"))
+      return respond_error(api_, copy_.request, exchange_, writer_lacks("dry_run"));
     if (response->status >= 400) return relay(*response);
     // The client's next request may read the change from this node.
     store_.catch_up([self = shared_from_this(), kept = *std::move(response)](bool) { self->relay(kept); });

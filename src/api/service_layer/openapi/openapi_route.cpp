@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/json.hpp"
-#include "model/documents/document.hpp"
+#include "model/documents/fields.hpp"
 #include "model/error_table.hpp"
 
 namespace p2p {
@@ -35,6 +35,24 @@ Value without_references(const Value& part, const Value& schemas, std::vector<st
   return result;
 }
 
+bool has_dry_run(const Route& route) {
+  const auto is_dry_run = [](const DocumentField& field) {
+    return std::string_view(field.name) == "dry_run";
+  };
+  return std::ranges::count(route.query, "dry_run") > 0 ||
+         (route.doc.body_type != nullptr && std::ranges::any_of(fields_of(*route.doc.body_type), is_dry_run));
+}
+
+/// In place, so that generated clients keep their types.
+Value with_dry_run_members(Value schema) {
+  Value members = schema["properties"];
+  if (!members.is_object()) return schema;
+  if (members.find("dry_run") == nullptr) members.set("dry_run", Value{{"type", "boolean"}});
+  members.set("changes", component("schemas", "Differences"));
+  schema.set("properties", std::move(members));
+  return schema;
+}
+
 }  // namespace
 
 Value ApiTexts::inlined(const Value& schema) const { return without_references(schema, schemas, {}); }
@@ -53,6 +71,14 @@ ApiTexts ApiTexts::read(std::span<const Route> routes) {
       add(type, DocumentForm::request);
       add(type, DocumentForm::response);
     }
+  }
+  Value& named_schemas = files["schemas.json"];
+  for (const Route& route : routes) {
+    const DocumentType* const type = route.doc.response_type;
+    const std::string_view name =
+        route.doc.response.empty() && type != nullptr ? type->response_name : route.doc.response;
+    if (const Value* const named = named_schemas.find(name); named != nullptr && has_dry_run(route))
+      named_schemas.set(name, with_dry_run_members(*named));
   }
   return {
       .tags = files["tags.json"], .parameters = files["parameters.json"], .schemas = files["schemas.json"]};
@@ -148,6 +174,7 @@ void list_members_of(const Array& parts, const ApiTexts& texts, Value& schema) {
 Value success(const Route& route, const ApiTexts& texts) {
   const RouteDoc& doc = route.doc;
   Value schema = schema_value(doc.response, doc.response_type, DocumentForm::response);
+  if (has_dry_run(route)) schema = with_dry_run_members(std::move(schema));
   if (selects_by_facts(route, texts) && lacks_where_report(referenced(schema, texts))) {
     Array parts{component("schemas", "WhereReport")};
     if (schema["$ref"].is_string()) {

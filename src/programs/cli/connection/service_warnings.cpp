@@ -2,6 +2,7 @@
 
 #include "cli/command_line/confirmation.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -39,6 +40,12 @@ Result<void> ServiceWarnings::preview(QueryBuilder target, const Send& send) {
                                                    : cell_text(plan.error().message())) +
                     '\n');
   return {};
+}
+
+Result<int> ServiceWarnings::dry_run(QueryBuilder target, const Send& send) {
+  target.add("dry_run", "true");
+  if (keeps_available()) target.add("keep_available", "1");
+  return report_dry_run(cli_, send(target.text()));
 }
 
 Result<Value> ServiceWarnings::confirm_and_request(NodeSession& session, const std::string& what,

@@ -22,6 +22,8 @@ class ServiceWarnings {
   [[nodiscard]] Result<Value> request(QueryBuilder target, const Send& send);
   /// The same as a dry run, unless --yes was given. Only a refusal of --keep-available is an error.
   [[nodiscard]] Result<void> preview(QueryBuilder target, const Send& send);
+  /// For --dry-run: sends the request as one, and prints its warnings and differences.
+  [[nodiscard]] Result<int> dry_run(QueryBuilder target, const Send& send);
   /// Like `request`, after a preview and a confirmation on a protected context.
   [[nodiscard]] Result<Value> confirm_and_request(NodeSession& session, const std::string& what,
                                                   const QueryBuilder& target, const Send& send);

@@ -7,6 +7,7 @@
 #include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 
@@ -60,6 +61,13 @@ Result<Value> post_to_hub(const Invocation& args, NodeSession& session, const st
   return session.client().post("/admin/hubs/" + percent_encoded(args.text("NODE")) + action, request);
 }
 
+void warn_of_moved_hub(CliContext& cli, const Value& added) {
+  if (strands_machines(added))
+    cli.terminal.err("warning: " + cell_text(added["hub_loss"]["message"]) +
+                     "; a machine that misses this change, or cannot reach the new address, is cut off until "
+                     "you start it with another --hub\n");
+}
+
 Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& session) {
   if (!args.has("address"))
     return fail(Errc::invalid_params,
@@ -68,6 +76,11 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
   if (!port) return fail(port.error());
   Value request{{"address", args.text("address")}, {"users", args.has("users")}};
   if (args.has("port")) request.set("port", *port);
+  if (args.has("dry-run")) {
+    const Result<Value> plan = post_to_hub(args, session, dry_run_target(""), request);
+    if (plan) warn_of_moved_hub(cli, *plan);
+    return report_dry_run(cli, plan);
+  }
   const Result<Value> added = post_to_hub(args, session, "", request);
   if (!added) return fail(added.error());
   const std::string name = cell_text((*added)["node_id"]), listens = cell_text((*added)["port"]),
@@ -76,10 +89,7 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
       report_change(cli, *added,
                     fmt::format("{} is a hub for {}, and listens on port {}", name,
                                 args.has("users") ? "machines and users" : "machines only", listens));
-  if (strands_machines(*added))
-    cli.terminal.err("warning: " + cell_text((*added)["hub_loss"]["message"]) +
-                     "; a machine that misses this change, or cannot reach the new address, is cut off until "
-                     "you start it with another --hub\n");
+  warn_of_moved_hub(cli, *added);
   if (const Value& earlier = (*added)["earlier_release"]; earlier.size() > 0)
     cli.terminal.err(fmt::format(
         "warning: these nodes run an earlier release, and cannot reach machines that dial out: {}\n",
@@ -98,12 +108,15 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
 }
 
 Result<int> end_hub(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Value> removed =
-      ServiceWarnings(args, cli).request(QueryBuilder("/remove"), [&](const std::string& action) {
-        return post_to_hub(args, session, action, Value{{"force", args.has("force")}});
-      });
+  const auto send = [&](const std::string& action) {
+    Result<Value> response = post_to_hub(args, session, action, Value{{"force", args.has("force")}});
+    if (response) warn_of_hub_loss(cli, *response);
+    return response;
+  };
+  ServiceWarnings warnings(args, cli);
+  if (args.has("dry-run")) return warnings.dry_run(QueryBuilder("/remove"), send);
+  const Result<Value> removed = warnings.request(QueryBuilder("/remove"), send);
   if (!removed) return fail(removed.error());
-  warn_of_hub_loss(cli, *removed);
   return report_change(cli, *removed, cell_text((*removed)["removed"]) + " is no longer a hub");
 }
 
@@ -131,7 +144,8 @@ Command hub_command() {
                    "that of --address; 8443 if that is below 1024"},
                   {.names = "--users",
                    .purpose =
-                       "also let users reach a coordinator at this address, which exposes its whole API"}},
+                       "also let users reach a coordinator at this address, which exposes its whole API"},
+                  dry_run_option},
       .option_sets = request_options,
       .examples = {"p2p_admin hub add dmz1 --address hub1.example.com:8443",
                    "p2p_admin hub add dmz2 --address hub2.example.com:443 --port 8443"},
@@ -147,7 +161,8 @@ Command hub_command() {
                                   .required = true,
                                   .value_kind = ValueKind::node}},
                    .options = {{.names = "--force", .purpose = "also if machines lose their only hub"},
-                               refuse_outage_option},
+                               refuse_outage_option,
+                               dry_run_option},
                    .option_sets = request_options,
                    .examples = {"p2p_admin hub rm dmz1"}};
   return {.name = "hub",
