@@ -1,6 +1,8 @@
 #include "deploy/deployment.hpp"
 
 #include <algorithm>
+#include <ranges>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -64,19 +66,53 @@ bool Deployment::is_placed_on(const NodeRow& node) const {
   return is_in(*this) || (before && !is_exclusive() && is_in(*before));
 }
 
-bool Deployment::can_be_claimed() const {
+bool is_claimable(const NodeSelector& select) {
   const auto is_exclusion = [](const std::string& term) { return term.starts_with('!'); };
+  // Other conditions can only narrow what labels or exact names allow.
+  if (!std::ranges::all_of(select.labels, is_exclusion)) return false;
+  std::vector<std::string> names = select.nodes;
+  std::erase_if(names, is_exclusion);
+  if (!names.empty() && std::ranges::count(names, "*") == 0) return std::ranges::any_of(names, &is_pattern);
+  return !select.tags.empty() || !select.roles.empty() || !select.services.empty() ||
+         !select.status.empty() || select.among.has_value();
+}
+
+bool Deployment::can_be_claimed() const {
   const auto is_open = [&](const auto& placement) {
+    if (placement.package.empty()) return false;
     const NodeSelector& by = placement.copies ? placement.copies->among : placement.select;
-    // Other conditions can only narrow what labels or exact names allow.
-    if (placement.package.empty() || !std::ranges::all_of(by.labels, is_exclusion)) return false;
-    std::vector<std::string> names = by.nodes;
-    std::erase_if(names, is_exclusion);
-    if (!names.empty() && std::ranges::count(names, "*") == 0) return std::ranges::any_of(names, &is_pattern);
-    return !by.tags.empty() || !by.roles.empty() || !by.services.empty() || !by.status.empty() ||
-           by.among.has_value();
+    const auto is_claimed = [&](std::string_view id) {
+      return std::ranges::binary_search(claimed_nodes, id);
+    };
+    return is_claimable(by) || std::ranges::any_of(by.nodes, is_claimed) ||
+           std::ranges::any_of(placement.canaries | std::views::keys, is_claimed);
   };
   return is_open(*this) || (before && is_open(*before));
+}
+
+void Deployment::note_choice(const std::vector<std::string>& ids, bool is_claimed) {
+  std::set<std::string> claimed(claimed_nodes.begin(), claimed_nodes.end());
+  for (const std::string& id : ids) {
+    if (is_claimed)
+      claimed.insert(id);
+    else
+      claimed.erase(id);
+  }
+  // Only ids that a stored selector or canary names are of interest.
+  std::set<std::string> named;
+  const auto add_names = [&](const auto& placement) {
+    const NodeSelector& by = placement.copies ? placement.copies->among : placement.select;
+    named.insert(by.nodes.begin(), by.nodes.end());
+  };
+  add_names(*this);
+  for (const Release& release : history) add_names(release);
+  for (const auto& [id, version] : canaries) named.insert(id);
+  if (before) {
+    add_names(*before);
+    for (const auto& [id, version] : before->canaries) named.insert(id);
+  }
+  claimed_nodes.clear();
+  std::ranges::set_intersection(claimed, named, std::back_inserter(claimed_nodes));
 }
 
 std::vector<std::string> Deployment::live_packages() const {

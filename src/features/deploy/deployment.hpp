@@ -142,6 +142,8 @@ struct Deployment {
   std::map<std::string, ProgramFacts, std::less<>> programs{};  ///< by package
   std::vector<std::string> stored_previous{};                   ///< only until `validate`
   std::optional<std::chrono::milliseconds> earlier_failover{};  ///< see FailoverWatch
+  /// Sorted ids that are stored as names or canaries, but were chosen by what the machines said about themselves.
+  std::vector<std::string> claimed_nodes{};
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -162,6 +164,8 @@ struct Deployment {
   [[nodiscard]] bool is_placed_on(const NodeRow& node) const;
   /// Whether a machine could get a copy by the tags, role or name that it chooses, if only until the rollout is done.
   [[nodiscard]] bool can_be_claimed() const;
+  /// Updates `claimed_nodes` after a request has selected these nodes.
+  void note_choice(const std::vector<std::string>& ids, bool is_claimed);
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
   /// Whether a folder that was put on this node by hand may be replaced.
   [[nodiscard]] bool may_replace(std::string_view node) const;
@@ -232,6 +236,9 @@ struct Wanted {
 /// node returns to it if that rollout fails.
 [[nodiscard]] bool is_deployed_to(const Deployment& deployment, const NodeRow& node,
                                   std::string_view package);
+
+/// Whether a machine could match by the tags, role, facts or name that it chooses.
+[[nodiscard]] bool is_claimable(const NodeSelector& select);
 
 /// Selects exactly these nodes, also if there are none.
 [[nodiscard]] NodeSelector selector_of_ids(std::vector<std::string> ids);

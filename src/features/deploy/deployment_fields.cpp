@@ -132,6 +132,7 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::programs>("programs").omit_empty(), field<&Deployment::service>("service").required(),
     field<&Deployment::replace_on>("replace_on"), field<&Deployment::by>("by"), field<&Deployment::at>("at"),
     field<&Deployment::earlier_failover>("earlier_failover_ms").omit_empty(),
+    field<&Deployment::claimed_nodes>("claimed_nodes").omit_empty(),
     field<&Deployment::rollout>("rollout").required(),
     field<&Deployment::credential>("credential")
         .omit_empty()

@@ -323,6 +323,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .replace = request.replace,
                   .copies = *std::move(copies)};
   if (request.program) next.programs[request.package] = *request.program;
+  const std::vector<std::string> matching = ids_of(*chosen, [](const FleetNode&) { return true; });
   if (next.copies && !is_canary) chosen = choose_holders(current, next, fleet);
   if (!chosen) return fail(chosen.error());
   if (auto checked = check_settings(request, *chosen, fleet); !checked) return fail(checked.error());
@@ -361,6 +362,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
   next = begin_rollout(current, std::move(next));
+  if (!keeps_selection) next.note_choice(matching, is_claimable(request.select));
   forget_unused_programs(next);
   return next;
 }

@@ -84,6 +84,26 @@ struct PlannedCluster {
   std::optional<Deployment> current;
 };
 
+TEST(DeploymentPlan, remembers_machines_that_were_chosen_by_their_own_tags) {
+  const Value by_tag{{"tags", Value::array({"kind=shop"})}};
+  const Value by_tag_and_status = Value(by_tag).set("status", Value::array({"alive"}));
+  for (const Value& body :
+       {Value{{"select", by_tag}, {"canary", true}}, Value{{"select", by_tag_and_status}}}) {
+    PlannedCluster cluster("ab");
+    cluster.fleet[1].row.tags = {{"kind", "shop"}};
+    cluster.run(cluster.plan('1', "a"));
+    EXPECT_FALSE(cluster.current.value().can_be_claimed());
+    cluster.run(cluster.plan('2', "", body));
+    EXPECT_TRUE(cluster.current.value().can_be_claimed());
+    cluster.run(cluster.plan('3', "a"));
+    EXPECT_FALSE(cluster.current.value().can_be_claimed());
+    cluster.run(cluster.rollback());
+    EXPECT_EQ(cluster.current.value().can_be_claimed(), body["canary"].is_null());
+    cluster.run(cluster.plan('4', "ab"));
+    EXPECT_FALSE(cluster.current.value().can_be_claimed());
+  }
+}
+
 TEST(DeploymentPlan, nodes_that_would_refuse_the_settings_are_named) {
   PlannedCluster cluster("abc");
   cluster.fleet[0].row.metadata.protocol_level = 9;

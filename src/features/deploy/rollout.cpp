@@ -245,6 +245,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
                    current->replace, current->by_labels, current->copies};
   if (current != nullptr) {
     next.epochs = current->epochs;
+    next.claimed_nodes = current->claimed_nodes;
     next.unknown = current->unknown;
     next.programs.insert(current->programs.begin(), current->programs.end());
   }
