@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "fleet/format_permit.hpp"
 #include "jobs/cluster_files.hpp"
 #include "model/protocol_level.hpp"
 #include "service_layer/lists/selection.hpp"
@@ -107,11 +108,16 @@ Result<void> Runbooks::check_new_grants(const RunbookChange& change) const {
     for (const std::string& folder : runbook.grantees()) adds_grant = adds_grant || !is_granted(name, folder);
   if (!adds_grant) return {};
   const ClusterViewPtr view = node_.peers.members();
-  for (const std::string& id : node_.leadership.other_coordinators())
-    if (const ClusterMember* const other = view->find(id); other != nullptr && other->level() < grants_level)
+  for (const std::string& id : node_.leadership.other_coordinators()) {
+    const ClusterMember* const other = view->find(id);
+    if (other != nullptr && other->level() < grants_level)
       return fail(Errc::conflict,
                   "for (--for): the coordinator " + id +
                       " runs an earlier release, which cannot grant runbooks to services; upgrade it");
+    if (other == nullptr && !check_format_5(node_.leadership, node_.peers, node_.state))
+      return fail(Errc::conflict, "for (--for): the coordinator " + id +
+                                      " is off, and may run an earlier release; start it, or remove it");
+  }
   return {};
 }
 
