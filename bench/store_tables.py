@@ -138,5 +138,6 @@ def store_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
         ("100 in flight, relative to etcd's sequential writes",
          one["writes, 100 in flight"]["per_s"] / one["writes"]["etcd_per_s"], 3),
         ("reads, relative to one etcd member", one["reads"]["ratio"], 1),
-        ("writes with three coordinators, relative to their etcd", three["writes"]["ratio"], 0.7))]
+        ("writes with three coordinators, relative to their etcd", three["writes"]["ratio"], 0.7),
+        ("reads with three coordinators, relative to their etcd", three["reads"]["ratio"], 1))]
     return [{"case": "store", "one coordinator": one, "three coordinators": three, "goals": goals}]

@@ -72,7 +72,7 @@ slow(10 network.connections api.host_hostile network.python_failover)
 slow(30 cli.python_deploy network.python_discovery)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
-set_tests_properties(network.quorum network.failover PROPERTIES PROCESSORS 2)
+set_tests_properties(network.quorum network.failover network.store_flood PROPERTIES PROCESSORS 2)
 
 # Estimates, for the order within the part `machines` and for the time budget of --ci.
 takes(400 machines.ansible machines.availability machines.availability_fixed)
