@@ -132,7 +132,7 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
     cli.terminal.err(
         "warning: `run` does not wait for a machine to return from a reboot, so all selected machines may be "
         "down at once\n"
-        "hint:  p2p_admin reboot drains each node and waits until its machine is back\n");
+        "hint:  `p2p_admin reboot` drains each node and waits until its machine is back\n");
   return Value{{"command", line}};
 }
 
