@@ -203,9 +203,9 @@ class Looking(CliCase):
             self.assertEqual(self.works(*words, "-o", "name").out, name + "\n")
 
     def test_an_invalid_column_or_status_is_refused_with_the_valid_ones(self):
-        done = self.cli("nodes", "--sort", "rtt")
+        done = self.cli("nodes", "--sort", "colour")
         self.assertEqual(done.code, 2, done)
-        self.assertRegex(done.err, r"(?m)^hint:  sort by one of node_id, .*\brtt_ms, ")
+        self.assertRegex(done.err, r"(?m)^hint:  sort by one of node, .*\brtt, ")
         self.block(self.cli("nodes", "--status", "ill"), 2,
                    "--status: 'ill' is not one of alive, suspected, dead, left, off, draining, degraded",
                    "use one of the listed values")

@@ -81,7 +81,7 @@ class Runbooks(CliCase):
 
     def test_likely_mistakes_get_a_hint(self) -> None:
         for words, hint in (("runbook run a", "run --runbook"), ("run --runbook a --param b=c", "PARAMETER=VALUE"),
-                            ("runbook show a", "runbook ls"), ("notify set ops URL", "< url.txt")):
+                            ("runbook get a", "runbook ls"), ("notify set ops URL", "< url.txt")):
             self.refused(hint, *words.split())
         words = ("runbook", "set", "a", "--param", "b=.")
         self.assertNotIn("--exec", self.works(*words, "--", "echo", "$P2P_PARAM_B").err)

@@ -14,6 +14,7 @@
 #include "cli/command_line/parser.hpp"
 #include "cli/commands/services/develop.hpp"
 #include "cli/commands/upgrade/upgrade_machine.hpp"
+#include "cli/connection/named_objects.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/tasks.hpp"
 
@@ -70,6 +71,18 @@ void note_unused_options(const Invocation& args, CliContext& cli) {
           fmt::format("--{} has no effect with the command {}\n", key, full_name(*args.command)));
 }
 
+/// An object that is named like the verb of an alias keeps the meaning that the line has without the alias.
+void prefer_existing_object(ParsedCommandLine& line, CliContext& cli) {
+  if (!line.literal) return;
+  const Result<bool> exists = names_existing_object(*line.literal, cli);
+  if (!exists) {
+    line.error = exists.error();
+  } else if (*exists) {
+    line.invocation = *line.literal;
+    line.error.reset();
+  }
+}
+
 Result<int> dispatch(Invocation& args, CliContext& cli) {
   if (args.version && args.command == nullptr) {
     Invocation version;
@@ -100,6 +113,7 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
     return print_error(cli.terminal, cli.output, exec_packaged_program("patch", std::span(words).subspan(1)));
   if (!words.empty() && words.front() == "__complete") return run_completion(words, cli);
   ParsedCommandLine result = parse_command_line(words);
+  prefer_existing_object(result, cli);
   if (auto prepared = apply_common_options(result.invocation, cli); !prepared && !result.error)
     result.error = prepared.error();
   if (result.error) return print_error(cli.terminal, cli.output, *result.error);

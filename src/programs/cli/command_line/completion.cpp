@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "cli/command_line/aliases.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/output/cells.hpp"
 #include "config/config_keys.hpp"
@@ -29,8 +30,15 @@ class PartialCommandLine {
   [[nodiscard]] std::span<const Command> available_commands() const {
     return command == nullptr ? commands() : std::span(command->subcommands);
   }
+  /// The word that the verb of an alias could follow; empty if it is too late for one.
+  [[nodiscard]] std::string noun() const {
+    if (command == nullptr) return arguments.size() == 1 ? arguments.front() : std::string();
+    return arguments.empty() && !has_alias_ ? full_name(*command) : std::string();
+  }
 
  private:
+  bool has_alias_ = false;
+
   void step(const std::string& word) {
     if (pending_option != nullptr) {
       pending_option = nullptr;
@@ -47,6 +55,12 @@ class PartialCommandLine {
         command = &each;
         return;
       }
+    if (const Alias* const alias = find_alias(noun(), word)) {
+      command = find_command(alias->command);
+      arguments.clear();
+      has_alias_ = true;
+      return;
+    }
     arguments.push_back(word);
   }
 };
@@ -106,6 +120,9 @@ std::vector<Candidate> complete(const std::vector<std::string>& words, const Nam
   if (auto values = complete_label_value(words, names)) return *std::move(values);
   const PartialCommandLine walk(words);
   CandidateList found(words.back());
+  for (const Alias& alias : aliases())
+    if (walk.pending_option == nullptr && alias.noun == walk.noun())
+      found.add(alias.verb, find_command(alias.command)->purpose);
   if (walk.pending_option != nullptr) {
     add_values(found, walk.pending_option->value_kind, walk.pending_option->choices, {}, names);
   } else if (words.back().starts_with('-')) {

@@ -32,13 +32,13 @@ TEST(Completion, offers_commands_first) {
 }
 
 TEST(Completion, offers_subcommands) {
-  EXPECT_EQ(completed({"context", ""}), "add ls use rm validate");
+  EXPECT_EQ(completed({"context", ""}), "show add ls use rm validate");
   EXPECT_EQ(completed({"service", "re"}), "reload restart");
   EXPECT_EQ(completed({"service", "reload", ""}), "hello system");
 }
 
 TEST(Completion, offers_configuration_keys) {
-  EXPECT_EQ(completed({"config", ""}), "show set unset check init path");
+  EXPECT_EQ(completed({"config", ""}), "ls rm show set unset check init path");
   EXPECT_EQ(completed({"config", "show", "http.max_"}), "http.max_body http.max_connections");
 }
 

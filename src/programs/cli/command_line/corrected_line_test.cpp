@@ -38,7 +38,7 @@ TEST(CorrectedLine, is_still_a_dry_run_in_the_same_cluster) {
 TEST(CorrectedLine, keeps_every_argument_and_even_a_mistyped_option) {
   EXPECT_EQ(line_offered_for("patch --context a a b-* --node c --dryrun"),
             "patch --node a --node 'b-*' --context a --node c --dryrun");
-  EXPECT_EQ(line_offered_for("service ls -o json"), "services -o json");
+  EXPECT_EQ(line_offered_for("service list -o json"), "services -o json");
   EXPECT_EQ(line_offered_for("exec --as root -y id"), "run --as root -y -- id");
   EXPECT_EQ(line_offered_for("--token-file my.token system.ping"), "--token-file my.token call system.ping");
   EXPECT_EQ(quoted_line(std::vector<std::string>{"--label", "", "it's"}),

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/command_line/aliases.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/output/cells.hpp"
 #include "node/version.hpp"
@@ -33,6 +34,7 @@ constexpr std::string_view exit_code_help =
     R"(Exit statuses: 0 ok, 1 failed, 2 usage, 3 unreachable, 4 not allowed, 5 not found, 6 timeout,
                7 partly failed, 8 nothing matched, 78 node refused to start, 130 interrupted.
 
+Nouns take the verbs ls, show and rm, as in 'p2p_admin nodes ls'. Changes take --dry-run.
 Run 'p2p_admin help COMMAND' for the details of a command, or 'p2p_admin cheat' for more examples.
 )";
 
@@ -139,6 +141,15 @@ std::string list_of_verbs(const Command& command) {
   return text.empty() ? text : "\nCommands\n" + text;
 }
 
+std::string list_of_aliases(const Command& command) {
+  const std::string name = full_name(command);
+  std::string text;
+  for (const Alias& alias : aliases())
+    if (alias.noun == name || alias.command == name)
+      text += entry("  " + alias.usage(), "the same as " + alias.meaning(), option_column);
+  return text.empty() ? text : "\nAliases\n" + text;
+}
+
 std::string list_of_options(const Command& command) {
   std::string specific, common, selectors;
   for (const Option& option : command.options) specific += option_entry(option);
@@ -182,8 +193,8 @@ std::string command_help(const Command& command) {
       fmt::format("p2p_admin {} - {}\n\nUsage: {}\n", full_name(command), command.purpose, usage_of(command));
   for (const std::string_view paragraph : split_text(command.description, '\n'))
     text += '\n' + entry({}, paragraph, 0);
-  return text + list_of_verbs(command) + list_of_arguments(command) + list_of_options(command) +
-         list_of_examples(command);
+  return text + list_of_verbs(command) + list_of_aliases(command) + list_of_arguments(command) +
+         list_of_options(command) + list_of_examples(command);
 }
 
 }  // namespace p2p

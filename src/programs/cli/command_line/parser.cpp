@@ -7,8 +7,10 @@
 #include <fmt/format.h>
 
 #include "bridge/node_names.hpp"
+#include "cli/command_line/aliases.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/corrected_line.hpp"
+#include "cli/command_line/node_argument.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/command_line/unquoted_command.hpp"
 #include "cli/output/cells.hpp"
@@ -220,7 +222,7 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
   return Error(Errc::invalid_params, "unknown option " + name, Value{{"hint", std::move(hint)}});
 }
 
-/// Other tools have such words for lists: `get nodes`, `service ls`.
+/// Other tools have such words for lists: `get nodes`, `service list`.
 bool is_listing_verb(std::string_view word) {
   return word == "get" || word == "list" || word == "ls" || word == "show" || word == "describe";
 }
@@ -240,7 +242,7 @@ std::string corrected_line(const CommandApp& at, const std::vector<std::string>&
   return line.corrected(nodes);
 }
 
-/// What is meant by `service ls`, `runbook show NAME` and `runbook run NAME`; else empty.
+/// What is meant by `service list`, `runbook get NAME` and `runbook run NAME`; else empty.
 std::string line_for_unknown_verb(const std::string& family, const std::string& verb,
                                   const std::vector<std::string>& typed) {
   const bool starts_runbook = family == "runbook" && (verb == "run" || verb == "start");
@@ -273,6 +275,9 @@ Error CommandLineParser::unknown_word(const CommandApp& at, const std::string& e
       return Error(Errc::invalid_params, "unknown command " + family + word, Value{{"hint", line}});
   std::vector<std::string> known;
   for (const Command& command : available) known.push_back(family + std::string(command.name));
+  for (const Alias& alias : aliases())
+    if (at.command != nullptr && alias.noun == at.command->name)
+      known.push_back(family + std::string(alias.verb));
   return Error(Errc::invalid_params, "unknown command " + family + word,
                Value{{"hint", suggest(family + word, known, help_hint(at))}});
 }
@@ -407,9 +412,7 @@ std::optional<ParsedCommandLine> parse_runbook_set(const std::vector<std::string
   return result;
 }
 
-}  // namespace
-
-ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
+ParsedCommandLine parse_without_aliases(const std::vector<std::string>& typed) {
   if (std::optional<ParsedCommandLine> run = parse_run(typed)) return *std::move(run);
   if (std::optional<ParsedCommandLine> set = parse_runbook_set(typed)) return *std::move(set);
   std::vector<std::string> words = typed;
@@ -432,7 +435,23 @@ ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
   find_unquoted_command(words, result);
   find_undivided_command(typed, result);
   find_options_in_command(typed, result);
+  if (!result.error && result.invocation.command != nullptr)
+    if (auto taken = take_node_option(result.invocation); !taken) result.error = taken.error();
   check_required_arguments(typed, result);
+  return result;
+}
+
+}  // namespace
+
+ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
+  ParsedCommandLine literal = parse_without_aliases(typed);
+  const std::optional<AliasedLine> line = replace_alias(typed);
+  if (!line) return literal;
+  ParsedCommandLine result = parse_without_aliases(line->words);
+  if (result.invocation.help) return result;
+  if (!result.error)
+    if (auto applied = apply_verb(*line->alias, result.invocation); !applied) result.error = applied.error();
+  if (!literal.error) result.literal = std::move(literal.invocation);
   return result;
 }
 

@@ -15,6 +15,8 @@ struct ParsedCommandLine {
   Invocation invocation;
   std::optional<Error> error;  ///< invalid_params with a hint: exit 2
   std::string warning;         ///< about a line that is run as it always was, but may not mean that
+  /// For an alias whose verb could also be a name, as in `nodes ls`: the line read that way. It wins if the object exists.
+  std::optional<Invocation> literal;
 };
 
 /// `words` without the program's name.

@@ -159,7 +159,7 @@ TEST(Parser, the_verbs_of_other_tools_are_understood_for_lists_only) {
   EXPECT_EQ(taken({"list", "services"}).command, find_command("services"));
   EXPECT_EQ(taken({"nodes", "list"}).text("NODE"), "list");
   EXPECT_TRUE(refused({"get", "token"}).starts_with("un"));
-  EXPECT_EQ(refused({"service", "ls"}), "unknown command service ls | p2p_admin services");
+  EXPECT_EQ(refused({"service", "list"}), "unknown command service list | p2p_admin services");
 }
 
 TEST(Parser, parameters_of_a_method_are_never_read_as_options) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/command_line/aliases.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/help.hpp"
 #include "cli/golden_test.hpp"
@@ -17,6 +18,19 @@ constexpr std::string_view reference_head = R"(# Commands
 This page describes every command of `p2p_admin`. `p2p_admin help COMMAND` prints the same information.
 Options that several commands accept are described once, under [Shared options](#shared-options).
 `DUR` is a duration such as `500ms`, `30s`, `5m` or `1h30m`; a bare number means seconds.
+)";
+
+constexpr std::string_view grammar_head = R"(
+## Grammar
+
+* A command that acts on machines takes `--node`. If it acts on one, `drain --node web-1` is the same as `drain web-1`.
+* A command that changes the cluster takes `--dry-run`.
+* A list takes `-o csv`. `--sort` takes the titles of columns, as in `nodes --sort -cpu,node`.
+* A noun takes `ls`, and `show` and `rm` where they make sense. The table has those that are aliases. If a node or service is
+  itself named `ls`, `nodes ls` or `services ls` shows that object, so scripts should use the right column.
+
+| alias | meaning |
+| --- | --- |
 )";
 
 /// Escapes what Markdown would read as markup, except in code spans. A `|` ends a table cell even there.
@@ -70,6 +84,12 @@ std::string command_section(const Command& command, std::string_view heading) {
   return text;
 }
 
+std::string grammar_section() {
+  std::string text(grammar_head);
+  for (const Alias& alias : aliases()) text += table_row(alias.usage(), '`' + alias.meaning() + '`');
+  return text;
+}
+
 std::string command_reference() {
   std::string index, shared_rows, sections;
   for (const Command& command : commands()) {
@@ -79,9 +99,9 @@ std::string command_reference() {
   }
   for (const SharedOption& entry : shared_options()) shared_rows += option_row(entry.option);
   return fmt::format(
-      "{}\n| command | description |\n| --- | --- |\n{}\n## Shared options\n\n| option | description |\n| "
+      "{}\n| command | description |\n| --- | --- |\n{}{}\n## Shared options\n\n| option | description |\n| "
       "--- | --- |\n{}{}",
-      reference_head, index, shared_rows, sections);
+      reference_head, index, grammar_section(), shared_rows, sections);
 }
 
 TEST(Reference, the_page_of_commands_is_up_to_date) {

@@ -2,6 +2,7 @@
 #include <initializer_list>
 
 #include "cli/command_line/command.hpp"
+#include "cli/command_line/node_argument.hpp"
 
 namespace p2p {
 
@@ -29,7 +30,11 @@ std::vector<Command> make_command_table() {
   const auto add = [&table]<std::size_t count>(Group group, Command(&&members)[count]) {
     for (Command& command : members) {
       command.group = group;
-      for (Command& subcommand : command.subcommands) subcommand.group = group;
+      offer_node_option(command);
+      for (Command& subcommand : command.subcommands) {
+        subcommand.group = group;
+        offer_node_option(subcommand);
+      }
       table.push_back(std::move(command));
     }
   };

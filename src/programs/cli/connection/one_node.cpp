@@ -27,4 +27,10 @@ Result<std::string> one_live_node(P2PClient& client, const std::string& name) {
   return ids.front();
 }
 
+Result<std::string> one_live_node(const Invocation& args, P2PClient& client) {
+  if (args.all("node").size() > 1)
+    return fail(Errc::invalid_params, full_name(*args.command) + ": acts on one machine; give its name once");
+  return one_live_node(client, args.text("node"));
+}
+
 }  // namespace p2p

@@ -10,6 +10,7 @@
 #include "cli/commands/access/rule_arguments.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/formats.hpp"
 
 namespace p2p {
@@ -33,6 +34,13 @@ std::string decision_lines(const Value& answer) {
   return lines;
 }
 
+std::string decision_csv(const Value& answer) {
+  std::string text = csv_line({"NODE", "ALLOWED", "REASON"});
+  for (const Value& row : answer["nodes"].as_array())
+    text += csv_line({row["node_id"], row["allowed"], row["reason"]});
+  return text;
+}
+
 /// The answer is about the user's rights. The machine may still refuse.
 void note_allow_list(CliContext& cli, const std::string& action) {
   if (!action.starts_with("unit")) return;
@@ -52,7 +60,7 @@ Result<int> ask_can(const Invocation& args, CliContext& cli, NodeSession& sessio
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, *answer);
   else
-    cli.terminal.out(decision_lines(*answer));
+    cli.terminal.out(cli.output == OutputFormat::csv ? decision_csv(*answer) : decision_lines(*answer));
   note_allow_list(cli, args.text("ACTION"));
   return (*answer)["allowed"] == Value(true) ? 0 : exit_not_allowed;
 }
@@ -75,7 +83,8 @@ Command can_command() {
           "you select "
           "nodes, all machines are checked. Asking about another user requires the admin role.\n"
           "Exits with status 0 if the action is allowed on every selected machine, and with status 1 if "
-          "it is not."};
+          "it is not.",
+      .prints_list = true};
 }
 
 }  // namespace p2p

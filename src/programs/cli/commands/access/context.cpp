@@ -9,6 +9,7 @@
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/one_row.hpp"
 #include "config/written_path.hpp"
 #include "net/host_port.hpp"
 
@@ -130,14 +131,16 @@ Result<int> add_context(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
-Result<int> list_contexts(const Invocation&, CliContext& cli) {
+Result<int> list_contexts(const Invocation& args, CliContext& cli) {
   const Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
   if (!contexts) return fail(contexts.error());
   Value rows = Value::array();
   for (const SavedContext& context : contexts->all)
     rows.push_back(row_of(*contexts, context, cli.environment));
   const std::size_t total = rows.size();
-  print_list(cli, context_list, Value{{"contexts", std::move(rows)}, {"total", total}});
+  const Value document{{"contexts", std::move(rows)}, {"total", total}};
+  if (args.has("NAME")) return show_row(cli, context_list, document, "context", args.text("NAME"));
+  print_list(cli, context_list, document);
   return 0;
 }
 
@@ -239,6 +242,9 @@ Command context_command() {
   const Command ls{.name = "ls",
                    .purpose = "list the contexts (cluster addresses and tokens saved under a name)",
                    .run = &list_contexts,
+                   .arguments = {{.name = "NAME",
+                                  .purpose = "show the details of this context",
+                                  .value_kind = ValueKind::context}},
                    .option_sets = message_options | output_options,
                    .examples = {"p2p_admin context ls"},
                    .prints_list = true};

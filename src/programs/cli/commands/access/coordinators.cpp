@@ -13,6 +13,7 @@
 #include "cli/output/errors.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/one_row.hpp"
 #include "cli/output/quorum_text.hpp"
 
 namespace p2p {
@@ -58,9 +59,11 @@ Result<Value> fetch_coordinators(NodeSession& session) {
   return document;
 }
 
-Result<int> show_coordinators(const Invocation&, CliContext& cli, NodeSession& session) {
+Result<int> show_coordinators(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = fetch_coordinators(session);
   if (!document) return fail(document.error());
+  if (const auto named = args.values_of("NODE"); !named.empty())
+    return show_row(cli, coordinator_list, *document, "coordinator", named.front());
   print_list(cli, coordinator_list, *document);
   const Array& rows = (*document)["coordinators"].as_array();
   if (const Value& quorum = (*document)["quorum"]; !quorum.is_null())
@@ -215,6 +218,9 @@ Command coordinators_command() {
   const Command ls{.name = "ls",
                    .purpose = "list the coordinators, and how many may fail",
                    .run = &connected<show_coordinators>,
+                   .arguments = {{.name = "NODE",
+                                  .purpose = "show the details of this coordinator",
+                                  .value_kind = ValueKind::node}},
                    .option_sets = request_options,
                    .examples = {"p2p_admin coordinators ls"},
                    .any_node = true,

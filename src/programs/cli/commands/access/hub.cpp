@@ -10,6 +10,7 @@
 #include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/one_row.hpp"
 
 namespace p2p {
 namespace {
@@ -36,7 +37,7 @@ constexpr Column hub_columns[] = {
     {.title = "STATUS", .member = "status", .cell = Cell::state},
     {.title = "MACHINES", .member = "machines"},
 };
-constexpr ListLayout hub_list{"hubs", "hubs", hub_columns, &hubs_summary, nullptr, false};
+constexpr ListLayout hub_list{"hubs", "hub ls", hub_columns, &hubs_summary, nullptr, false};
 
 Result<Value> fetch_hubs(NodeSession& session) {
   Result<Value> document = session.client().get("/cluster/hubs");
@@ -48,9 +49,11 @@ Result<Value> fetch_hubs(NodeSession& session) {
   return document;
 }
 
-Result<int> show_hubs(const Invocation&, CliContext& cli, NodeSession& session) {
+Result<int> show_hubs(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = fetch_hubs(session);
   if (!document) return fail(document.error());
+  if (const auto named = args.values_of("NODE"); !named.empty())
+    return show_row(cli, hub_list, *document, "hub", named.front());
   print_list(cli, hub_list, *document);
   return std::ranges::all_of((*document)["hubs"].as_array(), &is_running_hub) ? 0 : exit_partial;
 }
@@ -126,6 +129,9 @@ Command hub_command() {
   const Command ls{.name = "ls",
                    .purpose = "list the hubs, and how many machines each has",
                    .run = &connected<show_hubs>,
+                   .arguments = {{.name = "NODE",
+                                  .purpose = "show the details of this hub",
+                                  .value_kind = ValueKind::node}},
                    .option_sets = request_options,
                    .examples = {"p2p_admin hub ls"},
                    .description = "Exits with status 7 if the connected node has no tunnel to one of them.",

@@ -12,6 +12,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/one_row.hpp"
 
 namespace p2p {
 namespace {
@@ -72,9 +73,10 @@ Result<int> add_user(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
-Result<int> list_users(const Invocation&, CliContext& cli, NodeSession& session) {
+Result<int> list_users(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = fetch_list(session.client(), QueryBuilder("/admin/users"), user_list);
   if (!document) return fail(document.error());
+  if (args.has("NAME")) return show_row(cli, user_list, *document, "user", args.text("NAME"));
   print_list(cli, user_list, *document);
   return 0;
 }
@@ -122,6 +124,9 @@ Command user_command() {
   const Command ls{.name = "ls",
                    .purpose = "list the users, and the ids of their API keys",
                    .run = &connected<list_users>,
+                   .arguments = {{.name = "NAME",
+                                  .purpose = "show the details of this user",
+                                  .value_kind = ValueKind::user}},
                    .option_sets = request_options,
                    .examples = {"p2p_admin user ls"},
                    .prints_list = true};

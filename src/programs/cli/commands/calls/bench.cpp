@@ -10,6 +10,7 @@
 #include "cli/commands/calls/call_arguments.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_session.hpp"
+#include "cli/connection/one_node.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "client/load_run.hpp"
@@ -57,12 +58,18 @@ Result<LoadPlan> load_plan(const Invocation& args, P2PClient& client, const Valu
                 Value{{"hint", "write service.method; 'p2p_admin methods' lists them"}});
   Result<Value> parameters = call_parameters(args, [&] { return known; });
   if (!parameters) return fail(parameters.error());
+  Value envelope{{"params", *std::move(parameters)}, {"id", 1}};
+  if (args.has("node")) {
+    const Result<std::string> node = one_live_node(args, client);
+    if (!node) return fail(node.error());
+    envelope.set("target", *node);
+  }
   const Result<std::string> token = client.authorization();
   if (!token) return fail(token.error());
   return LoadPlan{.target = "/rpc/" + path->text(),
                   .headers = *token + "Content-Type: application/json\r\n" +
                              (args.has("no-cache") ? "Cache-Control: no-cache\r\n" : ""),
-                  .body = json::dump(Value{{"params", *std::move(parameters)}, {"id", 1}}),
+                  .body = json::dump(envelope),
                   .connections = options.connections,
                   .drain_timeout = drain_timeout};
 }
@@ -157,7 +164,8 @@ Result<int> bench(const Invocation& args, CliContext& cli) {
     const auto warm = load.run(options->warm_up.count() > 0 ? 0 : options->connections, options->warm_up);
     if (!warm) return fail(with_method_hint(client, method, warm.error()));
   }
-  const auto cpu_before = node_cpu(client);
+  // With --node, the connected node may only pass the calls on.
+  const auto cpu_before = args.has("node") ? std::nullopt : node_cpu(client);
   const Result<LoadReport> report = load.run(options->calls, duration);
   if (!report) return fail(with_method_hint(client, method, report.error()));
   client.set_timeout((*session)->timeout());
@@ -184,6 +192,7 @@ Command bench_command() {
                       {"--duration", "DUR", "how long to measure", "5s without -n"},
                       {"--warmup", "DUR", "how long to run before measuring; 0 skips the warm-up",
                        "500ms without -n"},
+                      one_node_option("run the calls on this node"),
                       data_option,
                       no_cache_option},
           .option_sets = request_options | confirmation_options,

@@ -100,11 +100,15 @@ std::string types_of_choices(const Value& choices) {
   return types.empty() ? "any" : fmt::format("{}", fmt::join(types, " or "));
 }
 
-/// Only the methods that need exactly this role.
-Value only_role(Value document, const std::string& role) {
+bool is_wanted_method(const Invocation& args, const Value& row) {
+  if (args.has("role-needed") && cell_text(row["role"]) != args.text("role-needed")) return false;
+  return !args.has("cached") || (!row["cache_ttl_ms"].is_null() && row["cache_ttl_ms"] != Value(0));
+}
+
+Value wanted_methods(const Invocation& args, Value document) {
   Value matching = Value::array();
   for (const Value& row : document["methods"].as_array())
-    if (cell_text(row["role"]) == role) matching.push_back(row);
+    if (is_wanted_method(args, row)) matching.push_back(row);
   document.set("total", matching.size());
   document.set("methods", std::move(matching));
   return document;
@@ -140,7 +144,7 @@ Result<int> show_methods(const Invocation& args, CliContext& cli, NodeSession& s
       (*document)["methods"].size() == 0)  // unknown or not running: this route says which
     if (const Result<Value> known = client.get("/local/services/" + percent_encoded(service)); !known)
       return fail(with_service_hint(client, service, known.error()));
-  if (args.has("role-needed")) document = only_role(*std::move(document), args.text("role-needed"));
+  if (args.has("role-needed") || args.has("cached")) document = wanted_methods(args, *std::move(document));
   print_list(cli, method_list, *document);
   return 0;
 }
@@ -199,7 +203,8 @@ Command methods_command() {
                   {.names = "--role-needed",
                    .value = "ROLE",
                    .purpose = "list only the methods that require this role",
-                   .choices = "viewer|operator|admin"}},
+                   .choices = "viewer|operator|admin"},
+                  {.names = "--cached", .purpose = "list only the methods whose results are cached"}},
       .option_sets = request_options,
       .examples = {"p2p_admin methods system", "p2p_admin methods system.execute_command"},
       .any_node = true,

@@ -3,8 +3,10 @@
 
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
+#include "cli/connection/one_node.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
+#include "client/query_builder.hpp"
 #include "client/response_error.hpp"
 
 namespace p2p {
@@ -50,10 +52,37 @@ Result<Health> healthy(NodeSession& session, bool with_details) {
                 *document};
 }
 
+/// The list of nodes may be a few seconds old, so the node must also respond. A draining one would refuse a call.
+Result<Health> health_of_other_node(const Invocation& args, P2PClient& client) {
+  const Result<std::string> node = one_live_node(args, client);
+  if (!node) return fail(node.error());
+  const Result<Value> row = client.get("/cluster/nodes/" + percent_encoded(*node));
+  if (!row) return fail(row.error());
+  const std::string state = cell_text((*row)["state"]);
+  if (args.has("ready") && state != "ready")
+    return fail(Error(Errc::unavailable, *node + " is not ready").with("cause", "it is " + state));
+  const Result<Value> asked = client.get(QueryBuilder("/cluster/services").add("node", *node).text());
+  if (!asked) return fail(asked.error());
+  if (const Value& outcome = (*asked)["nodes"][0]["outcome"]; outcome != Value("ok"))
+    return fail(Errc::node_unreachable, *node + " does not respond: " + cell_text(outcome));
+  const char* const status = args.has("ready") ? "ready" : "healthy";
+  return Health{fmt::format("{} is {}\n", *node, status),
+                Value{{"status", status}, {"node_id", *node}, {"state", state}}};
+}
+
+Result<Health> fetch_health(const Invocation& args, NodeSession& session) {
+  if (args.has("node")) return health_of_other_node(args, session.client());
+  if (args.has("ready")) return ready_health(session);
+  return healthy(session, args.has("verbose") || args.has("output"));
+}
+
 Result<int> check_health(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Health> health =
-      args.has("ready") ? ready_health(session) : healthy(session, args.has("verbose") || args.has("output"));
+  const Result<Health> health = fetch_health(args, session);
   if (!health && session.client().cancelled()) return fail(health.error());
+  // A mistyped name or a missing right says nothing about that node's health.
+  if (!health && args.has("node") && exit_code_of(health.error()) != exit_unreachable &&
+      health.error().code() != Errc::unavailable && health.error().code() != Errc::timeout)
+    return fail(health.error());
   if (is_machine_readable(cli.output)) {
     if (health)
       print_document(cli.terminal, cli.output, health->document);
@@ -73,7 +102,8 @@ Command health_command() {
           .purpose = "check a node's health, for monitoring probes",
           .run = &connected<check_health>,
           .options = {{.names = "--ready",
-                       .purpose = "check that the node is ready for calls, not only that it responds"}},
+                       .purpose = "check that the node is ready for calls, not only that it responds"},
+                      one_node_option("check this node instead of the connected one")},
           .option_sets = request_options,
           .examples = {"p2p_admin health --timeout 2s", "p2p_admin health --ready -v"},
           .description =

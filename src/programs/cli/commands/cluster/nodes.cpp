@@ -1,12 +1,15 @@
 // nodes, services: lists them, or shows the details of one.
 #include <fmt/format.h>
 
+#include "base/lower_case.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/deploy/deployment_marks.hpp"
 #include "cli/commands/services/service_copies.hpp"
 #include "cli/connection/hints.hpp"
+#include "cli/output/column_order.hpp"
 #include "cli/output/details.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/one_row.hpp"
 #include "service_layer/status/problem_list.hpp"
 
 namespace p2p {
@@ -68,25 +71,18 @@ Result<int> show_one(CliContext& cli, P2PClient& client, const ListLayout& layou
   Result<Value> document = client.get(place + percent_encoded(name));
   if (!document) document = find_in_cluster(cli, client, name, document.error());
   if (!document) return fail(document.error());
-  if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide)
-    cli.terminal.out(details_text(with_whole_logs(*document, client), cli.clock.wall(), cli.terminal));
-  else if (cli.output == OutputFormat::name)
-    cli.terminal.out(row_name(layout, *document) + '\n');
-  else if (cli.output == OutputFormat::csv)
-    print_list(cli, layout, Value{{std::string(layout.member), Value::array({*document})}});
-  else
-    print_document(cli.terminal, cli.output, *document);
+  const bool is_table = cli.output == OutputFormat::table || cli.output == OutputFormat::wide;
+  print_row(cli, layout, is_table ? with_whole_logs(*document, client) : *document);
   return 0;
 }
 
 /// Adds the possible sort keys as a hint to the error about a wrong one.
 Error with_columns(Error error, const ListLayout& layout) {
   if (error.code() != Errc::invalid_request || !error.message().starts_with("sort: ")) return error;
-  std::string members;
+  std::string titles;
   for (const Column& column : layout.columns)
-    if (!column.member.empty() && !column.member.contains('.'))
-      members += (members.empty() ? "" : ", ") + std::string(column.member);
-  return error.with("hint", "sort by one of " + members);
+    titles += (titles.empty() ? "" : ", ") + lower_case(column.title);
+  return error.with("hint", "sort by one of " + titles);
 }
 
 /// The list has the problems of the connected node; the other nodes say their own.
@@ -114,18 +110,20 @@ Result<int> show_filtered_list(const Invocation& args, CliContext& cli, NodeSess
                                const ListLayout& layout, const std::string& path) {
   QueryBuilder query(path);
   add_selectors(args, query);
-  if (args.has("sort")) query.add("sort", args.text("sort"));
+  const ColumnOrder order(layout, args.text("sort"));
+  const std::string node_order = order.has_titles() ? order.members() : args.text("sort");
+  if (args.has("sort") && (!order.has_titles() || !node_order.empty())) query.add("sort", node_order);
   return show_or_watch(args, cli, session, layout, [&] {
     Result<Value> rows = fetch_list(session.client(), query, layout);
     if (rows && &layout == &service_totals_list()) {
       QueryBuilder totals("/cluster/services");
       add_selectors(args, totals);
-      add_service_totals(*rows, session.client().get(totals.text()),
-                         args.has("sort") ? args.text("sort") : "");
+      add_service_totals(*rows, session.client().get(totals.text()), !node_order.empty());
       mark_deployments(session.client(), *rows);
       add_problems_of_others(args, cli, session.client(), *rows);
     }
-    return rows ? rows : fail(with_columns(rows.error(), &layout == &node_list ? node_list : service_list));
+    if (rows && order.has_titles()) order.sort(*rows);
+    return rows ? rows : fail(with_columns(rows.error(), layout));
   });
 }
 
@@ -179,7 +177,8 @@ Result<int> show_services(const Invocation& args, CliContext& cli) {
 }
 
 constexpr Option sort_option{
-    "--sort", "COL", "sort by this field of the JSON output; prefix the field with '-' to reverse the order"};
+    "--sort", "COL",
+    "sort by these columns or JSON fields, separated by commas; '-' before one reverses its order"};
 
 }  // namespace
 
@@ -193,7 +192,7 @@ Command nodes_command() {
           .options = {sort_option},
           .option_sets = request_options | watch_options | selector_options,
           .examples = {"p2p_admin nodes", "p2p_admin nodes --status alive -o name",
-                       "p2p_admin nodes web-1 -o json"},
+                       "p2p_admin nodes --sort -cpu", "p2p_admin nodes web-1 -o json"},
           .any_node = true,
           .label = "nodes [NODE]",
           .prints_list = true};

@@ -10,6 +10,7 @@
 
 #include "cli/command_line/invocation.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/quorum_text.hpp"
 #include "cli/output/table.hpp"
@@ -231,6 +232,14 @@ Value with_problems(Value status, WallTime now) {
   return status;
 }
 
+std::string problems_csv(const Value& status) {
+  std::string text = csv_line({"LEVEL", "CODE", "NODES", "TEXT", "HINT"});
+  for (const auto& [level, list] : {std::pair{"problem", "problems"}, {"warning", "warnings"}})
+    for (const Value& row : status[list].as_array())
+      text += csv_line({level, row["code"], row["nodes"], row[level], row["hint"]});
+  return text;
+}
+
 Result<int> show_status(const Invocation& args, CliContext& cli) {
   if (args.has("check") && args.has("watch"))
     return fail(Errc::invalid_params, "--check and --watch cannot be combined; use one of them");
@@ -241,11 +250,17 @@ Result<int> show_status(const Invocation& args, CliContext& cli) {
     return status_page(status, cli.clock.wall(), cli.terminal) +
            (args.has("explain") ? remedies_text(shown_problems(status, cli.clock.wall())) : "");
   };
+  // P2P_OUTPUT=csv has always left this page as it is.
+  const bool lists_problems = args.text("output") == "csv";
+  if (args.has("watch") && lists_problems)
+    return fail(Errc::invalid_params, "-o csv and --watch cannot be combined; use one of them");
   if (args.has("watch")) return watch_screen(cli, **session, [&] { return fetcher.fetch(); }, draw);
   const Result<Value> status = fetcher.fetch();
   if (!status) return fail(status.error());
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, with_problems(*status, cli.clock.wall()));
+  else if (lists_problems)
+    cli.terminal.out(problems_csv(with_problems(*status, cli.clock.wall())));
   else
     cli.terminal.out(draw(*status));
   const bool is_healthy =
@@ -291,7 +306,9 @@ Command status_command() {
                        .purpose = "add the meaning and remedy of each problem's code to the text"}},
           .option_sets = request_options | watch_options,
           .examples = {"p2p_admin status", "p2p_admin status --watch", "p2p_admin status --check"},
-          .any_node = true};
+          .description = "With -o csv, it lists only the problems and warnings.",
+          .any_node = true,
+          .prints_list = true};
 }
 
 }  // namespace p2p

@@ -15,6 +15,7 @@
 #include "cli/commands/jobs/unit_job.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 
@@ -129,6 +130,9 @@ Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& 
     print_document(cli.terminal, cli.output, plan->document.set("batches", (*job)["batches"]));
   } else if (cli.output == OutputFormat::name) {
     for (const std::string& node : plan->all) cli.terminal.out(node + '\n');
+  } else if (cli.output == OutputFormat::csv) {
+    cli.terminal.out(csv_line({"NODE"}));
+    for (const std::string& node : plan->all) cli.terminal.out(csv_line({node}));
   } else {
     cli.terminal.out(batch_lines(*job) + obstacle_lines(*job));
     if (!plan->off.empty()) cli.terminal.out(fmt::format("off      {}\n", fmt::join(plan->off, ", ")));
@@ -381,7 +385,8 @@ Command unit_command() {
       .option_sets = request_options | selector_options,
       .examples = {"p2p_admin unit status nginx --role worker"},
       .description =
-          "Exits with status 7 if the unit has failed on a node, or if a node is off or did not respond."};
+          "Exits with status 7 if the unit has failed on a node, or if a node is off or did not respond.",
+      .prints_list = true};
   const auto action = [](std::string_view name, std::string_view purpose, std::string_view example) {
     return Command{
         .name = name,

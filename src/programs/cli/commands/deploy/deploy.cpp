@@ -18,6 +18,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/one_row.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
 #include "deploy/new_settings.hpp"
@@ -409,13 +410,15 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
   return exit_nothing_matched;
 }
 
-Result<int> list_deployments(const Invocation&, CliContext& cli, NodeSession& session) {
+Result<int> list_deployments(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = session.client().get("/deployments");
   if (!document) return fail(document.error());
   if (const Value& skipped = (*document)["skipped"]; skipped.is_object())
     for (const auto& [service, why] : skipped.as_object())
       cli.terminal.err(fmt::format("{}: this node cannot read its deployment: {}\n",
                                    cell_text(Value(service)), cell_text(why)));
+  if (args.has("NAME") && cli.output != OutputFormat::csv)
+    return show_row(cli, deployment_list, *document, "deployment", args.text("NAME"));
   if (is_machine_readable(cli.output)) {
     print_list(cli, deployment_list, *document);
     return 0;
@@ -426,7 +429,9 @@ Result<int> list_deployments(const Invocation&, CliContext& cli, NodeSession& se
     rows.push_back(deployment_list_row(deployment));
     notes += deployment_notes(deployment);
   }
-  print_list(cli, deployment_list, Value{{"deployments", std::move(rows)}});
+  const Value list{{"deployments", std::move(rows)}};
+  if (args.has("NAME")) return show_row(cli, deployment_list, list, "deployment", args.text("NAME"));
+  print_list(cli, deployment_list, list);
   cli.output == OutputFormat::csv ? cli.terminal.err(notes) : cli.terminal.out(notes);
   return 0;
 }
@@ -516,6 +521,9 @@ Command deploy_command() {
   const Command ls{.name = "ls",
                    .purpose = "list deployments with their desired and running versions",
                    .run = &connected<list_deployments>,
+                   .arguments = {{.name = "NAME",
+                                  .purpose = "show the details of this service's deployment",
+                                  .value_kind = ValueKind::service}},
                    .option_sets = request_options,
                    .examples = {"p2p_admin deploy ls"},
                    .any_node = true,

@@ -11,6 +11,7 @@
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/settings/config_sources.hpp"
 #include "cli/settings/environment.hpp"
 #include "config/written_path.hpp"
@@ -165,6 +166,13 @@ void print_report(const DoctorReport& report, CliContext& cli) {
     for (const Value& check : document["checks"].as_array()) print_document(cli.terminal, cli.output, check);
     return;
   }
+  if (cli.output == OutputFormat::csv) {
+    const Value document = report.value();
+    cli.terminal.out(csv_line({"CHECK", "LEVEL", "TEXT", "REPAIR", "CODE"}));
+    for (const Value& row : document["checks"].as_array())
+      cli.terminal.out(csv_line({row["check"], row["level"], row["text"], row["repair"], row["code"]}));
+    return;
+  }
   if (is_machine_readable(cli.output)) return print_document(cli.terminal, cli.output, report.value());
   if (cli.output != OutputFormat::name) return cli.terminal.out(report.text(cli.terminal));
   for (const DoctorLine& line : report.lines())
@@ -209,6 +217,7 @@ Command doctor_command() {
               "Checks this machine and the node without changing anything. Exits with status 1 if any check "
               "reports FAIL.\nWith the Debian package, run it as root: it then checks the node's files with "
               "the permissions of the user p2p_admin.",
+          .prints_list = true,
           .is_about_its_node = true};
 }
 

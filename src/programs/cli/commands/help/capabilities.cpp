@@ -1,4 +1,5 @@
 // capabilities: describes all commands as one JSON document, for programs that call this one.
+#include "cli/command_line/aliases.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/help.hpp"
 #include "cli/command_line/invocation.hpp"
@@ -49,7 +50,16 @@ Value command_document(const Command& command) {
   return Value{{"name", full_name(command)},        {"group", group_name(command.group)},
                {"purpose", command.purpose},        {"usage", usage_of(command)},
                {"arguments", std::move(arguments)}, {"options", std::move(options)},
-               {"examples", std::move(examples)}};
+               {"examples", std::move(examples)},   {"csv", command.prints_list}};
+}
+
+Value alias_documents() {
+  Value documents = Value::array();
+  for (const Alias& alias : aliases())
+    documents.push_back(Value{{"name", std::string(alias.noun) + ' ' + std::string(alias.verb)},
+                              {"usage", "p2p_admin " + alias.usage()},
+                              {"command", alias.command}});
+  return documents;
 }
 
 Value command_documents() {
@@ -98,7 +108,7 @@ Result<int> show_capabilities(const Invocation&, CliContext& cli) {
   const Value document{{"program", "p2p_admin"},          {"version", product_version},
                        {"commands", command_documents()}, {"formats", split_list(output_format_names, '|')},
                        {"lists", list_documents()},       {"exit_codes", exit_code_names()},
-                       {"errors", error_documents()}};
+                       {"errors", error_documents()},     {"aliases", alias_documents()}};
   print_document(cli.terminal, cli.output, document);
   return 0;
 }

@@ -1,6 +1,7 @@
 // help, version: texts that need neither files nor a node.
 #include "cli/command_line/help.hpp"
 
+#include "cli/command_line/aliases.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/suggestions.hpp"
@@ -25,6 +26,7 @@ Result<int> show_help(const Invocation& args, CliContext& cli) {
   std::string topic;
   for (const std::string& word : args.all("COMMAND")) topic += (topic.empty() ? "" : " ") + word;
   if (topic.empty()) return cli.terminal.out(top_help()), 0;
+  if (const auto line = replace_alias(args.all("COMMAND"))) topic = line->alias->command;
   if (const Command* command = find_command(topic)) return cli.terminal.out(command_help(*command)), 0;
   std::vector<std::string> known;
   for (const Command& command : commands()) known.emplace_back(command.name);

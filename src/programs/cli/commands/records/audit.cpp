@@ -12,6 +12,7 @@
 #include "cli/commands/calls/broadcast.hpp"
 #include "cli/commands/records/audit_lines.hpp"
 #include "cli/connection/node_selection.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 
@@ -232,6 +233,8 @@ Result<int> verify_file(CliContext& cli, const std::string& file) {
              "its end would go unnoticed");
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, result);
+  else if (cli.output == OutputFormat::csv)
+    cli.terminal.out(csv_line({"FILE", "RESULT"}) + csv_line({file, verdict_text(result)}));
   else
     cli.terminal.out(verdict_text(result) + '\n');
   return verdict->broken ? 1 : 0;
@@ -350,7 +353,8 @@ Command audit_command() {
           "hash, so changed or removed records can be detected. Old records that were deleted by logrotate "
           "or because of the settings audit.max_age and audit.max_size are reported, but do not fail the "
           "check.\n"
-          "Exits with status 7 if a node's log fails the check, or with status 1 if FILE does."};
+          "Exits with status 7 if a node's log fails the check, or with status 1 if FILE does.",
+      .prints_list = true};
   const Command acknowledge{
       .name = "acknowledge",
       .purpose = "accept the missing or changed records that `audit verify` reported",

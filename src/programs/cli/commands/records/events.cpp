@@ -10,6 +10,7 @@
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/log_lines.hpp"
 #include "client/response_error.hpp"
@@ -143,6 +144,10 @@ class EventFollower {
     } else if (event.name == "dropped") {
       cli_.terminal.note(
           "--- events arrived faster than this command could print them: some are missing ---\n");
+    } else if (cli_.output == OutputFormat::csv) {
+      const Value& data = event.data;
+      cli_.terminal.out(csv_line({data["timestamp"], event.name, data["node_id"], data["service"],
+                                  data["change"], json::dump(data)}));
     } else if (cli_.output == OutputFormat::yaml) {  // one document per event
       cli_.terminal.out("---\n" + yaml(event_document(event)));
     } else if (is_machine_readable(cli_.output)) {
@@ -164,13 +169,15 @@ class EventFollower {
 Result<int> show_events(const Invocation& args, CliContext& cli) {
   if (cli.output == OutputFormat::name && args.has("output"))
     return fail(Errc::invalid_params, "events cannot be printed with -o name",
-                Value{{"hint", "use -o table, json, yaml or ndjson"}});
+                Value{{"hint", "use -o table, json, yaml, ndjson or csv"}});
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   // Events may be awaited for a node that has not joined yet.
   if (auto checked = check_selection(args, cli, **session, UnknownNodes::warn); !checked)
     return fail(checked.error());
   (*session)->cancel_without_reader(cli.terminal);
+  if (cli.output == OutputFormat::csv)
+    cli.terminal.out(csv_line({"TIME", "EVENT", "NODE", "SERVICE", "CHANGE", "DATA"}));
   return EventFollower(args, cli, **session).run();
 }
 
@@ -229,7 +236,8 @@ Command events_command() {
       .option_sets = request_options | selector_options,
       .examples = {"p2p_admin events --since 10m", "p2p_admin events --topic services --node web-1",
                    "p2p_admin events --topic nodes -o ndjson | jq -r .change"},
-      .any_node = true};
+      .any_node = true,
+      .prints_list = true};
 }
 
 }  // namespace p2p

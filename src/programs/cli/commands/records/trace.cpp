@@ -7,6 +7,7 @@
 
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
+#include "cli/connection/one_node.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
 #include "model/method_path.hpp"
@@ -97,12 +98,12 @@ std::string span_summary(const Value& document) {
 constexpr ListLayout trace_list{"traces", "trace", trace_columns, &trace_summary, nullptr, false};
 constexpr ListLayout span_list{"spans", "trace", span_columns, &span_summary, nullptr, false};
 
-Result<std::string> query_of(const Invocation& args) {
+Result<QueryBuilder> query_of(const Invocation& args) {
   const auto limit = args.number("limit", 20, 1, 1000);
   if (!limit) return fail(limit.error());
   const auto slow = args.duration("slow", {});
   if (!slow) return fail(slow.error());
-  QueryBuilder query("/traces");
+  QueryBuilder query(args.has("node") ? "/cluster/traces" : "/traces");
   query.add("limit", std::to_string(*limit));
   if (args.has("slow")) query.add("slow", fmt::format("{}ms", slow->count()));
   if (args.has("errors")) query.add("errors", "1");
@@ -112,18 +113,28 @@ Result<std::string> query_of(const Invocation& args) {
     if (!path) return fail(path.error());
     query.add("method", path->text());
   }
-  return query.text();
+  return query;
 }
 
 Result<int> show_traces(const Invocation& args, CliContext& cli) {
-  const Result<std::string> query = query_of(args);
+  if (args.has("ID") && args.has("node"))
+    return fail(Errc::invalid_params, "--node: a trace is always shown with all its nodes; omit the option");
+  Result<QueryBuilder> query = query_of(args);
   if (!query) return fail(query.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
+  if (args.has("node")) {
+    const Result<std::string> node = one_live_node(args, (*session)->client());
+    if (!node) return fail(node.error());
+    query->add("node", *node);
+  }
   const bool has_id = args.has("ID");
   const Result<Value> document =
-      (*session)->client().get(has_id ? "/traces/" + percent_encoded(args.text("ID")) : *query);
+      (*session)->client().get(has_id ? "/traces/" + percent_encoded(args.text("ID")) : query->text());
   if (!document) return fail(document.error());
+  if (const Value& asked = (*document)["nodes"][0]; args.has("node") && asked["outcome"] != Value("ok"))
+    return fail(Errc::node_unreachable,
+                fmt::format("{}: cannot get its calls: {}", args.text("node"), cell_text(asked["outcome"])));
   if (cli.output == OutputFormat::json || cli.output == OutputFormat::yaml)
     print_document(cli.terminal, cli.output, *document);
   else
@@ -150,6 +161,7 @@ Command trace_command() {
                        .value = "METHOD",
                        .purpose = "show only calls of this method",
                        .value_kind = ValueKind::method},
+                      one_node_option("list the calls that reached this node instead of the connected one"),
                       {"--limit", "N", "show at most N calls, newest first", "20"}},
           .option_sets = request_options,
           .examples = {"p2p_admin trace --slow 100ms",

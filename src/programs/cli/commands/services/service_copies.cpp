@@ -140,17 +140,6 @@ std::string service_totals_summary(const Value& list) {
   return sharing_services_text(list) + service_list.summary(list) + string_or_empty(list["unreported"]);
 }
 
-/// The node has sorted by its own calls, and without the rows that were added.
-void sort_service_rows(Array& rows, std::string_view sort) {
-  const std::string_view key = sort.substr(0, sort.find(','));
-  if (key.empty()) std::ranges::sort(rows, {}, [](const Value& row) { return string_or_empty(row["name"]); });
-  if (key != "calls" && key != "-calls") return;
-  std::ranges::sort(rows, {}, [key](const Value& row) {
-    const double calls = row["calls"].kind() == Value::Kind::integer ? row["calls"].as_double() : 0;
-    return std::pair(key == "calls" ? calls : -calls, string_or_empty(row["name"]));
-  });
-}
-
 }  // namespace
 
 const ListLayout& service_totals_list() {
@@ -159,7 +148,7 @@ const ListLayout& service_totals_list() {
   return layout;
 }
 
-void add_service_totals(Value& list, const Result<Value>& totals, std::string_view sort) {
+void add_service_totals(Value& list, const Result<Value>& totals, bool is_sorted) {
   Array rows = list["services"].as_array();
   std::map<std::string, std::size_t> places;
   for (std::size_t at = 0; at < rows.size(); ++at) {
@@ -178,7 +167,8 @@ void add_service_totals(Value& list, const Result<Value>& totals, std::string_vi
       if (is_new) row.set("status", sum["status"]);
       row.set("health_text", overall_health(sum));
     }
-    sort_service_rows(rows, sort);
+    if (!is_sorted)
+      std::ranges::sort(rows, {}, [](const Value& row) { return string_or_empty(row["name"]); });
     list.set("unreported", unreported_nodes_text((*totals)["nodes"]));
   } else {
     const bool is_older = totals.error().code() == Errc::not_found;

@@ -12,8 +12,8 @@ namespace p2p {
 /// Like `service_list`, for a document that has passed through `add_service_totals`.
 [[nodiscard]] const ListLayout& service_totals_list();
 
-/// Puts the health and the counts from GET /cluster/services into the response of GET /services. `sort`: as in --sort.
-void add_service_totals(Value& list, const Result<Value>& totals, std::string_view sort);
+/// Puts the health and the counts from GET /cluster/services into the response of GET /services. Sorts it by name, unless `is_sorted`.
+void add_service_totals(Value& list, const Result<Value>& totals, bool is_sorted);
 
 /// The response of GET /cluster/services/{name}: the recent log lines, and a table of the copies.
 [[nodiscard]] std::string service_copies_text(Value service, const TableStyle& style);
