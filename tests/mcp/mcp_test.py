@@ -551,6 +551,7 @@ class Jobs(ClusterCase):
         self.assistant.try_call("stopTool")
         job = self.works("list_jobs", state="running")["jobs"][0]["job_id"]
         self.fails("still running", "follow_job", id=job, wait_ms=100)
+        self.assertEqual(self.works("cancel_job", id=job, dry_run=True)["status"], "running")
         self.assertEqual(self.works("cancel_job", id=job)["status"], "cancelled")
         until(lambda: not os.path.exists(f"/proc/{int(self.mark.read_text())}"), "the command has ended")
         self.fails("cancelled", "follow_job", id=job)

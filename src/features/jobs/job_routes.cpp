@@ -11,6 +11,7 @@
 #include "jobs/patch_report.hpp"
 #include "jobs/unit_broadcast.hpp"
 #include "service_layer/api_context.hpp"
+#include "service_layer/dry_run.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
 namespace p2p {
@@ -99,8 +100,31 @@ void show_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange&
   call_keeper(jobs, api, request, "get_job", std::move(params), responder(api, request, exchange));
 }
 
+/// If no command ends by itself first.
+void add_cancel_effects(const JobSummary& job, Differences& differences) {
+  const std::string object = "job " + job.id;
+  const bool has_failed = job.stopped_by.value_or("cancel") != "cancel";  // the first reason to stop stays
+  const char* const unstarted = has_failed ? "skipped" : "cancelled";
+  if (job.is_running()) differences.add(object, "status", job.status, has_failed ? "failed" : "cancelled");
+  for (const JobNodeRow& node : job.nodes)
+    if (node.status == "running" || node.status == "waiting")
+      differences.add(object, node.id + ".status", node.status,
+                      node.status == "waiting" ? unstarted : "cancelled");
+    else if (node.may_still_run)
+      differences.add(object, node.id + ".may_still_run", true, false);
+}
+
 void cancel_job(Jobs& jobs, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  cancel_at_keeper(jobs, api, request, responder(api, request, exchange));
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const Result<Preview> preview = preview_of(*query);
+  if (!preview) return respond_error(api, request, exchange, preview.error());
+  if (!*preview) return cancel_at_keeper(jobs, api, request, responder(api, request, exchange));
+  call_keeper(jobs, api, request, "get_job", Value::object(),
+              [differences = *preview, respond = responder(api, request, exchange)](Result<Value> job) {
+                if (job) add_cancel_effects(readable_part<JobSummary>(*job), *differences);
+                respond(with_preview(std::move(job), differences));
+              });
 }
 
 /// The rows, and where to read on.
@@ -343,7 +367,7 @@ std::vector<Route> job_routes(Jobs& jobs, JobIntake& intake) {
                .parameters = {{"id", "job_id"}, {"node", "job_node"}},
                .response = "JobPackages",
                .errors = {Errc::not_found, Errc::node_not_found, Errc::invalid_params}}},
-      {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = job_policy,
+      {.verb = "DELETE", .pattern = "/jobs/{id}", .handler = bound(&cancel_job, jobs), .policy = job_policy, .query = {"dry_run"},
        .doc = {.id = "cancelJob", .tag = "Administration", .summary = "Cancel a job on all nodes",
                .parameters = {{"id", "job_id"}}, .response_type = &JobSummary::document,
                .errors = {Errc::not_found, Errc::node_not_found}}},

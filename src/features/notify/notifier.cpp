@@ -13,16 +13,8 @@
 #include "service_layer/status/problem_routes.hpp"
 
 namespace p2p {
-namespace {
 
 using namespace std::chrono_literals;
-
-constexpr TableSpec notify_table_spec{
-    .format = {.name = "receivers and mutes", .prefix = "notify\n", .max_bytes = NotifyTable::max_bytes},
-    .path = "/peer/notify",
-    .logger = "Notify"};
-
-}  // namespace
 
 Providing<NotificationSink> install_notify(NotifyContext& node, Loop& loop) {
   auto notifier = std::make_unique<Notifier>(node, loop);
@@ -33,7 +25,7 @@ Providing<NotificationSink> install_notify(NotifyContext& node, Loop& loop) {
 Notifier::Notifier(NotifyContext& node, Loop& loop)
     : node_(node),
       http_(loop),
-      table_(node.peers, node.leadership, node.log, node.state, notify_table_spec, notify_file) {
+      table_(node.peers, node.leadership, node.log, node.state, table_spec, notify_file) {
   node.add_routes(routes());
 }
 

@@ -29,6 +29,11 @@ class Notifier final : public Feature, public NotificationSink {
   [[nodiscard]] std::vector<std::string> receivers_of(const std::string& runbook) const override;
 
  private:
+  static constexpr TableSpec table_spec{
+      .format = {.name = "receivers and mutes", .prefix = "notify\n", .max_bytes = NotifyTable::max_bytes},
+      .path = "/peer/notify",
+      .logger = "Notify"};
+
   /// It starts afresh when the receiver is changed.
   struct Lane {
     NotifyReceiver to;

@@ -2,7 +2,10 @@
 #include <algorithm>
 
 #include "feature/job_spec.hpp"
+#include "fleet/table_preview.hpp"
 #include "notify/notifier.hpp"
+#include "notify/notify_differences.hpp"
+#include "service_layer/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -17,13 +20,27 @@ template <class In, class Out>
 void Notifier::propose(const RouteChange<In, Out>& change, const auto& edit) {
   const auto response = std::make_shared<Result<Out>>();
   const bool is_urgent = !std::is_same_v<In, NotifyReceiver> && table_.snapshot().version > 0;
+  const auto drop_ended_mutes = [this](NotifyTable& table) {
+    std::erase_if(table.mutes, [this](const NotifyMute& mute) { return mute.until <= node_.clock.wall(); });
+  };
+  const auto apply = [&](NotifyTable& table) {
+    drop_ended_mutes(table);
+    *response = edit(table);
+    return *response ? Result<void>() : fail(response->error());
+  };
+  if (const Preview preview = preview_of(change.call())) {
+    const Result<NotifyTable> next = preview_edit(table_, table_spec, apply, is_urgent);
+    if (!next) return change.done(fail(next.error()));
+    NotifyTable before = table_.snapshot();
+    drop_ended_mutes(before);
+    compare_notify_tables(before, *next, *preview);
+    if constexpr (std::is_same_v<Out, RemovedReceiver>)
+      preview->add("receiver " + change.name(), "waiting", (*response)->discarded, {},
+                   Differences::Action::remove);
+    return finishing(change, preview)(*response);
+  }
   table_.propose(
-      [&](NotifyTable& table) {
-        std::erase_if(table.mutes,
-                      [this](const NotifyMute& mute) { return mute.until <= node_.clock.wall(); });
-        *response = edit(table);
-        return *response ? Result<void>() : fail(response->error());
-      },
+      apply,
       [response, change](const Result<Confirmations>& others) {
         if (!others) return change.done(fail(others.error()));
         (*response)->unreachable = others->unreachable;
@@ -70,7 +87,7 @@ void Notifier::remove(const RouteChange<NoBody, RemovedReceiver>& change) {
     if (!remove_skipped(table, "receiver " + name) && removed == 0) return no_receiver();
     return RemovedReceiver{name, NotifyOutbox{ledger_, name}.backlog().waiting};
   });
-  if (table_.snapshot().version != before)
+  if (!change.call().is_dry_run && table_.snapshot().version != before)
     for (const std::string& key : ledger_.keys(name + '/')) ledger_.remove(key);
 }
 
@@ -147,11 +164,11 @@ std::vector<Route> Notifier::routes() {
        .doc = {.id = "listReceivers", .tag = "Administration", .summary = "List the receivers of notifications, and the mutes",
                .response_type = &NotifyListing::document}},
       audited("notify.set", &Notifier::set,
-        {.verb = "POST", .pattern = "/notify/receivers", .policy = manage_notify, .needs_writer = true,
+        {.verb = "POST", .pattern = "/notify/receivers", .policy = manage_notify, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "setReceiver", .tag = "Administration", .summary = "Add or replace a receiver of notifications",
                  .example = R"({"name": "ops", "runbook": "mail", "on": ["failed"]})", .errors = errors}}),
       audited("notify.remove", &Notifier::remove,
-        {.verb = "DELETE", .pattern = "/notify/receivers/{receiver}", .policy = manage_notify, .needs_writer = true,
+        {.verb = "DELETE", .pattern = "/notify/receivers/{receiver}", .policy = manage_notify, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "removeReceiver", .tag = "Administration", .summary = "Remove a receiver and its undelivered events",
                  .errors = errors}}),
       audited("notify.test", &Notifier::test,
@@ -159,11 +176,11 @@ std::vector<Route> Notifier::routes() {
          .doc = {.id = "testReceiver", .tag = "Administration", .summary = "Send a test message from this coordinator",
                  .errors = errors}}),
       audited("notify.mute", &Notifier::mute,
-        {.verb = "POST", .pattern = "/notify/mute", .policy = manage_notify, .needs_writer = true,
+        {.verb = "POST", .pattern = "/notify/mute", .policy = manage_notify, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "muteMachines", .tag = "Administration", .summary = "Silence notifications about machines for a time",
                  .example = R"({"nodes": ["*"], "duration_ms": 7200000})", .errors = {Errc::node_not_found, Errc::conflict}}}),
       audited("notify.unmute", &Notifier::unmute,
-        {.verb = "POST", .pattern = "/notify/unmute", .policy = manage_notify, .needs_writer = true,
+        {.verb = "POST", .pattern = "/notify/unmute", .policy = manage_notify, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "unmuteMachines", .tag = "Administration", .summary = "End mutes early",
                  .example = R"({"all": true})", .errors = errors}}),
   };

@@ -81,6 +81,8 @@ Verdict judge_job(const Value& job) {
 }
 
 Verdict judge_cancel(const Value& job) {
+  if (job["dry_run"] == Value(true))
+    return {"This is a dry run; the job was not cancelled. `changes` has what a cancel would do."};
   Verdict verdict = judge_job(job);
   const bool is_cancelled = job["status"] == Value("cancelled");
   verdict.is_error = !is_cancelled || !machines_with_outcome(job, "unknown").empty();
@@ -145,7 +147,7 @@ class JobWatch : public std::enable_shared_from_this<JobWatch> {
   void on_job(const Value& job) {
     // Only the first response has members such as `warnings`.
     for (const auto& [member, value] : job.as_object()) job_.set(member, value);
-    if (job_["job_id"].is_null()) return call_->finish(judge_(job_), job_);
+    if (job_["job_id"].is_null() || job["dry_run"] == Value(true)) return call_->finish(judge_(job_), job_);
     if (!is_job_running(job_) || now() >= deadline_ || call_->should_stop()) return read_output();
     call_->loop().post_at(std::min<Instant>(deadline_, now() + pause_), [self = shared_from_this()] {
       self->read("getJob", Value::object(), &JobWatch::on_job);

@@ -14,6 +14,7 @@
 #include "cli/commands/jobs/patch.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "client/p2p_client.hpp"
@@ -220,6 +221,8 @@ Result<int> attach_job(const Invocation& args, CliContext& cli) {
 Result<int> cancel_job(const Invocation& args, CliContext& cli) {
   const Result<OpenJob> job = open_job(args, cli);
   if (!job) return fail(job.error());
+  if (args.has("dry-run"))
+    return report_dry_run(cli, job->session->client().remove(dry_run_target(job_path(job->id))));
   if (auto agreed = confirm(args, cli, *job->session, "jobs cancel " + job->id); !agreed)
     return fail(agreed.error());
   const Result<Value> after = cancel_and_wait(*job);
@@ -383,6 +386,7 @@ Command jobs_command() {
                        .purpose = "cancel a job on all nodes",
                        .run = &cancel_job,
                        .arguments = {known_job},
+                       .options = {dry_run_option},
                        .option_sets = request_options | confirmation_options,
                        .examples = {"p2p_admin jobs cancel k7m2xq"},
                        .description =

@@ -4,6 +4,8 @@
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/vars/var_input.hpp"
 #include "cli/connection/node_session.hpp"
+#include "cli/output/details.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
 
@@ -63,10 +65,23 @@ std::string tested_receiver_text(const Value& sent) {
 constexpr ListLayout receiver_list{"receivers",       "notify ls",    receiver_columns,
                                    &receiver_summary, &receiver_note, false};
 
-Result<int> list_receivers(const Invocation& /*args*/, CliContext& cli, NodeSession& session) {
-  const Result<Value> document = session.client().get("/notify");
+Result<int> list_receivers(const Invocation& args, CliContext& cli, NodeSession& session) {
+  Result<Value> document = session.client().get("/notify");
   if (!document) return fail(document.error());
-  print_list(cli, receiver_list, *document);
+  if (!args.has("NAME")) {
+    print_list(cli, receiver_list, *document);
+    return 0;
+  }
+  Array rows = std::as_const(*document)["receivers"].as_array();
+  std::erase_if(rows, [&](const Value& row) { return row["name"] != Value(args.text("NAME")); });
+  if (rows.empty())
+    return fail(Errc::not_found, "no receiver " + args.text("NAME"), Value{{"hint", "p2p_admin notify ls"}});
+  if (is_machine_readable(cli.output))
+    print_document(cli.terminal, cli.output, rows.front());
+  else if (cli.output == OutputFormat::csv || cli.output == OutputFormat::name)
+    print_list(cli, receiver_list, document->set("receivers", std::move(rows)));
+  else
+    cli.terminal.out(details_text(rows.front(), cli.clock.wall(), cli.terminal));
   return 0;
 }
 
@@ -88,11 +103,14 @@ Result<int> send_notify_request(const Invocation& args, CliContext& cli, const s
   const auto opened = NodeSession::open(args, cli);
   if (!opened) return fail(opened.error());
   NodeSession& session = **opened;
+  const auto send = [&](const std::string& target) {
+    return body.is_null() ? session.client().remove(target) : session.client().post(target, body);
+  };
+  if (!args.values_of("dry-run").empty()) return report_dry_run(cli, send(dry_run_target(path)));
   if (auto agreed = confirm(args, cli, session, full_name(*args.command)); !agreed)
     return fail(agreed.error());
   if (auto allowed = session.allow(std::chrono::minutes(2)); !allowed) return fail(allowed.error());
-  const Result<Value> response =
-      body.is_null() ? session.client().remove(path) : session.client().post(path, body);
+  const Result<Value> response = send(path);
   if (!response) return fail(response.error());
   if (const Value& others = (*response)["unreachable"]; others.size() > 0)
     cli.terminal.err("warning: the change has not yet reached " + cell_text(others) + '\n');
@@ -166,7 +184,8 @@ Command notify_command() {
                   {"--heartbeat", "DUR", "send only a heartbeat, at this interval"},
                   {"--format", "NAME", "json, discord, teams, google-chat or ntfy; get for a heartbeat",
                    "json"},
-                  {"--skip-watched", {}, "leave out jobs that failed while a person watched in a terminal"}},
+                  {"--skip-watched", {}, "leave out jobs that failed while a person watched in a terminal"},
+                  dry_run_option},
       .option_sets = changing,
       .examples = {"p2p_admin notify set ops --on failed,problem",
                    "p2p_admin notify set phone --format ntfy --skip-watched",
@@ -174,15 +193,17 @@ Command notify_command() {
       .description =
           "It prompts for the webhook's URL, or reads it from standard input. The URL is never shown."};
   const Command list{.name = "ls",
-                     .purpose = "list receivers with their backlog, and muted machines",
+                     .purpose = "list receivers with their backlog, and muted machines, or show one receiver",
                      .run = &connected<list_receivers>,
+                     .arguments = {{.name = "NAME", .purpose = "show only this receiver"}},
                      .option_sets = request_options,
-                     .examples = {"p2p_admin notify ls"},
+                     .examples = {"p2p_admin notify ls", "p2p_admin notify ls ops"},
                      .prints_list = true};
   const Command remove{.name = "rm",
                        .purpose = "remove a receiver and its undelivered events",
                        .run = &remove_receiver,
                        .arguments = set.arguments,
+                       .options = {dry_run_option},
                        .option_sets = changing,
                        .examples = {"p2p_admin notify rm ops"}};
   const Command test{.name = "test",
@@ -191,16 +212,17 @@ Command notify_command() {
                      .arguments = set.arguments,
                      .option_sets = changing,
                      .examples = {"p2p_admin notify test ops"}};
-  const Command mute{.name = "mute",
-                     .purpose = "silence notifications about machines for a time",
-                     .run = &mute_machines,
-                     .options = {node, label, {"--for", "DUR", "how long the mute lasts; required"}},
-                     .option_sets = changing,
-                     .examples = {"p2p_admin notify mute --node db-1 --for 2h"}};
+  const Command mute{
+      .name = "mute",
+      .purpose = "silence notifications about machines for a time",
+      .run = &mute_machines,
+      .options = {node, label, {"--for", "DUR", "how long the mute lasts; required"}, dry_run_option},
+      .option_sets = changing,
+      .examples = {"p2p_admin notify mute --node db-1 --for 2h"}};
   const Command unmute{.name = "unmute",
                        .purpose = "end the mute that was set with these selectors",
                        .run = &unmute_machines,
-                       .options = {node, label, {"--all", {}, "end all mutes"}},
+                       .options = {node, label, {"--all", {}, "end all mutes"}, dry_run_option},
                        .option_sets = changing,
                        .examples = {"p2p_admin notify unmute --node db-1"}};
   return {.name = "notify",
