@@ -19,6 +19,9 @@ NODE_SETTINGS = {"services.health_interval": (1, 3), "services.retry_failed": (1
 SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 3), "events": (1, 3), "health": (1, 3),
                     "health.warm_up": (1, 4), "limits.tasks": (1, 4), 'isolation = "account"': (1, 4),
                     'isolation = "auto"': (1, 4), "nodejs": (1, 4)}
+CRON_NAMES = {name: number for names, first in (("jan feb mar apr may jun jul aug sep oct nov dec", 1),
+                                                ("sun mon tue wed thu fri sat", 0))
+              for number, name in enumerate(names.split(), first)}
 MAX_NAMES = 10  # in one line
 
 
@@ -45,6 +48,19 @@ def _service_settings(text: str) -> set[str]:
     if "isolation" in keys and (found := re.search(r"""(?m)^\ufeff?\s*["']?isolation["']?\s*=\s*["']+\s*(\w+)""", text)):
         keys.add(f'isolation = "{found[1]}"')
     return keys
+
+
+def _is_extended_cron(expression: str) -> bool:
+    """As CronFields::is_extended in the node."""
+    fields = expression.lower().split()
+    if len(fields) != 5:
+        return False
+    if re.search("[#l]", fields[2] + fields[4]):
+        return True
+    ranges = [(index, *(int(CRON_NAMES.get(end, end)) for end in ends))
+              for index, field in enumerate(fields) for ends in re.findall(r"(\d+|[a-z]{3})-(\d+|[a-z]{3})", field)
+              if all(end.isdigit() or end in CRON_NAMES for end in ends)]
+    return any(first > last and (index, last) != (4, 0) for index, first, last in ranges)  # fri-sun is older
 
 
 def _listed(names: list[str]) -> str:
@@ -154,4 +170,10 @@ class Downgrade:
                 [runbook["name"] for runbook in self._runbooks() if runbook.get("for")],
             "does not run these runbooks, because of keep_available or ignore_services":
                 [runbook["name"] for runbook in self._runbooks() if {"keep_available", "ignore_services"} & set(runbook["job"])],
+            "does not run these runbooks, even for users, because their schedules have #, L or a wrapping range":
+                [runbook["name"] for runbook in self._runbooks()
+                 if _is_extended_cron((runbook.get("schedule") or {}).get("cron", ""))],
+            "may find the patterns of these runbooks too large, because of a count such as \\pL{1,64}":
+                [runbook["name"] for runbook in self._runbooks()
+                 if any(re.search(r"(?s)\\[pP].*\{\d", param["pattern"]) for param in runbook.get("params", []))],
         }

@@ -56,13 +56,13 @@ test('going back withdraws a question, but does not hide the failure of confirme
   await page.context().close();
 });
 
-test('a schedule with even intervals is shown in words', async () => {
+test('a schedule is shown in the words of the node, with its warnings', async () => {
   const page = await open('jobs');
-  const words = { '* * * * *': 'Every minute', '*/15 * * * *': 'Every 15 minutes', '*/45 * * * *': 'By the cron expression */45' };
-  const runbooks = Object.keys(words).map((cron, i) => ({ name: `book-${i}`, schedule: { cron, zone: 'UTC', next: [], recent: [] } }));
+  const schedules = { 'every 15 minutes (UTC)': { when: 'every 15 minutes (UTC)' }, 'either day field': { when: 'at 04:00', warnings: ['either day field'] }, '@later (UTC)': { when: '' } };
+  const runbooks = Object.values(schedules).map((members, i) => ({ name: `book-${i}`, schedule: { cron: '@later', zone: 'UTC', next: [], recent: [], ...members } }));
   await page.route('**/runbooks', (route) => route.fulfill({ json: { runbooks } })); // real ones would start jobs during later tests
   await page.go('runbooks');
-  for (const [i, text] of Object.values(words).entries()) await row(page, `book-${i}`).getByText(text).waitFor();
+  for (const [i, text] of Object.keys(schedules).entries()) await row(page, `book-${i}`).getByText(text).waitFor();
   await close(page);
 });
 

@@ -1,9 +1,10 @@
-// An accepted cron expression is due again and again, and a table of schedules can be read back.
+// An accepted cron expression is due again and again and has words, and a table of schedules can be read back.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 
 #include "jobs/schedules/cron.hpp"
+#include "jobs/schedules/schedule_spec.hpp"
 #include "jobs/schedules/schedule_state.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -11,6 +12,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto table = p2p::ScheduleTable::parse(text); table && table->version <= INT64_MAX)
     if (p2p::ScheduleTable::parse(table->serialise()).value() != *table) std::abort();
   const auto cron = p2p::Cron::parse(text, size % 2 == 0 ? "UTC" : "Europe/Berlin");
+  if (const p2p::ScheduleSpec spec{std::string(text)};
+      cron && (spec.in_words().empty() || spec.doubts().size() > 2))
+    std::abort();
   std::int64_t at = 1'761'436'800;  // an hour before the end of daylight saving
   for (int i = 0; cron && i < 4; ++i) {
     const std::int64_t due = cron->next(at);

@@ -1,5 +1,6 @@
 """What a rollback says about settings that the earlier release refuses. tests/machines/going_back_test.py uses real state."""
 
+import json
 import re
 import sys
 import tempfile
@@ -64,6 +65,18 @@ class Downgrades(unittest.TestCase):
     def test_a_runbook_that_is_granted_to_a_service_is_named(self):
         files = {"runbooks.json": '{"runbooks": [{"definition": {"name": "heal", "job": {}, "for": ["watcher"]}}]}'}
         self.assertRegex(self.machine("1.3.0", files).losses()[0], "--for.*heal")
+
+    def test_a_schedule_or_pattern_that_release_1_3_cannot_read_is_named(self):
+        def losses(version="1.3.0", **members):
+            table = {"runbooks": [{"definition": {"name": "nightly", "job": {}} | members}]}
+            return self.machine(version, {"runbooks.json": json.dumps(table)}).losses()
+        for cron in ("0 4 * * TUE#2", "0 4 L * *", "0 4 * * 5L", "0 1,22-6/2 * * *", "0 4 * * Fri-Mon", "0 4 * nov-2 *"):
+            self.assertRegex(losses(schedule={"cron": cron})[0], "wrapping range: nightly")
+            self.assertEqual(losses("1.4.0", schedule={"cron": cron}), [])
+        for cron in ("@daily", "0 6-22 * jul fri-sun", "0 4 * * 5-0", "0 9-10 * * *"):
+            self.assertEqual(losses(schedule={"cron": cron}), [], cron)
+        self.assertRegex(losses(params=[{"pattern": r"[\pL ]{1,64}"}])[0], "too large.*nightly")
+        self.assertEqual(losses(params=[{"pattern": r"\p{Cyrillic}+"}]), [])
 
     def test_only_a_receiver_that_would_get_nothing_forbids_the_rollback(self):
         for option, obstacles in ('"format": "teams"', 1), ('"format": "ntfy"', 0), ('"skip_watched": true', 0), ("damaged", 0):

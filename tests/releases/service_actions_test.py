@@ -53,7 +53,7 @@ class ServiceActions(NetworkCase):
             self.assertEqual((job["ok"], ledger.runs(unit)["other"]), (restarts == 1, restarts), job)
         self.assertIn("services_allow", job["nodes"][0]["error"])
 
-    def test_an_old_standby_prevents_a_grant(self):
+    def test_an_old_standby_prevents_a_grant_and_what_else_it_cannot_read(self):
         self.start(OLD)
         token = self.ctl.run("token", "join", "--coordinator", "-q").strip()
         self.other.start("coordinator", "--listen", "0.0.0.0", "--node-id", "other", "--coord", self.ctl.at,
@@ -61,6 +61,8 @@ class ServiceActions(NetworkCase):
         self.upgrade(self.ctl)
         self.ctl.wait_nodes("ctl", "web", "other")
         self.assert_grant_is_refused("other runs an earlier release")
+        for words in (("--cron", "0 4 * * tue#2"), ("--cron", "0 22-6 * * *"), ("--param", r"name=\pL{1,64}")):
+            self.assertIn("other runs an earlier release", self.ctl.ran("runbook", "set", "a", *words, "--", "true").stderr)
         self.other.stop()
         self.assert_grant_is_refused("other runs an earlier release")
         self.upgrade(self.other)

@@ -23,7 +23,7 @@ class SavedRunbook:
     description: str
     kind: str  # command, unit, reboot or patch
     params: list[Document]  # each has `name`, `pattern` and perhaps `default`
-    schedule: Document | None  # with `paused`, the `next` times and the `recent` results
+    schedule: Document | None  # with `when` it runs in words, `paused`, the `next` times and the `recent` results
     raw: Document = field(repr=False)
     services: list[str] = field(default_factory=list)  # that may start it
 
@@ -36,6 +36,7 @@ class RunbookChange:
     removed: list[str]
     next: dict[str, list[str]]  # the next three times of each given schedule
     raw: Document = field(repr=False)
+    when: dict[str, str] = field(default_factory=dict)  # each given schedule in words
 
 
 async def _response(request: Steps[Document]) -> Document:
@@ -55,7 +56,7 @@ async def _change(request: Steps[Document]) -> RunbookChange:
     for text in member(change, "warnings", list):
         warn(str(text))
     return RunbookChange(member(change, "added", list), member(change, "changed", list), member(change, "unchanged", list),
-                         member(change, "removed", list), member(change, "next", dict), change)
+                         member(change, "removed", list), member(change, "next", dict), change, member(change, "when", dict))
 
 
 async def list_runbooks(session: Session, /) -> list[SavedRunbook]:

@@ -27,13 +27,13 @@ const t = texts({
     title: 'Runbooks', role: 'Runbooks require the admin role or a rule.', none: 'There are no runbooks.', name: 'Name', about: 'Description', schedule: 'Schedule', next: 'Next run (your time)', last: 'Last scheduled run',
     paused: 'Paused by {by}', pause: 'Pause', resume: 'Resume', due: 'Due', result: 'Result', job: 'Job', jobs: 'Jobs', reason: 'Reason', never: 'No run has been due yet.', pattern: 'must match the runbook’s format', formats: 'Formats of the parameters', nodes: 'Nodes',
     among: 'Leave empty for all machines {which}', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition', services: 'Services that may start it',
-    minutely: 'Every minute', minutes: 'Every {step} minutes', hourly: 'Every hour', daily: 'Every day at {time}', cron: 'By the cron expression {cron}', lacking: 'The change has not yet reached {nodes}.',
+    lacking: 'The change has not yet reached {nodes}.',
   },
   ru: {
     title: 'Сценарии', role: 'Для сценариев нужна роль admin или правило.', none: 'Сценариев нет.', name: 'Имя', about: 'Описание', schedule: 'Расписание', next: 'Следующий запуск (ваше время)', last: 'Последний по расписанию',
     paused: 'Приостановлено: {by}', pause: 'Приостановить', resume: 'Возобновить', due: 'Время', result: 'Результат', job: 'Задание', jobs: 'Задания', reason: 'Причина', never: 'Запусков пока не было.', pattern: 'в формате, который задан в сценарии', formats: 'Форматы параметров', nodes: 'Узлы',
     among: 'пусто — все машины {which}', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение', services: 'Сервисы, которые могут его запускать',
-    minutely: 'Каждую минуту', minutes: 'Каждые {step} мин', hourly: 'Каждый час', daily: 'Каждый день в {time}', cron: 'По выражению cron {cron}', lacking: 'Изменение ещё не дошло до {nodes}.',
+    lacking: 'Изменение ещё не дошло до {nodes}.',
   },
 });
 
@@ -42,16 +42,8 @@ type Schedule = Required<Schemas['Schedule']>;
 type Runbook = Required<Omit<Schemas['Runbook'], 'job' | 'schedule'>> & Pick<Schemas['Runbook'], 'job'> & { schedule: Schedule | null };
 
 const interval = 5000;
+const whenOf = ({ when, cron, zone }: Schedule) => when || `${cron} (${zone})`; // the node has no words for an expression that it cannot read
 const nextOf = ({ paused, paused_by, next }: Schedule) => (paused ? t('paused', { by: paused_by ?? '' }) : next[0] ? dateAndTime(next[0]) : '–');
-
-function cronText(cron: string): string {
-  if (cron === '* * * * *' || cron === '*/1 * * * *') return t('minutely');
-  const [, step] = /^\*\/(\d+) \* \* \* \*$/.exec(cron) ?? [];
-  if (step && 60 % Number(step) === 0) return t('minutes', { step }); // other steps leave a shorter gap before the full hour
-  if (cron === '@hourly' || cron === '0 * * * *') return t('hourly');
-  const [, minute, hour] = /^(\d+) (\d+) \* \* \*$/.exec(cron === '@daily' ? '0 0 * * *' : cron) ?? [];
-  return minute && hour ? t('daily', { time: `${hour.padStart(2, '0')}:${minute.padStart(2, '0')}` }) : t('cron', { cron });
-}
 
 export function Runbooks() {
   const isAllowed = mayByRoleOrRule('admin', 'runbook');
@@ -60,7 +52,7 @@ export function Runbooks() {
   const columns: Column<Runbook>[] = [
     { id: 'name', title: t('name'), value: ({ name }) => name, cell: ({ name }) => <a href={link(['runbooks', name])}>{name}</a> },
     { id: 'about', title: t('about'), value: (book) => book.description ?? '', cell: (book) => <span class="wrap">{book.description}</span> },
-    { id: 'schedule', title: t('schedule'), value: ({ schedule }) => schedule && `${cronText(schedule.cron)} (${schedule.zone})` },
+    { id: 'schedule', title: t('schedule'), value: ({ schedule }) => schedule && whenOf(schedule), cell: ({ schedule }) => schedule && <span class="wrap">{whenOf(schedule)} <span class="warn">{schedule.warnings?.join(' ')}</span></span> },
     { id: 'next', title: t('next'), value: ({ schedule }) => Date.parse(schedule?.next[0] ?? '') || null, cell: ({ schedule }) => schedule && <>{nextOf(schedule)} <span class="wrap bad"><Sentence text={schedule.problem ?? ''} /></span></> },
     { id: 'last', title: t('last'), value: ({ schedule }) => schedule?.recent[0]?.result ?? '', cell: ({ schedule }) => schedule?.recent[0] && <><Status of={schedule.recent[0].result} /> <span class="wrap warn"><Sentence text={schedule.recent[0].warning ?? ''} /></span></> },
   ];
@@ -182,9 +174,10 @@ function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Sc
     <section>
       <h2>{t('schedule')}</h2>
       <dl class="facts">
-        <div><dt>{schedule.zone}</dt><dd>{cronText(schedule.cron)}</dd></div>
+        <div><dt><code>{schedule.cron}</code></dt><dd>{whenOf(schedule)}</dd></div>
         <div><dt>{t('next')}</dt><dd>{nextOf(schedule)}</dd></div>
       </dl>
+      {schedule.warnings?.map((text) => <p key={text} class="note warn">{text}</p>)}
       <PauseButton name={book.name} isPaused={schedule.paused} changed={changed} />
       <Table label={t('schedule')} rows={schedule.recent} columns={columns} id={(run) => run.due + run.result} empty={<p class="mute">{t('never')}</p>} />
     </section>

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <array>
 
-#include <re2/re2.h>
-
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "jobs/job_request.hpp"
+#include "jobs/runbooks/param_pattern.hpp"
 #include "model/documents/fields.hpp"
 #include "model/rule.hpp"
 #include "model/value_text.hpp"
@@ -53,21 +52,19 @@ constexpr std::array runbook_fields{
 
 Value default_of_param(const Runbook::Param& param) { return param.preset ? Value(*param.preset) : Value(); }
 
-/// With a null value it checks only the pattern.
-Result<void> check_runbook_param(const Runbook::Param& param, const Value& value, const std::string& what) {
-  constexpr std::int64_t max_pattern_memory = 1 << 20;  // it also bounds the time to compile and to match
+/// With a null value it checks only the pattern. Returns ParamPattern::extended_size.
+Result<int> check_runbook_param(const Runbook::Param& param, const Value& value, const std::string& what) {
   const auto refuse = [&](const std::string& why) {
     return fail(Errc::invalid_params, "parameter " + param.name + ": " + why, Value{{"param", param.name}});
   };
-  RE2::Options options(RE2::Quiet);
-  options.set_max_mem(max_pattern_memory);
-  const RE2 pattern(param.pattern, options);
-  if (!pattern.ok()) return refuse("invalid pattern: " + pattern.error());
-  if (value.is_null()) return {};
+  const Result<ParamPattern> pattern = ParamPattern::compile(param.pattern);
+  if (!pattern) return refuse(pattern.error().message());
+  if (value.is_null()) return pattern->extended_size();
   if (!value.is_string() || value.as_string().size() > Runbook::max_value || value.as_string().contains('\0'))
     return refuse(what + " must be a string of at most 2,048 bytes, without NUL bytes");
-  if (!RE2::FullMatch(value.as_string(), pattern)) return refuse(what + " does not match " + param.pattern);
-  return {};
+  if (auto same = pattern->match(value.as_string()); !same)
+    return refuse(what + ' ' + same.error().message());
+  return pattern->extended_size();
 }
 
 Result<Value> runbook_values(const std::vector<Runbook::Param>& params, const Value& given) {
@@ -118,6 +115,14 @@ bool Runbook::is_granted_to(const std::string& folder) const {
   return services && std::ranges::count(*services, folder) > 0;
 }
 
+std::string Runbook::extended_part() const {
+  if (schedule && schedule->is_extended()) return "#, L or a wrapping range in a schedule";
+  for (const Param& param : params)
+    if (const auto pattern = ParamPattern::compile(param.pattern); pattern && pattern->extended_size() > 0)
+      return "so large a count of a Unicode class as in the parameter " + param.name;
+  return {};
+}
+
 Result<void> Runbook::validate() const {
   if (!job.is_object()) return invalid_job("job: expected an object, as for POST /jobs");
   for (const Param& param : params)
@@ -143,8 +148,14 @@ Result<void> Runbook::check() const {
   if (!params.empty() && !std::holds_alternative<CommandJob>(spec->work))
     return invalid_job(
         "params (--param): only commands and scripts take parameters; a unit action or a check does not");
-  for (const Param& param : params) {
-    if (auto valid = check_runbook_param(param, default_of_param(param), "the default"); !valid) return valid;
+  for (int all_sizes = 0; const Param& param : params) {
+    const Result<int> size = check_runbook_param(param, default_of_param(param), "the default");
+    if (!size) return fail(size.error());
+    all_sizes += *size;
+    if (all_sizes > ParamPattern::max_extended_size)
+      return invalid_job(
+          "parameter " + param.name +
+          ": the runbook's patterns are too large together; lower their counts, or use + instead");
     if (schedule && !param.preset)
       return invalid_job("parameter " + param.name + ": needs a default, because the runbook has a schedule");
     spec->runbook.params.set(param.name, "");

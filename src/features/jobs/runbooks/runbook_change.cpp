@@ -34,6 +34,8 @@ constexpr std::array runbook_outcome_fields{
     field<&RunbookOutcome::differences>("differences",
                                         "For each changed runbook, a line for each member that differs"),
     field<&RunbookOutcome::next>("next", "The next three times of each given schedule"),
+    field<&RunbookOutcome::when>("when", "When each given schedule runs, in English")
+        .absent_in_older_releases(),
     field<&RunbookOutcome::is_dry_run>("dry_run"),
     embedded<&RunbookOutcome::copies>().when<&RunbookOutcome::is_made>()};
 

@@ -5,6 +5,7 @@
 
 #include "fleet/replicated_table.hpp"
 #include "jobs/runbooks/runbook_table.hpp"
+#include "model/differences.hpp"
 
 namespace p2p {
 
@@ -16,6 +17,7 @@ struct GivenRunbooks : std::map<std::string, Runbook> {
 struct RunbookOutcome {
   std::vector<std::string> added{}, changed{}, unchanged{}, removed{}, warnings{};
   std::map<std::string, std::vector<std::string>> differences{}, next{};
+  std::map<std::string, std::string> when{};
   bool is_dry_run = false;
   Confirmations copies{};
 
@@ -27,6 +29,7 @@ struct RunbookChange {
   GivenRunbooks set{};
   std::string remove{};
   bool prunes = false, is_dry_run = false;
+  Preview preview{};  ///< gets the old and new values of a dry run
 
   /// Returns only the four lists of names. After an error, discard `table`.
   [[nodiscard]] Result<RunbookOutcome> apply(RunbookTable& table, const std::string& user,

@@ -11,6 +11,7 @@
 #include "jobs/job_output_rows.hpp"
 #include "jobs/job_plan.hpp"
 #include "jobs/job_request.hpp"
+#include "jobs/runbooks/param_pattern.hpp"
 #include "jobs/runbooks/runbooks.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
@@ -86,6 +87,33 @@ void add_grant_doubts(const JobsContext& node, const Runbook& old, const Runbook
   }
 }
 
+/// A crontab needs \% for %, and cron removes the backslash before the shell sees it.
+bool has_crontab_percent(const JobSpec& spec) {
+  std::vector<std::string> texts;
+  if (const auto* const command = std::get_if<CommandJob>(&spec.work)) {
+    texts = command->arguments;
+    texts.push_back(command->text);
+  }
+  if (const auto* const reboot = std::get_if<RebootJob>(&spec.work))
+    texts.push_back(reboot->check.value_or(""));
+  if (const auto* const patch = std::get_if<PatchJob>(&spec.work)) texts.push_back(patch->check.value_or(""));
+  return std::ranges::any_of(texts, [](const std::string& text) { return text.contains("\\%"); });
+}
+
+/// What probably means something else than its author thinks. This depends on the definition alone.
+std::vector<std::string> wording_doubts(const Runbook& runbook) {
+  std::vector<std::string> doubts;
+  if (runbook.schedule) doubts = runbook.schedule->doubts();
+  if (runbook.schedule && has_crontab_percent(read_job_spec(runbook.job).value_or(JobSpec())))
+    doubts.emplace_back(
+        "the command has \\%, which only a crontab needs; here the backslash stays within quotes, so write % "
+        "alone");
+  for (const Runbook::Param& param : runbook.params)
+    if (const std::string doubt = ParamPattern::doubt(param.pattern); !doubt.empty())
+      doubts.push_back("parameter " + param.name + ": " + doubt);
+  return doubts;
+}
+
 /// `rows`: those of all machines.
 std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& runbook,
                                         const NodeRows& rows) {
@@ -115,11 +143,33 @@ std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& 
   return doubts;
 }
 
+/// Without its name and its empty members. Null if there is no such runbook.
+Value compared_runbook(const StoredRunbook* row) {
+  if (row == nullptr) return {};
+  Value members = to_response(row->definition);
+  std::erase_if(members.make_object(), [](const Member& each) {
+    return each.first == "name" || each.second == Value("") || each.second == Value::array();
+  });
+  return members;
+}
+
 }  // namespace
+
+void Runbooks::compare(const RunbookTable& next, const RunbookOutcome& outcome,
+                       Differences& differences) const {
+  for (const auto* names : {&outcome.added, &outcome.changed, &outcome.removed})
+    for (const std::string& name : *names)
+      differences.compare("runbook " + name, compared_runbook(table_.snapshot().find(name)),
+                          compared_runbook(next.find(name)));
+}
 
 void Runbooks::review(const RunbookTable& next, RunbookOutcome& outcome) const {
   const NodeRows rows = node_.view.known_nodes();
   outcome.warnings = rule_warnings(outcome);
+  for (const auto* names : {&outcome.added, &outcome.changed, &outcome.unchanged})
+    for (const std::string& name : *names)
+      for (const std::string& doubt : wording_doubts(next.find(name)->definition))
+        outcome.warnings.push_back(fmt::format("runbook {}: {}", name, doubt));
   for (const auto* names : {&outcome.added, &outcome.changed, &outcome.removed})
     for (const std::string& name : *names) {
       const StoredRunbook *const old = table_.snapshot().find(name), *const row = next.find(name);

@@ -3,7 +3,7 @@
 #include "jobs/runbooks/runbooks.hpp"
 #include "model/documents/fields.hpp"
 #include "model/rights.hpp"
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -114,23 +114,29 @@ void show_runbook(Runbooks& runbooks, ApiContext& api, const Request& request, H
 }
 
 void apply_runbooks(Runbooks* runbooks, const RouteChange<RunbookChange, RunbookOutcome>& change) {
-  runbooks->change(change.body(), change.call().request.caller,
-                   [change](const Result<RunbookOutcome>& outcome) {
-                     if (outcome)
-                       change.call().event.params = Value{{"added", string_array(outcome->added)},
-                                                          {"changed", string_array(outcome->changed)},
-                                                          {"removed", string_array(outcome->removed)},
-                                                          {"runbooks", change.body().set.as_sent}};
-                     change.done(outcome);
-                   });
+  RunbookChange asked = change.body();
+  asked.preview = preview_of(change.call());
+  runbooks->change(
+      asked, change.call().request.caller,
+      [change, finish = finishing(change, asked.preview)](const Result<RunbookOutcome>& outcome) {
+        if (outcome)
+          change.call().event.params = Value{{"added", string_array(outcome->added)},
+                                             {"changed", string_array(outcome->changed)},
+                                             {"removed", string_array(outcome->removed)},
+                                             {"runbooks", change.body().set.as_sent}};
+        finish(outcome);
+      });
 }
 
 void remove_runbook(Runbooks* runbooks, const RouteChange<NoBody, RunbookOutcome>& change) {
-  runbooks->change({.remove = change.name()}, change.call().request.caller, change);
+  const Preview preview = preview_of(change.call());
+  runbooks->change({.remove = change.name(), .is_dry_run = change.call().is_dry_run, .preview = preview},
+                   change.call().request.caller, finishing(change, preview));
 }
 
 void pause_runbook(Runbooks* runbooks, bool pauses, const RouteChange<NoBody, ScheduleStatus>& change) {
-  runbooks->scheduler().set_paused(change.name(), pauses, change.user(), change);
+  const Preview preview = preview_of(change.call());
+  runbooks->scheduler().set_paused(change.name(), pauses, change.user(), preview, finishing(change, preview));
 }
 
 }  // namespace
@@ -154,17 +160,17 @@ std::vector<Route> runbook_routes(Runbooks& runbooks) {
                .parameters = {{"name", "runbook_name"}}, .response_type = &RunbookRow::document,
                .errors = {Errc::not_found, Errc::unavailable}}},
       change_route<NoBody, RunbookOutcome>(
-          {.verb = "DELETE", .pattern = "/runbooks/{name}", .policy = writing, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/runbooks/{name}", .policy = writing, .query = {"dry_run"}, .needs_writer = true,
            .doc = {.id = "removeRunbook", .tag = "Administration", .summary = "Remove a runbook and its schedule",
                    .parameters = {{"name", "runbook_name"}}, .errors = errors}},
           "runbook.remove", std::bind_front(&remove_runbook, &runbooks)),
       change_route<NoBody, ScheduleStatus>(
-          {.verb = "POST", .pattern = "/runbooks/{name}/pause", .policy = writing, .needs_writer = true,
+          {.verb = "POST", .pattern = "/runbooks/{name}/pause", .policy = writing, .query = {"dry_run"}, .needs_writer = true,
            .doc = {.id = "pauseRunbook", .tag = "Administration", .summary = "Pause a runbook's schedule and grants",
                    .parameters = {{"name", "runbook_name"}}, .errors = errors}},
           "runbook.pause", std::bind_front(&pause_runbook, &runbooks, true)),
       change_route<NoBody, ScheduleStatus>(
-          {.verb = "POST", .pattern = "/runbooks/{name}/resume", .policy = writing, .needs_writer = true,
+          {.verb = "POST", .pattern = "/runbooks/{name}/resume", .policy = writing, .query = {"dry_run"}, .needs_writer = true,
            .doc = {.id = "resumeRunbook", .tag = "Administration", .summary = "Resume a runbook's schedule and grants",
                    .parameters = {{"name", "runbook_name"}}, .errors = errors}},
           "runbook.resume", std::bind_front(&pause_runbook, &runbooks, false)),

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "fleet/format_permit.hpp"
 #include "jobs/cluster_files.hpp"
+#include "jobs/schedules/cron.hpp"
 #include "model/protocol_level.hpp"
 #include "service_layer/lists/selection.hpp"
 
@@ -14,6 +17,7 @@ constexpr TableSpec runbook_table_spec{
     .format = {.name = "runbooks", .prefix = "runbooks\n", .max_bytes = 3 * RunbookTable::max_export},
     .path = "/peer/runbooks",
     .logger = "Jobs"};
+constexpr int extended_runbooks_level = 15;  // of the protocol; see Runbook::extended_part
 
 }  // namespace
 
@@ -78,6 +82,8 @@ std::vector<std::string> Runbooks::schedules_of(const std::string& user) const {
 
 void Runbooks::change(RunbookChange change, CallerPtr by, Done done) {
   if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
+  for (auto& [name, runbook] : change.set)
+    if (runbook.schedule) runbook.schedule->zone = Cron::zone_spelling(runbook.schedule->zone);
   std::vector<Runbook> by_facts;
   for (const auto& [name, runbook] : std::as_const(change.set))
     if (!runbook.job["select"]["where"].is_null()) by_facts.push_back(runbook);
@@ -101,23 +107,42 @@ void Runbooks::check_conditions(std::vector<Runbook> left, CallerPtr by,
                     });
 }
 
+/// `ability`: what a coordinator below that level of the protocol cannot do.
+Result<void> Runbooks::check_level(int level, const std::string& ability) const {
+  const ClusterViewPtr view = node_.peers.members();
+  for (const std::string& id : node_.leadership.other_coordinators()) {
+    const ClusterMember* const other = view->find(id);
+    if (other != nullptr && other->level() < level)
+      return fail(Errc::conflict,
+                  fmt::format("the coordinator {} runs an earlier release, which cannot {}; upgrade it", id,
+                              ability));
+    if (other == nullptr && !check_format_5(node_.leadership, node_.peers, node_.state))
+      return fail(Errc::conflict, "the coordinator " + id +
+                                      " is off, and may run an earlier release; start it, or remove it");
+  }
+  return {};
+}
+
 /// An earlier release would skip the runbook, and continue a service's job after its grant has ended.
 Result<void> Runbooks::check_new_grants(const RunbookChange& change) const {
   bool adds_grant = false;
   for (const auto& [name, runbook] : change.set)
     for (const std::string& folder : runbook.grantees()) adds_grant = adds_grant || !is_granted(name, folder);
   if (!adds_grant) return {};
-  const ClusterViewPtr view = node_.peers.members();
-  for (const std::string& id : node_.leadership.other_coordinators()) {
-    const ClusterMember* const other = view->find(id);
-    if (other != nullptr && other->level() < grants_level)
-      return fail(Errc::conflict,
-                  "for (--for): the coordinator " + id +
-                      " runs an earlier release, which cannot grant runbooks to services; upgrade it");
-    if (other == nullptr && !check_format_5(node_.leadership, node_.peers, node_.state))
-      return fail(Errc::conflict, "for (--for): the coordinator " + id +
-                                      " is off, and may run an earlier release; start it, or remove it");
-  }
+  const Result<void> known = check_level(grants_level, "grant runbooks to services");
+  return known ? known : fail(Errc::conflict, "for (--for): " + known.error().message());
+}
+
+/// As the writer, an earlier release would not run the runbook.
+Result<void> Runbooks::check_extended_parts(const RunbookChange& change,
+                                            const RunbookOutcome& outcome) const {
+  for (const auto* names : {&outcome.added, &outcome.changed})
+    for (const std::string& name : *names) {
+      const std::string part = change.set.at(name).extended_part();
+      if (part.empty()) continue;
+      if (auto known = check_level(extended_runbooks_level, "read " + part); !known)
+        return runbook_error(name, known.error());
+    }
   return {};
 }
 
@@ -138,7 +163,11 @@ Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   const bool only_removes = !outcome->removed.empty() && outcome->added.empty() && outcome->changed.empty();
   if (auto kept = table_.check_coordinators(); !kept && !only_removes) return fail(kept.error());
   if (auto known = check_new_grants(change); !known) return fail(known.error());
+  if (auto known = check_extended_parts(change, *outcome); !known) return fail(known.error());
   review(trial, *outcome);
+  if (change.preview) compare(trial, *outcome, *change.preview);
+  for (const auto& [name, runbook] : change.set)
+    if (runbook.schedule) outcome->when.emplace(name, runbook.schedule->in_words());
   outcome->next = std::move(next);
   outcome->is_dry_run = change.is_dry_run;
   return outcome;

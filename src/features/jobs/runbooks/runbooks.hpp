@@ -37,9 +37,13 @@ class Runbooks {
   void check_conditions(std::vector<Runbook> left, CallerPtr by,
                         std::move_only_function<void(Result<void>)> done);
   [[nodiscard]] Result<RunbookOutcome> plan(const RunbookChange& change);
+  [[nodiscard]] Result<void> check_level(int level, const std::string& ability) const;
   [[nodiscard]] Result<void> check_new_grants(const RunbookChange& change) const;
+  [[nodiscard]] Result<void> check_extended_parts(const RunbookChange& change,
+                                                  const RunbookOutcome& outcome) const;
   /// Adds `warnings` and `differences` to the result of RunbookChange::apply.
   void review(const RunbookTable& next, RunbookOutcome& outcome) const;
+  void compare(const RunbookTable& next, const RunbookOutcome& outcome, Differences& differences) const;
   [[nodiscard]] std::vector<std::string> rule_warnings(const RunbookOutcome& outcome) const;
   void commit(const RunbookChange& change, const std::string& user, Done done);
 

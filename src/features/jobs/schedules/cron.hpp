@@ -5,8 +5,6 @@
 // Threads: any.
 #pragma once
 
-#include <array>
-#include <bitset>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,18 +12,20 @@
 
 #include <absl/time/time.h>
 
-#include "base/result.hpp"
+#include "jobs/schedules/cron_fields.hpp"
 
 namespace p2p {
 
 class Cron {
  public:
-  static constexpr std::size_t max_text = 400, max_zone = 64;  ///< bytes; enough to list every value
+  static constexpr std::size_t max_zone = 64;  ///< bytes
 
   /// invalid_params, also for an expression that is never due, and for a zone that this machine lacks.
   [[nodiscard]] static Result<Cron> parse(std::string_view text, const std::string& zone = "UTC");
   /// Whether it can be a name of the tz database, and means the same on every machine.
   [[nodiscard]] static bool is_zone_name(std::string_view name);
+  /// The name as this machine's tz database spells it: "Europe/Berlin" for "europe/berlin". Unchanged if there is none.
+  [[nodiscard]] static std::string zone_spelling(const std::string& name);
 
   /// The first due time after `time`.
   [[nodiscard]] std::int64_t next(std::int64_t time) const;
@@ -33,16 +33,9 @@ class Cron {
   [[nodiscard]] std::string time_text(std::int64_t time) const;
 
  private:
-  enum Field { minutes, hours, days, months, weekdays };
-
-  [[nodiscard]] bool has(Field field, int value) const {
-    return fields_[field][static_cast<std::size_t>(value)];
-  }
-  [[nodiscard]] bool has_day(absl::CivilDay day) const;
   [[nodiscard]] std::optional<absl::CivilMinute> first_from(absl::CivilMinute from) const;
 
-  std::array<std::bitset<60>, 5> fields_{};
-  bool needs_both_days_ = false;
+  CronFields fields_;
   absl::TimeZone zone_;
 };
 

@@ -1,15 +1,24 @@
 #include "jobs/schedules/schedule_spec.hpp"
 
 #include "jobs/schedules/cron.hpp"
+#include "jobs/schedules/cron_words.hpp"
 #include "model/documents/fields.hpp"
 
 namespace p2p {
 namespace {
 
+/// Runbooks::change corrects the letter case.
+bool is_zone_name_in_any_case(std::string_view name) {
+  std::string capitalised(name);
+  if (!name.empty() && name.front() >= 'a' && name.front() <= 'z')
+    capitalised.front() = static_cast<char>(name.front() - 'a' + 'A');
+  return Cron::is_zone_name(capitalised);
+}
+
 constexpr std::array schedule_spec_fields{
     field<&ScheduleSpec::cron>("cron", "Minute, hour, day, month and weekday").required(),
-    field<&ScheduleSpec::zone>("zone", "Such as Europe/Berlin; UTC by default")
-        .matching(&Cron::is_zone_name, "the name of a time zone, such as Europe/Berlin or UTC"),
+    field<&ScheduleSpec::zone>("zone", "Such as Europe/Berlin, in any letter case; UTC by default")
+        .matching(&is_zone_name_in_any_case, "the name of a time zone, such as Europe/Berlin or UTC"),
     field<&ScheduleSpec::late>("late_ms",
                                "A run that cannot start within this time is missed; five minutes by default")
         .range(ScheduleSpec::min_late, ScheduleSpec::max_late)};
@@ -31,5 +40,17 @@ Result<std::vector<std::string>> ScheduleSpec::next_times(WallTime now) const {
     times.push_back(parsed->time_text(at = parsed->next(at)));
   return times;
 }
+
+std::string ScheduleSpec::in_words() const {
+  const Result<CronFields> fields = CronFields::parse(cron);
+  return fields ? cron_in_words(*fields) + " (" + zone + ')' : "";
+}
+
+std::vector<std::string> ScheduleSpec::doubts() const {
+  const Result<CronFields> fields = CronFields::parse(cron);
+  return fields ? cron_doubts(*fields) : std::vector<std::string>();
+}
+
+bool ScheduleSpec::is_extended() const { return CronFields::parse(cron).value_or(CronFields()).is_extended; }
 
 }  // namespace p2p

@@ -21,6 +21,12 @@ struct ScheduleSpec {
   [[nodiscard]] Result<void> validate() const;
   /// The next three due times in RFC 3339, with the zone's offset. invalid_params if this machine lacks the zone.
   [[nodiscard]] Result<std::vector<std::string>> next_times(WallTime now) const;
+  /// "at 02:30 every day (Europe/Berlin)". Empty if this release cannot read the expression.
+  [[nodiscard]] std::string in_words() const;
+  /// See `cron_doubts`.
+  [[nodiscard]] std::vector<std::string> doubts() const;
+  /// Whether release 1.3.0 cannot read the expression.
+  [[nodiscard]] bool is_extended() const;
 
   bool operator==(const ScheduleSpec&) const = default;
   static const DocumentType document;

@@ -14,6 +14,9 @@ constexpr std::array recent_run_fields{
 
 constexpr std::array schedule_status_fields{
     embedded<&ScheduleStatus::spec>(),
+    computed<&ScheduleStatus::in_words>("when", "When it runs, in English").absent_in_older_releases(),
+    computed<&ScheduleStatus::warnings>("warnings", "Likely mistakes in the expression")
+        .absent_in_older_releases(),
     computed<&ScheduleStatus::is_paused>("paused"),
     field<&ScheduleStatus::paused_by>("paused_by").read_only(),
     field<&ScheduleStatus::problem>("problem").read_only(),

@@ -24,6 +24,8 @@ struct ScheduleStatus {
   Confirmations copies{};
 
   [[nodiscard]] bool is_paused() const { return paused_by.has_value(); }
+  [[nodiscard]] std::string in_words() const { return spec.in_words(); }
+  [[nodiscard]] std::vector<std::string> warnings() const { return spec.doubts(); }
   static const DocumentType document;
 };
 

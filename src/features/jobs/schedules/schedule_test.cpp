@@ -50,8 +50,7 @@ TEST(Cron, either_day_field_matches_unless_one_begins_with_a_star) {
 TEST(Cron, refuses_what_it_cannot_run) {
   for (const char* text :
        {"", "* * * *", "* * * * * *", "@reboot", "60 * * * *", "* * 0 * *", "*/0 * * * *", "*/90 * * * *",
-        "5-1 * * * *", "1, * * * *", "-1 * * * *", "1- * * * *", "*-5 * * * *", "* * L * *", "* * * mon *",
-        "* * * * 1#2", "0 0 30 2 *", "0 0 31 4,6 *"})
+        "1, * * * *", "-1 * * * *", "1- * * * *", "*-5 * * * *", "* * * mon *", "0 0 30 2 *", "0 0 31 4,6 *"})
     EXPECT_FALSE(Cron::parse(text)) << text;
   for (const char* zone : {"", "localtime", "/etc/localtime", "Europe/../UTC", "Europe", "Europe/Berlim",
                            "right/UTC", "Fixed/UTC+01:00:00"})

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/disk_wait.hpp"
+#include "fleet/table_preview.hpp"
 #include "jobs/cluster_files.hpp"
 #include "jobs/job_keepers.hpp"
 #include "jobs/job_output_rows.hpp"
@@ -44,6 +45,28 @@ RecentRun describe_run(const ScheduleState& state, const ScheduledRun& run) {
           .job = text_unless_empty(run.job),
           .reason = text_unless_empty(run.reason),
           .warning = text_unless_empty(run.warning)};
+}
+
+ScheduleState schedule_state_in(const ScheduleTable& table, const std::string& name) {
+  return table.schedules.contains(name) ? table.schedules.at(name) : ScheduleState();
+}
+
+/// The result of the last run that has ended, while it is a problem.
+std::optional<std::string> reported_failure(const ScheduleState& state) {
+  const auto last = std::ranges::find_if_not(state.runs, &ScheduledRun::is_open);
+  if (last == state.runs.end() || last->is_dismissed || last->result == "done" || last->result == "cancelled")
+    return std::nullopt;
+  return last->result;
+}
+
+/// What a pause or a resume changes.
+Value pause_effects(const ScheduleStatus& status, const ScheduleState& state) {
+  const auto or_null = [](const std::optional<std::string>& text) { return text ? Value(*text) : Value(); };
+  return {{"paused", status.is_paused()},
+          {"paused_by", or_null(status.paused_by)},
+          {"next", status.next.empty() ? Value() : Value(status.next.front())},
+          {"problem", or_null(status.problem)},
+          {"reported_failure", or_null(reported_failure(state))}};
 }
 
 }  // namespace
@@ -338,7 +361,8 @@ void Scheduler::report(const std::string& name, const ScheduleState& state, Sche
 
 // ---------------------------------------------------------------- requests of users
 
-void Scheduler::set_paused(const std::string& name, bool is_paused, const std::string& user, Done done) {
+void Scheduler::set_paused(const std::string& name, bool is_paused, const std::string& user,
+                           const Preview& preview, Done done) {
   const Result<Schedules> schedules = list_();
   if (!schedules) return done(fail(schedules.error()));
   if (!schedules->contains(name))
@@ -356,6 +380,15 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
     }
     return Result<void>();
   };
+  if (preview) {
+    const Result<ScheduleTable> next = preview_edit(table_, schedule_table_spec, edit, is_paused);
+    if (!next) return done(fail(next.error()));
+    const auto effects = [&](const ScheduleTable& table) {
+      return pause_effects(status_of(table, name, schedules->at(name)), schedule_state_in(table, name));
+    };
+    preview->compare("runbook " + name, effects(table_.snapshot()), effects(*next));
+    return done(status_of(*next, name, schedules->at(name)));
+  }
   table_.propose(
       edit,
       [this, name, spec = schedules->at(name),
@@ -369,14 +402,9 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
       /*is_urgent=*/is_paused);
 }
 
-ScheduleState Scheduler::state_of(const std::string& name) const {
-  const auto& all = table_.snapshot().schedules;
-  return all.contains(name) ? all.at(name) : ScheduleState();
-}
-
 Result<std::string> Scheduler::paused_by(const std::string& name) {
   if (const auto readable = table_.read(); !readable) return fail(readable.error());
-  const ScheduleState state = state_of(name);
+  const ScheduleState state = schedule_state_in(table_.snapshot(), name);
   if (state.expression.empty())
     return fail(Errc::unavailable, "the state of the runbook is unreadable, or has not been saved yet");
   if (state.paused_by.empty() && node_.leadership.check_may_write() &&
@@ -388,12 +416,17 @@ Result<std::string> Scheduler::paused_by(const std::string& name) {
 ScheduleStatus Scheduler::describe(const std::string& name, const ScheduleSpec& spec) {
   const auto readable = table_.read();
   if (node_.leadership.is_leader() && awaits_pause(table_.snapshot(), restore_mark())) changed();
-  const ScheduleState state = state_of(name);
+  ScheduleStatus status = status_of(table_.snapshot(), name, spec);
+  if (!readable) status.problem = readable.error().message();
+  return status;
+}
+
+ScheduleStatus Scheduler::status_of(const ScheduleTable& table, const std::string& name,
+                                    const ScheduleSpec& spec) const {
+  const ScheduleState state = schedule_state_in(table, name);
   const Result<Cron> cron = Cron::parse(spec.cron, spec.zone);
-  const bool runs = cron && state.paused_by.empty() && table_.snapshot().skipped(name) == nullptr;
-  const std::string problem = !readable          ? readable.error().message()
-                              : stalled_.empty() ? problem_of(name, spec)
-                                                 : stalled_;
+  const bool runs = cron && state.paused_by.empty() && table.skipped(name) == nullptr;
+  const std::string problem = stalled_.empty() ? problem_of(table, name, spec) : stalled_;
   ScheduleStatus status{spec, text_unless_empty(state.paused_by), text_unless_empty(problem)};
   if (spec.cron == no_times) status.spec.cron.clear();
   for (std::int64_t at = now(); runs && status.next.size() < 3;)
@@ -402,19 +435,20 @@ ScheduleStatus Scheduler::describe(const std::string& name, const ScheduleSpec& 
   return status;
 }
 
-std::string Scheduler::problem_of(const std::string& name, const ScheduleSpec& spec) const {
+std::string Scheduler::problem_of(const ScheduleTable& table, const std::string& name,
+                                  const ScheduleSpec& spec) const {
   const Result<Cron> cron = Cron::parse(spec.cron, spec.zone);
   const bool is_unusable = !cron && spec.cron != no_times;
   if (is_unusable && !Cron::parse(spec.cron))
     return "this release cannot read its expression; upgrade this node";
   if (is_unusable)
     return "this node cannot run it without the time zone " + spec.zone + "; install or update tzdata";
-  if (const KeptValue* const row = table_.snapshot().skipped(name))
+  if (const KeptValue* const row = table.skipped(name))
     return fmt::format(
         "this release cannot read its state ({}), so it does not run; upgrade this node, or reset it with "
         "`p2p_admin runbook resume {}`",
         row->reason, name);
-  const ScheduleState state = state_of(name);
+  const ScheduleState state = schedule_state_in(table, name);
   if (state.paused_by == paused_by_restore || state.paused_by == paused_by_recovery)
     return "paused by " + state.paused_by + "; check the runbook, and then run `p2p_admin runbook resume " +
            name + '`';
@@ -430,16 +464,13 @@ std::vector<FeatureProblem> Scheduler::problems() const {
   std::erase_if(all, [](const FeatureProblem& each) { return each.id.is(ProblemCode::row_skipped); });
   if (!stalled_.empty()) all.push_back(make_problem(ProblemCode::schedules_not_saved, {stalled_}));
   for (const auto& [name, spec] : list_().value_or(Schedules()))
-    if (const std::string text = problem_of(name, spec); !text.empty())
+    if (const std::string text = problem_of(table_.snapshot(), name, spec); !text.empty())
       all.push_back(make_problem(
           spec.cron == no_times ? ProblemCode::grant_paused : ProblemCode::schedule_blocked, {name, text}));
   if (!node_.leadership.is_leader()) return all;
-  for (const auto& [name, state] : table_.snapshot().schedules) {
-    const auto last = std::ranges::find_if_not(state.runs, &ScheduledRun::is_open);
-    if (last != state.runs.end() && !last->is_dismissed && last->result != "done" &&
-        last->result != "cancelled")
-      all.push_back(make_problem(ProblemCode::scheduled_run_failed, {name, last->result}));
-  }
+  for (const auto& [name, state] : table_.snapshot().schedules)
+    if (const auto result = reported_failure(state))
+      all.push_back(make_problem(ProblemCode::scheduled_run_failed, {name, *result}));
   return all;
 }
 

@@ -13,6 +13,7 @@
 #include "jobs/jobs_context.hpp"
 #include "jobs/schedules/schedule_state.hpp"
 #include "jobs/schedules/schedule_status.hpp"
+#include "model/differences.hpp"
 
 namespace p2p {
 
@@ -36,7 +37,8 @@ class Scheduler {
   /// Call it after each change of the runbooks: a new schedule counts from this moment.
   void changed();
   /// not_found without such a schedule. A state that this release cannot read is replaced.
-  void set_paused(const std::string& name, bool is_paused, const std::string& user, Done done);
+  void set_paused(const std::string& name, bool is_paused, const std::string& user, const Preview& preview,
+                  Done done);
   /// Empty if it is not paused. unavailable while that is not known.
   [[nodiscard]] Result<std::string> paused_by(const std::string& name);
   [[nodiscard]] ScheduleStatus describe(const std::string& name, const ScheduleSpec& spec);
@@ -57,8 +59,10 @@ class Scheduler {
   [[nodiscard]] std::int64_t now() const;
   [[nodiscard]] std::string writer() const;
   [[nodiscard]] bool knows_machines() const;
-  [[nodiscard]] std::string problem_of(const std::string& name, const ScheduleSpec& spec) const;
-  [[nodiscard]] ScheduleState state_of(const std::string& name) const;
+  [[nodiscard]] std::string problem_of(const ScheduleTable& table, const std::string& name,
+                                       const ScheduleSpec& spec) const;
+  [[nodiscard]] ScheduleStatus status_of(const ScheduleTable& table, const std::string& name,
+                                         const ScheduleSpec& spec) const;
   [[nodiscard]] std::string restore_mark() const;
   void forget_restore();
   void pause_returned(ScheduleTable& table, const Schedules& schedules) const;

@@ -13,6 +13,7 @@
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/details.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/lists.hpp"
 
 namespace p2p {
@@ -46,6 +47,8 @@ constexpr ListLayout runbook_list{
           const Value &problem = row["schedule"]["problem"],
                       &warning = row["schedule"]["recent"][0]["warning"];
           std::string note = string_or_empty(problem.is_null() ? warning : problem);
+          for (const std::string& doubt : row["schedule"]["warnings"].get<std::vector<std::string>>())
+            note += (note.empty() ? "" : "; ") + doubt;
           if (row["for"].size() > 0)
             note += (note.empty() ? "granted to " : "; granted to ") + cell_text(row["for"]);
           return escape_control_in_lines(note);
@@ -159,6 +162,13 @@ Result<Value> runbook_schedule(const Invocation& args) {
   return schedule;
 }
 
+/// Of a dry run. Those of changed runbooks are in `differences`.
+std::string added_and_removed_values(const Value& change) {
+  Array rows = change["changes"].is_array() ? change["changes"].as_array() : Array();
+  std::erase_if(rows, [](const Value& row) { return row["action"] == Value("change"); });
+  return differences_text(Value{{"changes", std::move(rows)}});
+}
+
 Result<int> report_runbooks(CliContext& cli, const Result<Value>& change) {
   if (!change) return fail(change.error());
   print_job_warnings(cli, *change);
@@ -169,6 +179,8 @@ Result<int> report_runbooks(CliContext& cli, const Result<Value>& change) {
       for (const std::string& line :
            (*change)["differences"][name.as_string()].get<std::vector<std::string>>())
         text += "  " + escape_control(line) + '\n';
+      if (const Value& when = (*change)["when"][name.as_string()]; when.is_string())
+        text += "  runs: " + cell_text(when) + '\n';
       const Value& times = (*change)["next"][name.as_string()];
       for (std::size_t i = 0; i < times.size(); ++i)
         text += (i == 0 ? "  next: " : "        ") + cell_text(times[i]) + '\n';
@@ -176,7 +188,9 @@ Result<int> report_runbooks(CliContext& cli, const Result<Value>& change) {
   if (is_machine_readable(cli.output) || (*change)["unreachable"].size() > 0)
     return report_change(cli, *change, text + "saved");
   if (text.empty()) text = "the file has no runbooks\n";
-  cli.terminal.out(text + ((*change)["dry_run"] == Value(true) ? "dry run, nothing was changed\n" : ""));
+  if ((*change)["dry_run"] == Value(true))
+    text += added_and_removed_values(*change) + "dry run, nothing was changed\n";
+  cli.terminal.out(text);
   return 0;
 }
 
@@ -265,10 +279,14 @@ Value runbook_table_row(const Value& row) {
 
 std::string runbook_details(const CliContext& cli, Value row) {
   const std::string script = string_or_empty(std::as_const(row)["job"]["script"]);
-  for (auto& [name, value] : row.make_object())
+  for (auto& [name, value] : row.make_object()) {
     if (name == "job")
       std::erase_if(value.make_object(),
                     [](const Member& each) { return each.first == "script" || each.first == "select"; });
+    if (name == "schedule" && value.is_object())
+      std::erase_if(value.make_object(),
+                    [](const Member& each) { return each.first == "warnings" && each.second.size() == 0; });
+  }
   std::erase_if(row.make_object(), [](const Member& each) {
     return (each.first == "for" && each.second.size() == 0) ||
            (each.first == "paused_by" && each.second.is_null());
@@ -297,6 +315,11 @@ Result<int> list_runbooks(const Invocation& args, CliContext& cli, NodeSession& 
 /// rm, pause and resume.
 Result<int> change_runbook(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string name = args.text("NAME"), verb(args.command->name);
+  if (args.has("dry-run"))
+    return report_dry_run(
+        cli, verb == "rm"
+                 ? session.client().remove(dry_run_target(runbook_path(name)))
+                 : session.client().post(dry_run_target(runbook_path(name) + '/' + verb), Value::object()));
   if (auto agreed = confirm(args, cli, session, "runbook " + verb + ' ' + name); !agreed)
     return fail(agreed.error());
   session.client().set_timeout(session.timeout());
@@ -305,6 +328,7 @@ Result<int> change_runbook(const Invocation& args, CliContext& cli, NodeSession&
   if (!schedule) return fail(schedule.error());
   if (const Value& problem = (*schedule)["problem"]; problem.is_string())
     cli.terminal.err("warning: " + cell_text(problem) + '\n');
+  if (verb == "resume") print_job_warnings(cli, *schedule);
   const std::string next =
       (*schedule)["cron"] == Value("") ? "" : "; next: " + cell_text((*schedule)["next"][0]);
   return report_change(cli, *schedule, name + (verb == "pause" ? ": paused" : ": resumed" + next));
@@ -326,7 +350,9 @@ Command runbook_set_command() {
        .value = "SERVICE",
        .purpose = "let the service with this folder start the runbook; omit it to revoke that",
        .repeatable = true},
-      {"--cron", "EXPR", "also run on this schedule: minute, hour, day, month and weekday"},
+      {"--cron", "EXPR",
+       "also run on this schedule: minute, hour, day, month and weekday, such as tue#2 for the second "
+       "Tuesday"},
       {"--zone", "ZONE", "the time zone of --cron, such as Europe/Berlin", "UTC"},
       {"--late", "DUR", "report a run as missed if it cannot start within this time", "5m"},
       {"--unit", "NAME", "act on this systemd unit, as `unit` does"},
@@ -337,7 +363,8 @@ Command runbook_set_command() {
        .choices = "start|stop|restart|reload|enable|disable"},
       {.names = "--reboot", .purpose = "reboot the machines; with --patch, only those that need it"},
       {.names = "--patch", .purpose = "install updates, as `patch` does"},
-      {.names = "--dry-run", .purpose = "check the runbook without saving it"},
+      {.names = "--dry-run",
+       .purpose = "check the runbook and show the old and new values, without saving it"},
       {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0"},
       {.names = "--allow-empty",
        .purpose = "accept a --node that has not joined yet; a run that selects nothing still fails"},
@@ -365,7 +392,7 @@ Command runbook_set_command() {
            "p2p_admin runbook set trim --as root --cron '30 2 * * *' --zone Europe/Berlin -- fstrim -a",
            "p2p_admin runbook set reload-web --unit nginx --action reload --node 'web-*' --batch 1",
            "p2p_admin runbook set heal --unit nginx --label team=shop --batch 1 --for watcher",
-           "p2p_admin runbook set updates --patch --security --reboot --role worker --cron '0 4 * * sun'"},
+           "p2p_admin runbook set updates --patch --security --reboot --role worker --cron '0 4 * * tue#2'"},
       .description =
           "Replaces the whole runbook, and starts nothing. The job has the options and defaults of `run`, "
           "`unit`, `reboot` or `patch`. The script is copied now, and the machines are selected at each run. "
@@ -418,6 +445,7 @@ Command runbook_command() {
                    .purpose = purpose,
                    .run = &with_runbooks<change_runbook>,
                    .arguments = {runbook_argument},
+                   .options = {dry_run_option},
                    .option_sets = request_options | confirmation_options,
                    .examples = {example}};
   };

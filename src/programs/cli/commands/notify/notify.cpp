@@ -4,10 +4,10 @@
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/vars/var_input.hpp"
 #include "cli/connection/node_session.hpp"
-#include "cli/output/details.hpp"
 #include "cli/output/dry_run.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
+#include "cli/output/one_row.hpp"
 
 namespace p2p {
 namespace {
@@ -66,22 +66,10 @@ constexpr ListLayout receiver_list{"receivers",       "notify ls",    receiver_c
                                    &receiver_summary, &receiver_note, false};
 
 Result<int> list_receivers(const Invocation& args, CliContext& cli, NodeSession& session) {
-  Result<Value> document = session.client().get("/notify");
+  const Result<Value> document = session.client().get("/notify");
   if (!document) return fail(document.error());
-  if (!args.has("NAME")) {
-    print_list(cli, receiver_list, *document);
-    return 0;
-  }
-  Array rows = std::as_const(*document)["receivers"].as_array();
-  std::erase_if(rows, [&](const Value& row) { return row["name"] != Value(args.text("NAME")); });
-  if (rows.empty())
-    return fail(Errc::not_found, "no receiver " + args.text("NAME"), Value{{"hint", "p2p_admin notify ls"}});
-  if (is_machine_readable(cli.output))
-    print_document(cli.terminal, cli.output, rows.front());
-  else if (cli.output == OutputFormat::csv || cli.output == OutputFormat::name)
-    print_list(cli, receiver_list, document->set("receivers", std::move(rows)));
-  else
-    cli.terminal.out(details_text(rows.front(), cli.clock.wall(), cli.terminal));
+  if (args.has("NAME")) return show_row(cli, receiver_list, *document, "receiver", args.text("NAME"));
+  print_list(cli, receiver_list, *document);
   return 0;
 }
 
