@@ -4,16 +4,25 @@
 
 #include <fmt/format.h>
 
+#include "base/pool_job.hpp"
+#include "net/host_port.hpp"
+
 namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds probe_time{2};
 
-void add_probe(Value& document, const GossipProbe::Member& member) {
-  document.set("address", member.at.text());
-  document.set("tcp", member.tcp_ok);
-  document.set("udp", member.udp_ok);
-  if (!member.tcp_ok && !member.tcp_error.empty()) document.set("tcp_error", member.tcp_error);
+/// Blocks. Loopback addresses are left out, because no node should advertise them to other machines.
+std::vector<Endpoint> resolve_seeds(const std::vector<std::string>& seeds) {
+  constexpr std::uint16_t coordinator_port = 8001;
+  std::vector<Endpoint> all;
+  for (const std::string& seed : seeds) {
+    const Result<HostPort> place = split_host_port(seed, coordinator_port);
+    if (!place) continue;
+    for (const Endpoint& at : resolve_all(*place).value_or(std::vector<Endpoint>()))
+      if (!at.is_loopback()) all.push_back(at);
+  }
+  return all;
 }
 
 /// Milliseconds since 1970, for comparing clocks.
@@ -22,6 +31,14 @@ std::int64_t unix_ms(WallTime time) {
 }
 
 }  // namespace
+
+void Reachability::Probed::add_to(Value& document) const {
+  document.set("address", member.at.text());
+  document.set("tcp", member.tcp_ok);
+  document.set("udp", member.udp_ok);
+  if (!member.tcp_ok && !member.tcp_error.empty()) document.set("tcp_error", member.tcp_error);
+  if (responds_at) document.set("responds_at", responds_at->text());
+}
 
 void Reachability::probe(std::vector<GossipProbe::Member> members, GossipProbe::Done done) {
   Result<std::vector<Secret>> keys = gossip_keys_();
@@ -40,6 +57,48 @@ void Reachability::probe(std::vector<GossipProbe::Member> members, GossipProbe::
                 });
 }
 
+bool Reachability::is_silent_coordinator(const Probed& probed) const {
+  const ClusterViewPtr view = peers_.members();
+  const ClusterMember* const member = view->find(probed.member.id);
+  return !probed.member.tcp_ok && !probed.member.udp_ok && member != nullptr &&
+         member->role() == "coordinator";
+}
+
+void Reachability::probe_with_seeds(std::vector<GossipProbe::Member> members, ProbesDone done) {
+  probe(std::move(members), [this, done = std::move(done)](std::vector<GossipProbe::Member> probed) mutable {
+    std::vector<Probed> found;
+    found.reserve(probed.size());
+    for (GossipProbe::Member& member : probed) found.push_back({std::move(member)});
+    std::vector<std::string> seeds = seeds_ ? seeds_() : std::vector<std::string>();
+    if (seeds.empty() ||
+        std::ranges::none_of(found, [this](const Probed& each) { return is_silent_coordinator(each); }))
+      return done(std::move(found));
+    run_on_pool(
+        loop_, alive_, [seeds = std::move(seeds)] { return resolve_seeds(seeds); },
+        [this, found = std::move(found),
+         done = std::move(done)](const std::vector<Endpoint>& resolved) mutable {
+          probe_seeds(std::move(found), resolved, std::move(done));
+        });
+  });
+}
+
+/// A ping names its member, so no other node at a seed address responds to it.
+void Reachability::probe_seeds(std::vector<Probed> found, const std::vector<Endpoint>& seeds,
+                               ProbesDone done) {
+  std::vector<GossipProbe::Member> tries;
+  for (const Probed& each : found)
+    for (const Endpoint& at : seeds)
+      if (is_silent_coordinator(each) && at != each.member.at && tries.size() < max_nodes)
+        tries.push_back({.id = each.member.id, .at = at});
+  probe(std::move(tries), [found = std::move(found),
+                           done = std::move(done)](const std::vector<GossipProbe::Member>& tried) mutable {
+    for (Probed& each : found)
+      for (const GossipProbe::Member& one : tried)
+        if (one.id == each.member.id && one.tcp_ok && !each.responds_at) each.responds_at = one.at;
+    done(std::move(found));
+  });
+}
+
 void Reachability::check_one(std::string_view id, Done done) {
   const ClusterViewPtr view = peers_.members();
   const ClusterMember* const member = view->find(id);
@@ -49,12 +108,12 @@ void Reachability::check_one(std::string_view id, Done done) {
     return done(
         fail(Errc::overloaded,
              "this node is already checking the reachability of too many nodes; try again in a few seconds"));
-  probe({{.id = member->id, .at = member->endpoint}},
-        [this, done = std::move(done)](const std::vector<GossipProbe::Member>& probed) mutable {
-          Value document{{"time_ms", unix_ms(loop_.clock().wall())}};
-          add_probe(document, probed.front());
-          done(std::move(document));
-        });
+  probe_with_seeds({{.id = member->id, .at = member->endpoint}},
+                   [this, done = std::move(done)](const std::vector<Probed>& probed) mutable {
+                     Value document{{"time_ms", unix_ms(loop_.clock().wall())}};
+                     probed.front().add_to(document);
+                     done(std::move(document));
+                   });
 }
 
 bool Reachability::dials_out() const {
@@ -71,13 +130,13 @@ void Reachability::check_all(Done done) {
   std::vector<GossipProbe::Member> members;
   std::vector<std::string> ids;
   for (const Row& row : rows_) {
-    members.push_back(row.probed);
+    members.push_back(row.probed.member);
     ids.push_back(row.id);
   }
   if (dials_out())
     --pending_;
   else
-    probe(std::move(members), [this](std::vector<GossipProbe::Member> probed) {
+    probe_with_seeds(std::move(members), [this](std::vector<Probed> probed) {
       for (std::size_t i = 0; i < probed.size(); ++i) rows_[i].probed = std::move(probed[i]);
       finish_one();
     });
@@ -104,7 +163,7 @@ std::vector<Reachability::Row> Reachability::choose_nodes(const ClusterView& vie
     if (dials_out() && (!is_alive || member.role() != "coordinator")) continue;
     rows.insert(is_alive ? rows.end() : rows.begin(), Row{member.id,
                                                           std::string(status_name(member.status)),
-                                                          {.id = member.id, .at = member.endpoint},
+                                                          {{.id = member.id, .at = member.endpoint}},
                                                           fail(Errc::unavailable, "")});
     if (!is_alive) ++unwell;
   }
@@ -141,11 +200,11 @@ Value Reachability::result() const {
   Value nodes = Value::array();
   for (const Row& row : rows_) {
     Value shown{{"node_id", row.id}, {"status", row.status}};
-    if (!dials_out()) add_probe(shown, row.probed);
+    if (!dials_out()) row.probed.add_to(shown);
     if (row.response) {
       shown.set("clock_ahead_ms", row.clock_ahead.count());
       Value back = Value::object();
-      for (const char* key : {"address", "tcp", "udp", "tcp_error"})
+      for (const char* key : {"address", "tcp", "udp", "tcp_error", "responds_at"})
         if (const Value* found = row.response->find(key)) back.set(key, *found);
       shown.set("back", std::move(back));
     } else {

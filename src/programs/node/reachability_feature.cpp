@@ -16,7 +16,9 @@ class ReachabilityFeature final : public Feature {
         access_(access),
         warn_(std::move(warn)),
         withdraw_(std::move(withdraw)),
-        checks_(loop, node.random, node.peers, [this] { return gossip_keys(); }) {
+        checks_(
+            loop, node.random, node.peers, [this] { return gossip_keys(); },
+            [this] { return node_.config.coordinators; }) {
     node.peers.handle(Reachability::route, [this](const PeerCall& call, NodeDone reply) {
       checks_.check_one(call.from.subject, std::move(reply));
     });

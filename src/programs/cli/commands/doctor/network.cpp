@@ -1,6 +1,7 @@
 #include "cli/commands/doctor/network.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -71,7 +72,7 @@ void report_own_port(const Value& found, const std::string& self, DoctorReport& 
   Value missing{{"tcp", true}, {"udp", true}};
   for (const Value& row : found["nodes"].as_array()) {
     const Closed closed(row["back"]);
-    if (!closed.any()) continue;
+    if (!closed.any() || row["back"]["responds_at"].is_string()) continue;
     from += (from.empty() ? "" : ", ") + string_or_empty(row["node_id"]);
     if (closed.tcp) missing.set("tcp", false);
     if (closed.udp) missing.set("udp", false);
@@ -87,6 +88,17 @@ void report_own_port(const Value& found, const std::string& self, DoctorReport& 
                                             : std::string()));
 }
 
+void report_wrong_address(const std::string& id, const std::string& from, const Value& probed,
+                          DoctorReport& report) {
+  const std::string right = string_or_empty(probed["responds_at"]);
+  report.fail("network",
+              fmt::format("{} advertises the wrong address: {} cannot reach it at {}, but does at {}", id,
+                          from, string_or_empty(probed["address"]), right),
+              fmt::format("on {0}: sudo p2p_admin setup coordinator --advertise {1}   (without a package, "
+                          "restart it with --advertise {1})",
+                          id, right));
+}
+
 struct ClockOf {
   std::string id;
   std::chrono::milliseconds ahead{0};
@@ -94,12 +106,26 @@ struct ClockOf {
 
 }  // namespace
 
+void report_wrong_addresses(const Value& found, DoctorReport& report) {
+  if (!found["nodes"].is_array()) return;
+  const std::string self = string_or_empty(found["node_id"]);
+  bool is_own_reported = false;
+  for (const Value& row : found["nodes"].as_array()) {
+    const std::string id = string_or_empty(row["node_id"]);
+    if (row["responds_at"].is_string()) report_wrong_address(id, self, row, report);
+    if (row["back"]["responds_at"].is_string() && !std::exchange(is_own_reported, true))
+      report_wrong_address(self, id, row["back"], report);
+  }
+}
+
 void report_reachability(const Value& found, const Value& nodes, DoctorReport& report) {
   constexpr std::string_view name = "network";
   if (!found["nodes"].is_array() || found["nodes"].size() == 0) return;
   const std::string self = string_or_empty(found["node_id"]);
   std::size_t reached = 0;
+  report_wrong_addresses(found, report);
   for (const Value& row : found["nodes"].as_array()) {
+    if (row["responds_at"].is_string()) continue;
     const std::string id = string_or_empty(row["node_id"]), error = string_or_empty(row["error"]);
     if (Closed(row).any())
       report_node(row, self, nodes, report);

@@ -38,6 +38,26 @@ TEST_F(DoctorTest, a_closed_port_is_named_with_the_commands_that_open_it) {
             "rule inet filter input udp dport 8001 accept)\n");
 }
 
+TEST_F(DoctorTest, a_coordinator_that_responds_at_another_address_needs_advertise_and_no_firewall_rule) {
+  Value there = row("ctl", direction(false, false), {});
+  there.set("responds_at", "10.77.0.1:8001");
+  report_reachability(found({there}), {}, report);
+  EXPECT_EQ(
+      output(),
+      "FAIL network: ctl advertises the wrong address: web1 cannot reach it at 10.0.0.6:8001, but does at "
+      "10.77.0.1:8001 -> on ctl: sudo p2p_admin setup coordinator --advertise 10.77.0.1:8001   (without a "
+      "package, restart it with --advertise 10.77.0.1:8001)\n");
+}
+
+TEST_F(DoctorTest, a_coordinator_learns_once_that_its_own_address_is_wrong) {
+  Value back = direction(false, false);
+  back.set("address", "10.0.0.5:8001").set("responds_at", "10.77.0.1:8001");
+  report_reachability(found({row("web2", both, back), row("web3", both, back)}), {}, report);
+  EXPECT_EQ(report.lines().size(), 1U);
+  EXPECT_TRUE(output().starts_with("FAIL network: web1 advertises the wrong address: web2 cannot"))
+      << output();
+}
+
 TEST_F(DoctorTest, a_port_of_the_node_itself_is_named_once) {
   report_reachability(
       found({row("web2", both, direction(false, true)), row("web3", both, direction(false, true))}), {},
