@@ -24,22 +24,23 @@ Result<std::vector<std::string>> parse_node_file(std::string_view bytes) {
   return names;
 }
 
-Result<void> expand_node_files(Invocation& args) {
+Result<std::vector<std::string>> with_node_files(const std::vector<std::string>& given,
+                                                 const std::string& option) {
   constexpr std::size_t max_bytes = std::size_t{1024} * 1024;
   std::vector<std::string> terms;
-  for (const std::string& term : args.values_of("node")) {
+  for (const std::string& term : given) {
     const bool excludes = term.starts_with("!@");
     if (!excludes && !term.starts_with('@')) {
       terms.push_back(term);
       continue;
     }
     const auto refuse = [&](const std::string& why) {
-      return fail(Errc::invalid_params, "--node " + term + ": " + why);
+      return fail(Errc::invalid_params, option + ' ' + term + ": " + why);
     };
     const std::string path = term.substr(excludes ? 2 : 1);
     if (path.empty() || path == "-") return refuse("expected the name of a file, as in @hosts.txt");
     const Result<std::string> bytes = read_file_or_stdin(path, max_bytes);
-    if (!bytes) return fail(Errc::invalid_params, "--node: " + bytes.error().message());
+    if (!bytes) return fail(Errc::invalid_params, option + ": " + bytes.error().message());
     const Result<std::vector<std::string>> names = parse_node_file(*bytes);
     if (!names) return refuse(names.error().message());
     for (const std::string& name : *names) {
@@ -47,7 +48,13 @@ Result<void> expand_node_files(Invocation& args) {
       terms.push_back(excludes ? '!' + name : name);
     }
   }
-  if (!terms.empty()) args.set_values("node", std::move(terms));
+  return terms;
+}
+
+Result<void> expand_node_files(Invocation& args) {
+  Result<std::vector<std::string>> terms = with_node_files(args.values_of("node"), "--node");
+  if (!terms) return fail(terms.error());
+  if (!terms->empty()) args.set_values("node", *std::move(terms));
   return {};
 }
 

@@ -12,6 +12,7 @@
 #include "config/dial_out.hpp"
 #include "fleet/control_store.hpp"
 #include "net/host_port.hpp"
+#include "net/local_address.hpp"
 #include "node/cluster_files.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
@@ -170,6 +171,11 @@ Result<JoinResponse> try_coordinators(const JoinOrder& order, const TlsClientPtr
       Result<JoinResponse> response = send_request(at, coordinator, tls, request, clock, order.through_hub);
       if (response || !is_temporary(response.error())) return response;
       last = std::move(response.error());
+      if (!order.through_hub && !at.is_loopback() && is_local_address(at))
+        last.with("hint", at.address_text() +
+                              " is an address of this machine; if the coordinator has it too, give its other "
+                              "address with --coord, and run there: sudo p2p_admin setup coordinator "
+                              "--advertise ADDRESS");
     }
   }
   return fail(std::move(last));
@@ -226,6 +232,15 @@ Result<bool> has_joined(const JoinOrder& order, const EnrolmentToken& token, con
              "token is still valid"}});
 }
 
+Result<EnrolmentToken> join_token_of(const JoinOrder& order) {
+  Result<EnrolmentToken> token = EnrolmentToken::parse(order.token.reveal());
+  if (!token) return token;
+  if (token->purpose != EnrolmentToken::Purpose::join)
+    return fail(Errc::invalid_params, "this is a claim token for p2p_admin login, not a join token",
+                Value{{"hint", "create a join token on the coordinator: p2p_admin token join"}});
+  return token;
+}
+
 }  // namespace
 
 Result<JoinOrder> join_order(const Config& config, Secret token, std::string node_id) {
@@ -269,12 +284,16 @@ std::optional<bool> was_removed(const JoinOrder& order, const StateDir& state, c
   return std::nullopt;
 }
 
+Result<bool> needs_join(const JoinOrder& order, const StateDir& state, const Clock& clock) {
+  const Result<EnrolmentToken> token = join_token_of(order);
+  const Result<bool> is_done = token ? has_joined(order, *token, state, clock) : fail(token.error());
+  if (!is_done) return fail(is_done.error());
+  return !*is_done;
+}
+
 Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state, CliContext& cli) {
-  const Result<EnrolmentToken> token = EnrolmentToken::parse(order.token.reveal());
+  const Result<EnrolmentToken> token = join_token_of(order);
   if (!token) return fail(token.error());
-  if (token->purpose != EnrolmentToken::Purpose::join)
-    return fail(Errc::invalid_params, "this is a claim token for p2p_admin login, not a join token",
-                Value{{"hint", "create a join token on the coordinator: p2p_admin token join"}});
   const Result<bool> is_done = has_joined(order, *token, state, cli.clock);
   if (!is_done) return fail(is_done.error());
   if (*is_done) return std::optional<Endpoint>();

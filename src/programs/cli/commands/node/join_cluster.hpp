@@ -36,6 +36,9 @@ struct JoinOrder {
 [[nodiscard]] Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state,
                                                            CliContext& cli);
 
+/// Whether join_cluster would use the token. Changes nothing.
+[[nodiscard]] Result<bool> needs_join(const JoinOrder& order, const StateDir& state, const Clock& clock);
+
 /// Whether it is a join token of another cluster than the one that the state directory has joined.
 [[nodiscard]] bool leads_to_other_cluster(const Secret& token, const StateDir& state);
 

@@ -25,15 +25,7 @@ namespace {
 
 bool is_configured(const Config& config, std::string_view key) { return config.origins.contains(key); }
 
-/// The first part of the machine's name as a node id; empty when it cannot be one.
-std::string machine_name() {
-  std::string id = host_name();
-  id.resize(std::min(id.find('.'), id.size()));
-  for (char& c : id) {
-    c = c == ' ' ? '-' : lower_case(c);
-  }
-  return is_node_id(id) ? id : std::string();
-}
+std::string machine_name() { return node_id_for_host(host_name()); }
 
 /// The id of the node at this port, if it has a certificate; else empty.
 std::string member_at(const StateDir& state, std::uint16_t port) {
@@ -194,7 +186,41 @@ Result<void> check_same_machine(Config& config) {
   return {};
 }
 
+/// Sets `copy` to the result of copy_notice.
+Result<JoinOrder> order_of_this_machine(Secret token, const StateDir& state, Config& config,
+                                        std::string& copy) {
+  if (config.role == "coordinator") take_over_from_worker(state, config);
+  Result<JoinOrder> planned = join_order(config, std::move(token), config.node_id);
+  if (!planned) return planned;
+  JoinOrder& order = *planned;
+  if (config.role == "coordinator") order.coordinator_port = config.port.value_or(default_port);
+  if (const std::string etcd = find_etcd(etcd_search_path(config.variables));
+      order.coordinator_port && !etcd.empty())
+    order.etcd_version = etcd_version(etcd);
+  if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
+  const Result<std::string> notice = copy_notice(state, config);
+  if (!notice) return fail(Error(notice.error()).with("refused", true));
+  copy = *notice;
+  order.is_copy = !copy.empty();
+  if (order.is_copy && !is_configured(config, "node.id")) order.node_id = machine_name();
+  if (order.node_id.empty())
+    return fail(Errc::invalid_params,
+                "this machine's host name '" + host_name() + "' cannot be used as a node id",
+                Value{{"hint",
+                       "choose one with --node-id NAME: up to 63 characters (a-z, 0-9, '.', '_', '-') "
+                       "beginning with a letter or digit, and not a reserved word such as 'worker'"}});
+  return planned;
+}
+
 }  // namespace
+
+std::string node_id_for_host(std::string name) {
+  name.resize(std::min(name.find('.'), name.size()));
+  for (char& c : name) {
+    c = c == ' ' ? '-' : lower_case(c);
+  }
+  return is_node_id(name) ? name : std::string();
+}
 
 Result<Secret> read_join_token(const Invocation& args, const Environment& environment) {
   // The first coordinator may share its environment with workers.
@@ -297,33 +323,16 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   }
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return fail(state.error());
-  if (config.role == "coordinator") take_over_from_worker(*state, config);
-  Result<JoinOrder> planned = join_order(config, std::move(token), config.node_id);
-  if (!planned) return fail(std::move(planned.error()));
-  JoinOrder& order = *planned;
-  if (config.role == "coordinator") order.coordinator_port = config.port.value_or(default_port);
-  if (const std::string etcd = find_etcd(etcd_search_path(config.variables));
-      order.coordinator_port && !etcd.empty())
-    order.etcd_version = etcd_version(etcd);
-  if (order.node_id.empty()) order.node_id = config.node_id = machine_name();
-  const Result<std::string> copy = copy_notice(*state, config);
-  if (!copy) return fail(Error(copy.error()).with("refused", true));
-  order.is_copy = !copy->empty();
-  if (order.is_copy) {
-    cli.terminal.err(*copy + "; trying the join token\n");
-    if (!is_configured(config, "node.id")) order.node_id = machine_name();
-  }
-  if (order.node_id.empty())
-    return fail(Errc::invalid_params,
-                "this machine's host name '" + host_name() + "' cannot be used as a node id",
-                Value{{"hint",
-                       "choose one with --node-id NAME: up to 63 characters (a-z, 0-9, '.', '_', '-') "
-                       "beginning with a letter or digit, and not a reserved word such as 'worker'"}});
+  std::string copy;
+  const Result<JoinOrder> planned = order_of_this_machine(std::move(token), *state, config, copy);
+  if (!planned) return fail(planned.error());
+  const JoinOrder& order = *planned;
+  if (order.is_copy) cli.terminal.err(copy + "; trying the join token\n");
   const Result<std::optional<Endpoint>> joined = join_cluster(order, *state, cli);
   if (!joined) {
     const Error& error = joined.error();
     const bool is_refused = error.code() == Errc::conflict || error.code() == Errc::unauthenticated;
-    return fail(order.is_copy && is_refused ? copy_not_joined(*copy, config.node_id, order, error) : error);
+    return fail(order.is_copy && is_refused ? copy_not_joined(copy, config.node_id, order, error) : error);
   }
   if (!is_configured(config, "node.id")) config.node_id = order.node_id;
   const bool listens_for_others = !config.dials_out() || !config.dial_out.site.empty();
@@ -335,6 +344,19 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   // The node's first start may be that of another process, after `setup`.
   return write_saved_start(*state, config.role,
                            {config.address, *order.coordinator_port, config.node_id, {}, config.advertise});
+}
+
+Result<bool> preview_join(Secret token, Config& config, const CliContext& cli) {
+  const Result<StateDir> state = StateDir::open(config.state_dir);
+  if (!state) return fail(state.error());
+  std::string copy;
+  const Result<JoinOrder> order = order_of_this_machine(std::move(token), *state, config, copy);
+  if (!order) return fail(order.error());
+  if (!is_configured(config, "node.id")) config.node_id = order->node_id;
+  if (!is_configured(config, "node.address") && !config.dials_out() && !config.coordinators.empty() &&
+      config.coordinators.front().starts_with('['))
+    config.address = "::";
+  return needs_join(*order, *state, cli.clock);
 }
 
 std::vector<Option> dial_out_options() {

@@ -23,6 +23,11 @@ namespace p2p {
 /// Joins the cluster with this token, if it is not empty. Without one, a worker whose state directory was copied from
 /// another machine is refused; errors that a restart cannot fix have the detail "refused".
 [[nodiscard]] Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli);
+/// Whether that would use the token. It completes `config` likewise, but writes nothing and does not send the token.
+[[nodiscard]] Result<bool> preview_join(Secret token, Config& config, const CliContext& cli);
+
+/// The first part of a machine's host name as a node id; empty when it cannot be one.
+[[nodiscard]] std::string node_id_for_host(std::string name);
 
 /// In network mode, fills settings that are not configured: those of the last start, else a worker listens on all
 /// addresses and has the name of the machine as its id.

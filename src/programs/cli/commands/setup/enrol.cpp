@@ -1,32 +1,29 @@
 #include "cli/commands/setup/enrol.hpp"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdlib>
 
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file_io.hpp"
 #include "base/staged_file.hpp"
-#include "base/toml.hpp"
 #include "cli/commands/backup/state_owner.hpp"
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/node_start.hpp"
-#include "cli/settings/config_edit.hpp"
+#include "cli/commands/setup/setup_config.hpp"
 #include "config/dial_out.hpp"
 #include "config/managed_settings.hpp"
 #include "node/p2p_admin_system.hpp"
+#include "state/cluster_keys.hpp"
+#include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
 #include "state/saved_start.hpp"
 
 namespace p2p {
 namespace {
-
-struct Assignment {
-  std::string_view key;
-  Value value;
-};
 
 /// What `setup` finds out while it acts as the node's user.
 struct EnrolPlan {
@@ -62,6 +59,59 @@ Result<void> check_not_overridden(const PackagedUnit& unit, const ConfigSources&
   return {};
 }
 
+/// Opening a state directory creates it. On a machine without one, a dry run therefore opens an empty stand-in.
+class StandInState {
+ public:
+  StandInState() = default;
+  StandInState(const StandInState&) = delete;
+  StandInState& operator=(const StandInState&) = delete;
+  ~StandInState() {
+    std::error_code ignored;
+    if (!folder_.empty()) std::filesystem::remove_all(folder_, ignored);
+  }
+
+  static bool is_needed(const Config& config) {
+    return ::access((config.state_dir + "/cluster.json").c_str(), F_OK) != 0 && errno == ENOENT;
+  }
+
+  Result<void> put_into(Config& config) {
+    std::string name = "/tmp/p2p-setup.XXXXXX";
+    if (::mkdtemp(name.data()) == nullptr) return system_failure(name, "creating");
+    config.state_dir = folder_ = name;
+    return {};
+  }
+
+ private:
+  std::string folder_;
+};
+
+Result<void> join_or_preview(Config& config, EnrolOrder& order, EnrolPlan& plan, CliContext& cli) {
+  config.join_timeout = order.timeout;
+  if (!order.preview) return join_if_ordered(std::move(order.token), config, cli);
+  const Result<bool> joins = preview_join(std::move(order.token), config, cli);
+  if (!joins) return fail(joins.error());
+  plan.result.would_join = *joins;
+  return {};
+}
+
+void preview_membership(const PackagedUnit& unit, const StateDir& state, const Config& config, bool is_moving,
+                        EnrolResult& result, Differences& differences) {
+  const std::optional<SavedStart> last = read_saved_start(state, unit.role).value_or(std::nullopt);
+  result.node_id = config.node_id.empty() && last ? last->node_id : config.node_id;
+  const std::string node = "node " + result.node_id;
+  const Membership membership = membership_of(state);
+  if (!result.would_join) {
+    if (membership == Membership::none)
+      differences.add("cluster", "coordinator", Value(), host_name(), Differences::Action::add);
+  } else if (is_moving) {
+    differences.add(node, "cluster", read_cluster_id(state).value_or(""), "that of the join token");
+  } else if (membership == Membership::worker && unit.role == "coordinator") {
+    differences.add(node, "role", "worker", unit.role);
+  } else {
+    differences.add(node, "role", Value(), unit.role, Differences::Action::add);
+  }
+}
+
 Result<void> join_as_coordinator(const StateDir& state, Config& config, EnrolOrder& order, EnrolPlan& plan,
                                  CliContext& cli) {
   const bool was_coordinator = membership_of(state) == Membership::coordinator;
@@ -72,8 +122,7 @@ Result<void> join_as_coordinator(const StateDir& state, Config& config, EnrolOrd
         "its place",
         Value{{"hint", "first run: systemctl disable --now p2p-admin@worker"}});
   if (auto added = add_network_defaults(config); !added) return added;
-  config.join_timeout = order.timeout;
-  if (auto joined = join_if_ordered(std::move(order.token), config, cli); !joined) return joined;
+  if (auto joined = join_or_preview(config, order, plan, cli); !joined) return joined;
   plan.result.has_changed = !was_coordinator;
   return {};
 }
@@ -177,9 +226,9 @@ Result<void> plan_worker(const PackagedUnit& unit, const StateDir& state, Config
   if (unit.is_active() && last && config.node_id.empty())
     config.node_id = last->node_id;  // not a second worker
   const std::string earlier_id = config.node_id, earlier_certificate = certificate_text(state, earlier_id);
-  config.join_timeout = order.timeout;
-  if (auto joined = join_if_ordered(std::move(order.token), config, cli); !joined) return joined;
-  plan.result.has_changed = certificate_text(state, config.node_id) != earlier_certificate;
+  if (auto joined = join_or_preview(config, order, plan, cli); !joined) return joined;
+  plan.result.has_changed =
+      plan.result.would_join || certificate_text(state, config.node_id) != earlier_certificate;
   // What the join has decided, and the next start would not find by itself: the new name of a clone, and IPv6.
   if (!earlier_id.empty() && config.node_id != earlier_id)
     plan.assignments.push_back({"node.id", config.node_id});
@@ -204,9 +253,22 @@ Result<ManagedSettings> inherited_settings(const PackagedUnit& unit, const Enrol
   return own;
 }
 
+/// Without the values, since that of a proxy may have a password.
+void preview_inherited(const PackagedUnit& unit, const ManagedSettings& inherited, Differences& differences) {
+  const auto keys_of = [](const ManagedSettings& settings) {
+    Value keys = Value::array();
+    for (const auto& [key, text] : settings.values) keys.push_back(key);
+    return keys;
+  };
+  const std::string path = packaged_managed_file(unit.role);
+  differences.add("file " + path, "settings",
+                  keys_of(ManagedSettings::read(path).value_or(ManagedSettings())), keys_of(inherited));
+}
+
 Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, bool is_moving, CliContext& cli) {
   const ActingAsNode acting;
-  if (!acting.status()) return fail(acting.status().error());
+  const bool is_before_installation = order.preview && !packaged_user();  // of an archive
+  if (!acting.status() && !is_before_installation) return fail(acting.status().error());
   EnrolPlan plan;
   ConfigSources sources = unit.sources();
   if (is_moving && ::access(sources.managed_file.c_str(), F_OK) == 0) {
@@ -220,6 +282,10 @@ Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, bool
   Result<Config> config = sources.read();
   if (!config) return fail(config.error());
   if (auto checked = P2PAdminSystem::check(*config); !checked) return fail(checked.error());
+  plan.result.state_dir = std::filesystem::absolute(config->state_dir);
+  StandInState stand_in;
+  if (order.preview && StandInState::is_needed(*config))
+    if (auto made = stand_in.put_into(*config); !made) return fail(made.error());
   const Result<StateDir> state = StateDir::open(config->state_dir);
   if (!state) return fail(state.error());
   if (unit.role == "coordinator" && membership_of(*state) == Membership::worker) {
@@ -229,87 +295,41 @@ Result<EnrolPlan> plan_as_node(const PackagedUnit& unit, EnrolOrder& order, bool
     sources.managed_values = own->values;
     if (config = sources.read(); !config) return fail(config.error());
   }
-  plan.result.state_dir = std::filesystem::absolute(config->state_dir);
   for (const FlagSetting& setting : order.settings)
     plan.assignments.push_back({setting.key, setting.key == "join.proxy"
                                                  ? Value(config->dial_out.proxy)  // with its password
                                                  : find_config_key(setting.key)->get(*config)});
   const bool is_new_machine = membership_of(*state) == Membership::none && !unit.is_in_use();
-  if (is_new_machine && !config->origins.contains("services.retry_failed"))
-    plan.assignments.push_back({"services.retry_failed", true});
-  if (is_new_machine && !config->origins.contains("audit.service_calls"))
-    plan.assignments.push_back({"audit.service_calls", "summary"});
+  for (const Assignment& assignment : settings_of_new_machine())
+    if (is_new_machine && !config->origins.contains(assignment.key)) plan.assignments.push_back(assignment);
   const Result<void> planned = unit.role == "worker" ? plan_worker(unit, *state, *config, order, plan, cli)
                                                      : plan_coordinator(*state, *config, order, plan, cli);
   if (!planned) return fail(planned.error());
+  if (order.preview) preview_membership(unit, *state, *config, is_moving, plan.result, *order.preview);
   return plan;
 }
 
-/// Keeps the owner and the mode, and follows a link. With `only_group`, only that group and the owner can read the file.
-Result<void> replace_config_file(std::string_view text, std::optional<gid_t> only_group) {
-  std::error_code ignored;
-  const std::filesystem::path path = std::filesystem::weakly_canonical(system_config_file, ignored);
-  struct stat old{};
-  if (::stat(path.c_str(), &old) != 0) old.st_mode = 0644;
-  if (only_group && (old.st_mode & S_IROTH) != 0) {
-    old.st_gid = *only_group;
-    old.st_mode = (old.st_mode & S_IRWXU) | S_IRGRP;
-  }
-  Result<StagedFile> file = StagedFile::create(path, {.mode = old.st_mode & 0777});
-  if (!file) return fail(file.error());
-  if (::fchown(file->descriptor(), old.st_uid, old.st_gid) != 0)
-    return system_failure(path.native(), "chown");
-  if (auto written = write_all(file->descriptor(), text, path.native()); !written) return written;
-  return file->publish();
-}
-
-/// Returns whether the file has changed.
-Result<bool> write_assignments(const std::vector<Assignment>& assignments, CliContext& cli) {
-  std::string text, changes;
-  gid_t node_group = 0;
-  bool has_password = false;
-  {
-    const ActingAsNode acting;  // the file may belong to that user
-    node_group = ::getegid();
-    Result<GuardedFile> file = read_guarded(system_config_file, Guard::readable, ConfigReader::file_bytes);
-    if (!file && file.error().code() != Errc::not_found) return fail(file.error());
-    if (file) text = std::move(file->text);
-  }
-  for (const auto& [key, value] : assignments) {
-    Result<std::string> edited = with_setting(text, key, value);
-    if (!edited) return fail(edited.error());
-    const bool is_secret = key == "join.proxy" && value.as_string().contains('@');
-    has_password = has_password || is_secret;
-    if (*edited != text)
-      changes += fmt::format(
-          "{}: set {} = {}\n", system_config_file, key,
-          is_secret ? "a URL with a password; other users can no longer read the file" : toml_text(value));
-    text = *std::move(edited);
-  }
-  if (changes.empty()) return false;
-  if (auto written = replace_config_file(text, has_password ? std::optional(node_group) : std::nullopt);
-      !written)
-    return fail(written.error());
-  cli.terminal.note(changes);
-  return true;
-}
-
 /// The state directory of a worker whose token is for another cluster. Errors are left to `plan_as_node`.
-std::optional<std::string> state_of_moving_worker(const PackagedUnit& unit, const Secret& token) {
+std::optional<std::string> state_of_moving_worker(const PackagedUnit& unit, const EnrolOrder& order) {
   const ActingAsNode acting;
   if (unit.role != "worker" || !acting.status()) return std::nullopt;
   const Result<Config> config = unit.sources().read();
-  const Result<StateDir> state = config ? StateDir::open(config->state_dir) : fail(config.error());
-  if (!state || membership_of(*state) != Membership::worker || !leads_to_other_cluster(token, *state))
+  if (!config || (order.preview && StandInState::is_needed(*config))) return std::nullopt;
+  const Result<StateDir> state = StateDir::open(config->state_dir);
+  if (!state || membership_of(*state) != Membership::worker || !leads_to_other_cluster(order.token, *state))
     return std::nullopt;
   return std::filesystem::absolute(config->state_dir).string();
 }
 
 /// With such a token, each start of the unit would try to join the earlier cluster again.
-Result<void> set_stored_tokens_aside(CliContext& cli) {
+Result<void> set_stored_tokens_aside(const Preview& preview, CliContext& cli) {
   for (const char* folder : {"/etc/credstore", "/etc/credstore.encrypted"}) {
     const std::string path = std::string(folder) + "/p2p_admin.join_token", aside = path + ".earlier";
     if (::access(path.c_str(), F_OK) != 0) continue;
+    if (preview) {
+      preview->add("file " + path, "name", path, aside);
+      continue;
+    }
     if (::rename(path.c_str(), aside.c_str()) != 0) return system_failure(path, "renaming");
     cli.terminal.note(fmt::format("{}: no longer needed, and renamed to {}\n", path, aside));
   }
@@ -319,13 +339,16 @@ Result<void> set_stored_tokens_aside(CliContext& cli) {
 /// The worker runs again if it cannot join.
 Result<EnrolPlan> plan_move(const PackagedUnit& unit, EnrolOrder& order, const std::string& state_dir,
                             CliContext& cli) {
-  if (auto stopped = stop_orphaned_worker(unit, state_dir, cli.clock); !stopped) return fail(stopped.error());
+  if (auto alone = check_is_orphaned(unit, state_dir, cli.clock); !alone) return fail(alone.error());
+  if (!order.preview)
+    if (auto stopped = systemctl({"stop", unit.name}); !stopped) return fail(stopped.error());
   Result<EnrolPlan> plan = plan_as_node(unit, order, /*is_moving=*/true, cli);
-  if (!plan && (unit.is_active() || unit.state == "activating"))
+  if (!plan && !order.preview && (unit.is_active() || unit.state == "activating"))
     if (auto started = systemctl({"start", "--no-block", unit.name}); !started)
       cli.terminal.err("warning: " + unit.name + " stays stopped: " + started.error().message() + '\n');
   if (!plan) return plan;
-  if (auto renamed = set_stored_tokens_aside(cli); !renamed) return fail(renamed.error());
+  if (auto renamed = set_stored_tokens_aside(order.preview, cli); !renamed) return fail(renamed.error());
+  if (order.preview) return plan;
   cli.terminal.note("the keys, deployments and variables of its earlier cluster are kept in " + state_dir +
                     "/earlier; its services stay installed, so set their variables and deploy them again\n");
   return plan;
@@ -334,12 +357,15 @@ Result<EnrolPlan> plan_move(const PackagedUnit& unit, EnrolOrder& order, const s
 }  // namespace
 
 Result<EnrolResult> enrol_packaged_node(const PackagedUnit& unit, EnrolOrder order, CliContext& cli) {
-  if (auto made = backup::prepare_packaged_state_dir(packaged_state_dir); !made) return fail(made.error());
-  const std::optional<std::string> moving = state_of_moving_worker(unit, order.token);
+  if (!order.preview)
+    if (auto made = backup::prepare_packaged_state_dir(packaged_state_dir); !made) return fail(made.error());
+  const std::optional<std::string> moving = state_of_moving_worker(unit, order);
   Result<EnrolPlan> plan =
       moving ? plan_move(unit, order, *moving, cli) : plan_as_node(unit, order, /*is_moving=*/false, cli);
   if (!plan) return fail(plan.error());
-  if (plan->inherited) {
+  if (plan->inherited && order.preview) {
+    preview_inherited(unit, *plan->inherited, *order.preview);
+  } else if (plan->inherited) {
     if (auto kept =
             write_atomically(packaged_managed_file(unit.role), plan->inherited->text(), {.mode = 0644});
         !kept)
@@ -348,7 +374,7 @@ Result<EnrolResult> enrol_packaged_node(const PackagedUnit& unit, EnrolOrder ord
         moving ? "the worker keeps its values of `config set`, except those that these options replace\n"
                : "the coordinator keeps the worker's values of `config set`, except join.*\n");
   }
-  const Result<bool> is_written = write_assignments(plan->assignments, cli);
+  const Result<bool> is_written = write_assignments(plan->assignments, order.preview, cli);
   if (!is_written) return fail(is_written.error());
   plan->result.has_changed |= *is_written;
   return std::move(plan->result);

@@ -9,6 +9,7 @@
 #include "base/secret.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/commands/setup/packaged_node.hpp"
+#include "model/differences.hpp"
 
 namespace p2p {
 
@@ -16,11 +17,14 @@ struct EnrolOrder {
   std::vector<FlagSetting> settings;  ///< to be written to config.toml
   Secret token;                       ///< may be empty
   std::chrono::milliseconds timeout{0};
+  Preview preview{};  ///< if set, nothing is changed and the token is not sent
 };
 
 struct EnrolResult {
   std::string state_dir;
   bool has_changed = false;  ///< a running node must be restarted
+  std::string node_id{};     ///< in a dry run; empty if the node chooses it when it starts
+  bool would_join = false;
 };
 
 /// A worker leaves a cluster that has lost its coordinators if the token is for another one.

@@ -76,6 +76,16 @@ Result<void> check_both_directions(P2PClient& client, const Value& coordinators)
   return {};
 }
 
+/// `otherwise`, unless the cause is the address that a coordinator advertises.
+Error wrong_address_or(P2PClient& client, Error otherwise) {
+  const Value found = client.get("/cluster/reachability").value_or(Value());
+  DoctorReport report;
+  report_wrong_addresses(found, report);
+  if (report.lines().empty()) return otherwise;
+  const DoctorLine& line = report.lines().front();
+  return {Errc::node_unreachable, line.text, Value{{"hint", line.repair}}};
+}
+
 Error not_joined_yet(P2PClient& client) {
   Error error(Errc::node_unreachable, "the worker is running, but has no contact with a coordinator");
   const Value status = client.get("/cluster/status").value_or(Value());
@@ -104,7 +114,9 @@ Result<void> check_partners(const Value& report, const std::string& id) {
               Value{{"hint", "it keeps trying; 'p2p_admin status' shows the cause"}});
 }
 
-Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& state_dir, const Clock& clock) {
+/// `is_last_try`: a failure is worth the seconds that it takes to look for its cause.
+Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& state_dir, bool is_last_try,
+                                 const Clock& clock) {
   Loop loop(clock, nullptr);
   const auto client = connect_to_unit(loop, unit, state_dir);
   const Result<Value> health = client ? (*client)->get("/health") : fail(client.error());
@@ -113,12 +125,15 @@ Result<StartedNode> check_joined(const PackagedUnit& unit, const std::string& st
   const Result<Value> self = (*client)->get("/cluster/nodes?node=" + id),
                       coordinators = (*client)->get("/cluster/nodes?role=coordinator&status=alive");
   if (!self || !coordinators) return fail(self ? coordinators.error() : self.error());
+  const auto failure = [&](const Error& error) {
+    return fail(is_last_try ? wrong_address_or(**client, error) : error);
+  };
   if ((*self)["nodes"].size() == 0 || (*coordinators)["nodes"].size() == 0)
-    return fail(not_joined_yet(**client));
+    return failure(not_joined_yet(**client));
   const Value report = (*client)->get("/cluster/coordinators").value_or(Value::object());
   const bool has_partners = unit.role == "coordinator" && report["coordinators"].size() > 1;
   if (has_partners)
-    if (auto joined = check_partners(report, id); !joined) return fail(joined.error());
+    if (auto joined = check_partners(report, id); !joined) return failure(joined.error());
   if (unit.role == "worker" && (*self)["nodes"][0]["dial_out"] != Value(true))
     if (auto reached = check_both_directions(**client, *coordinators); !reached) return fail(reached.error());
   return StartedNode{id, cell_text(Cell::address, (*self)["nodes"][0], {}),
@@ -137,8 +152,7 @@ Result<void> start_packaged_node(const PackagedUnit& unit, bool has_changed, con
   return {};
 }
 
-Result<void> stop_orphaned_worker(const PackagedUnit& unit, const std::string& state_dir,
-                                  const Clock& clock) {
+Result<void> check_is_orphaned(const PackagedUnit& unit, const std::string& state_dir, const Clock& clock) {
   constexpr std::chrono::seconds time_to_notice_loss{15};
   Loop loop(clock, nullptr);
   const auto client = connect_to_unit(loop, unit, state_dir);
@@ -154,7 +168,6 @@ Result<void> stop_orphaned_worker(const PackagedUnit& unit, const std::string& s
           "setup worker: this machine belongs to another cluster, whose coordinator is running; nothing was "
           "changed",
           Value{{"hint", "to move it to the token's cluster, first run: systemctl stop " + unit.name}});
-  if (auto stopped = systemctl({"stop", unit.name}); !stopped) return fail(stopped.error());
   return {};
 }
 
@@ -163,11 +176,12 @@ Result<StartedNode> wait_until_joined(const PackagedUnit& unit, const std::strin
   const Instant began = cli.clock.now();
   const WallTime since = cli.clock.wall() - std::chrono::minutes(1);
   for (;;) {
-    Result<StartedNode> node = check_joined(unit, state_dir, cli.clock);
+    const bool is_last_try = cli.clock.now() - began >= timeout;
+    Result<StartedNode> node = check_joined(unit, state_dir, is_last_try, cli.clock);
     if (node) return node;
     if (!PackagedUnit::read(unit.role).is_active())
       return unit_failure(unit, "started, but stopped again", since, node.error().message(), cli.clock);
-    if (cli.clock.now() - began >= timeout) return node;
+    if (is_last_try) return node;
     Loop pause(cli.clock, nullptr);
     pause.post_at(cli.clock.now() + join_poll_interval, [&pause] { pause.stop(); });
     pause.run();

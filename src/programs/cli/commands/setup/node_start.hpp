@@ -13,9 +13,9 @@ namespace p2p {
 [[nodiscard]] Result<void> start_packaged_node(const PackagedUnit& unit, bool has_changed,
                                                const Clock& clock);
 
-/// Stops a worker that is to join another cluster. conflict if a coordinator of its own cluster is running.
-[[nodiscard]] Result<void> stop_orphaned_worker(const PackagedUnit& unit, const std::string& state_dir,
-                                                const Clock& clock);
+/// For a worker that is to join another cluster: conflict if a coordinator of its own cluster is running.
+[[nodiscard]] Result<void> check_is_orphaned(const PackagedUnit& unit, const std::string& state_dir,
+                                             const Clock& clock);
 
 struct StartedNode {
   std::string id, address;

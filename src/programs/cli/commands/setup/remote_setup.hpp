@@ -18,19 +18,24 @@ struct RemotePackage {
   [[nodiscard]] static Result<RemotePackage> of(std::string bytes, const std::string& path);
 };
 
-/// invalid_params for text that ssh would take for an option, or that is no destination.
-[[nodiscard]] Result<void> check_ssh_host(const std::string& host);
+struct RemoteOrder {
+  std::vector<std::string> options{};  ///< of `setup worker` on the machine
+  std::string cluster_id{};
+  std::string
+      coordinators{};  ///< unless empty, the --coord of a machine that has no enabled worker of that cluster
+  std::string replaces{};  ///< unless empty, the machine's name; a member with another name is refused
+  bool is_dry_run = false;
+};
 
-/// The words of the ssh command. Its standard input must be the join token, a line end, and the package's bytes.
-/// `coordinators`: unless it is empty, the --coord of a machine that has no enabled worker of the cluster `cluster_id`.
-/// `options`: those of `setup worker` on the machine.
-[[nodiscard]] std::vector<std::string> ssh_setup_command(const std::string& host,
-                                                         const RemotePackage& package,
-                                                         const std::string& coordinators,
-                                                         const std::string& cluster_id,
-                                                         const std::vector<std::string>& options);
+/// The line for the login shell. Its standard input must be the join token, a line end and, unless it is a dry run, the
+/// package's bytes. It changes nothing before it has read the token.
+[[nodiscard]] std::string remote_setup_line(const RemotePackage& package, const RemoteOrder& order);
 
-/// The id of the machine's node. An error has the cause in its message, and the last lines of output in the detail `output`.
-[[nodiscard]] Result<std::string> read_remote_setup(const ChildResult& ssh);
+/// The JSON output of `setup worker` on the machine, which has a `node_id`. In a dry run, a machine without the program
+/// reports only its `hostname`. An error has the cause in its message, and the last lines of output in the detail `output`.
+[[nodiscard]] Result<Value> read_remote_setup(const ChildResult& ssh, const RemoteOrder& order);
+
+/// What to do when the name `id` belongs to another machine.
+[[nodiscard]] std::string replace_advice(const std::string& id);
 
 }  // namespace p2p

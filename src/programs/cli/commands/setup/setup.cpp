@@ -1,6 +1,5 @@
 // setup coordinator | worker: makes a machine with the package or the archive a node of a cluster.
 #include <algorithm>
-#include <array>
 #include <iterator>
 
 #include <fcntl.h>
@@ -14,7 +13,10 @@
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/enrol.hpp"
 #include "cli/commands/setup/node_start.hpp"
+#include "cli/commands/setup/setup_config.hpp"
+#include "cli/commands/setup/setup_preview.hpp"
 #include "cli/commands/setup/ssh_enrolment.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/settings/installation.hpp"
 #include "launcher/launch_request.hpp"
 #include "state/network_files.hpp"
@@ -23,10 +25,13 @@ namespace p2p {
 namespace {
 
 /// Without the CA's key, that unit would fail at every boot.
+bool is_removed_coordinator(const PackagedUnit& unit, const std::filesystem::path& state_dir) {
+  return unit.is_enabled && !unit.is_active() && ::access((state_dir / ca_key_file).c_str(), F_OK) != 0;
+}
+
 Result<void> disable_removed_coordinator(const std::filesystem::path& state_dir) {
   const PackagedUnit unit = PackagedUnit::read("coordinator");
-  if (!unit.is_enabled || unit.is_active() || ::access((state_dir / ca_key_file).c_str(), F_OK) == 0)
-    return {};
+  if (!is_removed_coordinator(unit, state_dir)) return {};
   if (auto disabled = systemctl({"disable", unit.name}); !disabled) return fail(disabled.error());
   (void)systemctl({"reset-failed", unit.name});
   return {};
@@ -73,16 +78,7 @@ Result<void> enable_launcher(CliContext& cli) {
 }
 
 Result<EnrolOrder> read_enrol_order(const Invocation& args) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 4> keys{
-      {{"coord", "join.coordinators"},
-       {"address", "node.address"},
-       {"advertise", "node.advertise"},
-       {"node-id", "node.id"}}};
-  EnrolOrder order{.settings = {}, .token = {}, .timeout = default_setup_timeout};
-  for (const auto& [flag, key] : keys)
-    if (std::vector<std::string> texts = args.values_of(flag); !texts.empty())
-      order.settings.push_back({key, "--" + std::string(flag), std::move(texts)});
-  std::ranges::move(dial_out_settings(args), std::back_inserter(order.settings));
+  EnrolOrder order{.settings = settings_of_setup(args), .token = {}, .timeout = default_setup_timeout};
   if (args.has("coord") && !args.values_of("hub").empty())
     return fail(Errc::invalid_params, "--coord and --hub exclude each other; use one of the two");
   const auto timeout = args.duration("join-timeout", default_setup_timeout);
@@ -136,12 +132,37 @@ void print_set_up_node(const std::string& role, const StartedNode& node, CliCont
   if (role == "coordinator" && !node.has_partners) cli.terminal.note(next_steps(node));
 }
 
+/// A run that ends before the restart leaves this file, so that the next one does not keep the old settings.
+std::string restart_mark_of(const std::string& role) { return "/run/p2p-admin-" + role + ".needs-restart"; }
+
+Result<int> preview_setup(const Invocation& args, EnrolOrder order, CliContext& cli) {
+  const PackagedUnit unit = PackagedUnit::read(std::string(args.command->name));
+  const Preview preview = order.preview = std::make_shared<Differences>();
+  if (!packaged_file(archive_installer).empty()) preview_archive(*preview);
+  const Result<EnrolResult> enrolled = enrol_packaged_node(unit, std::move(order), cli);
+  if (!enrolled) return fail(enrolled.error());
+  if (const PackagedUnit other = PackagedUnit::read("coordinator");
+      unit.role == "worker" && is_removed_coordinator(other, enrolled->state_dir))
+    preview->add("unit " + other.name, "enabled", true, false);
+  preview_socket(launcher::socket_unit, *preview);
+  if (args.has("allow-root")) preview_socket(root_socket_unit, *preview);
+  preview_unit(unit, enrolled->has_changed || ::access(restart_mark_of(unit.role).c_str(), F_OK) == 0,
+               *preview);
+  Value response{{"role", unit.role}, {"joins", enrolled->would_join}};
+  if (!enrolled->node_id.empty()) response.set("node_id", enrolled->node_id);
+  preview->report_in(response);
+  if (enrolled->would_join && !is_machine_readable(cli.output))
+    cli.terminal.note("a dry run does not send the join token, so the coordinator may still refuse it\n");
+  return report_dry_run(cli, response);
+}
+
 Result<int> set_up_node(const Invocation& args, CliContext& cli) {
   if (is_ssh_enrolment(args)) return enrol_over_ssh(args, cli);
   const std::string role(args.command->name);
   if (auto possible = check_can_set_up(role); !possible) return fail(possible.error());
   Result<EnrolOrder> order = read_enrol_order(args);
   if (!order) return fail(order.error());
+  if (args.has("dry-run")) return preview_setup(args, *std::move(order), cli);
   if (auto installed = install_archive(cli); !installed) return fail(installed.error());
   const std::chrono::milliseconds timeout = order->timeout;
   const PackagedUnit unit = PackagedUnit::read(role);
@@ -150,8 +171,7 @@ Result<int> set_up_node(const Invocation& args, CliContext& cli) {
   if (role == "worker")
     if (auto disabled = disable_removed_coordinator(enrolled->state_dir); !disabled)
       return fail(disabled.error());
-  // A run that ends before the restart leaves this file, so that the next one does not keep the old settings.
-  const std::string restart_mark = "/run/p2p-admin-" + role + ".needs-restart";
+  const std::string restart_mark = restart_mark_of(role);
   if (enrolled->has_changed && !UniqueFd(::open(restart_mark.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
     return system_failure(restart_mark, "creating");
   if (auto enabled = enable_launcher(cli); !enabled) return fail(enabled.error());
@@ -188,7 +208,8 @@ std::vector<Option> setup_options(std::string_view coord_purpose, std::string_vi
                   "machine (enables the root socket)"},
       {"--node-id,--name", "NAME", "unique node id", default_id},
       {"--address,--listen", "ADDR", "the address to listen on; use :: for IPv6", "0.0.0.0"},
-      {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "detected"}};
+      {"--advertise", "HOST[:PORT]", "address that other nodes connect to", "detected"},
+      dry_run_option};
 }
 
 }  // namespace
@@ -218,9 +239,11 @@ Command setup_command() {
           "the coordinator's address",
           "the token from `token join`; not needed once the machine has joined (env P2P_JOIN_TOKEN)",
           "the host name"),
-      .option_sets = message_options | output_options,
+      .option_sets = message_options | output_options | confirmation_options,
       .examples =
           {"p2p_admin setup worker --ssh web-1 web-2 root@db-1 --package p2p-admin.deb --allow-root",
+           "p2p_admin setup worker --ssh 'web-[01-10]' db-1:2222 --package p2p-admin.deb --dry-run",
+           "p2p_admin setup worker --ssh web-1 --replace web-1 --package p2p-admin.deb",
            "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token p2pj1... --allow-root",
            "sudo p2p_admin setup worker --coord 10.0.0.5:8001 --join-token-file - < join.token",
            "sudo p2p_admin setup worker --hub hub1.example.com:8443 --join-token p2pj1... --allow-root"},
