@@ -157,6 +157,7 @@ ROUTES = [
     ("POST", "/peer/inventory", "node"),
     ("POST", "/peer/audit", "node"),
     ("POST", "/peer/audit/acknowledge", "node"),
+    ("POST", "/peer/audit/faults", "node"),
     ("POST", "/admin/nodes/{self}/audit/acknowledge", "admin"),
     ("POST", "/admin/nodes/{self}/drain", "operator"),
     ("POST", "/admin/nodes/{self}/resume", "operator"),
@@ -165,6 +166,7 @@ ROUTES = [
     ("POST", "/peer/pieces", "node"),
     ("POST", "/peer/drain", "node"),
     ("POST", "/peer/service", "node"),
+    ("POST", "/peer/service/preview", "node"),
     ("GET", "/peer", "node"),
     ("POST", "/admin/broadcast", "operator"),
     ("POST", "/admin/cache/invalidate", "operator"),
@@ -231,9 +233,11 @@ BODIES = {
     "/mcp": {"jsonrpc": "2.0", "id": 1, "method": "ping"},
     "/peer/drain": {"draining": False, "wait_ms": 0, "actor": {"subject": "probe", "role": "operator"}},
     "/peer/service": {"service": "nobody", "act": "reload", "actor": {"subject": "probe", "role": "operator"}},
+    "/peer/service/preview": {"service": "nobody", "act": "reload", "actor": {"subject": "probe", "role": "operator"}},
 }
 DONE = {  # status for allowed callers, where it is not 200
     "/peer/service": 404,
+    "/peer/service/preview": 404,
     "/admin/nodes/nobody": 404,  # unknown, because a live node cannot be forgotten
     "/ui": 302,
     "/ui/services/probe": 302,

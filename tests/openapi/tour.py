@@ -144,6 +144,12 @@ class Tour:
         self.use("startJob", reboot={}, dry_run=True)
         self.use("disableService", "shop", query="node=web&dry_run=1")
         self.use("drainNode", "web", query="dry_run=1")
+        self.use("resumeNode", "web", query="dry_run=1")
+        self.use("reloadService", "shop", query="dry_run=1")
+        self.use("invalidateCache", query="dry_run=1", all=True)
+        self.use("createUser", query="dry_run=1", name="nobody")
+        self.use("createJoinToken", query="dry_run=1")
+        self.use("rotateKey", query="dry_run=1", key="jwt")
         self.use("disableService", "shop", query="node=web&keep_available=1", refused=True)
 
     def set_variable(self, value, **options):

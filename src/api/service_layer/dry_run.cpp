@@ -1,5 +1,7 @@
 #include "service_layer/dry_run.hpp"
 
+#include "model/labels.hpp"
+
 namespace p2p {
 
 Result<Preview> preview_of(const Query& query) {
@@ -12,6 +14,13 @@ Result<Preview> preview_of(const Query& query) {
 Result<Value> with_preview(Result<Value> response, const Preview& preview) {
   if (response && preview) preview->report_in(*response);
   return response;
+}
+
+void preview_machine_removal(const NodeRow& machine, Differences& differences) {
+  differences.compare(
+      "machine " + machine.id,
+      Value{{"role", machine.role}, {"status", machine.status}, {"labels", labels_value(machine.labels)}},
+      Value());
 }
 
 }  // namespace p2p

@@ -26,6 +26,9 @@ namespace p2p {
 /// Adds the differences of a dry run to a successful response.
 [[nodiscard]] Result<Value> with_preview(Result<Value> response, const Preview& preview);
 
+/// Records that a machine leaves the list of nodes.
+void preview_machine_removal(const NodeRow& machine, Differences& differences);
+
 /// In place of `change.done`.
 template <class In, class Out>
 [[nodiscard]] auto finishing(const RouteChange<In, Out>& change, Preview preview) {

@@ -26,7 +26,7 @@ constexpr std::array node_detail_fields{
         .schema(
             R"({"type": "object", "additionalProperties": {"$ref": "#/components/schemas/LocalService"}})")
         .omit_empty(),
-    field<&NodeDetail::is_dry_run>("dry_run", "The node was not drained").omit_empty(),
+    field<&NodeDetail::is_dry_run>("dry_run", "Nothing was changed").omit_empty(),
     field<&NodeDetail::service_losses>("service_losses").schema("ServiceLosses").omit_empty(),
     field<&NodeDetail::is_forgotten>("forgotten", "The node has been forgotten").omit_empty()};
 constinit const DocumentType NodeDetail::document =

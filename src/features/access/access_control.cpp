@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "access/access_preview.hpp"
 #include "access/change_outcome.hpp"
 #include "access/rule_texts.hpp"
 #include "auth/jwt.hpp"
@@ -135,7 +136,13 @@ UserList AccessControl::users() const {
   return list;
 }
 
-void AccessControl::change(const AccessStore::Edit& edit, Confirmed done) {
+Result<void> AccessControl::preview_change(const AccessStore::Edit& edit, Differences& differences) const {
+  if (!is_writer()) return fail(parts_.leadership.not_leader());
+  return preview_access_edit(*table(), edit, *parts_.enrolment, parts_.clock.wall(), differences);
+}
+
+void AccessControl::change(const AccessStore::Edit& edit, Confirmed done, const Preview& preview) {
+  if (preview) return done(preview_change(edit, *preview).transform([] { return Confirmations(); }));
   parts_.table.propose(edit, [this, done = std::move(done)](Result<Confirmations> confirmations) mutable {
     if (confirmations)
       std::erase_if(confirmations->unreachable,
@@ -144,7 +151,8 @@ void AccessControl::change(const AccessStore::Edit& edit, Confirmed done) {
   });
 }
 
-void AccessControl::revoke(const AccessStore::Edit& edit, AccessChange result, Done done) {
+void AccessControl::revoke(const AccessStore::Edit& edit, AccessChange result, Done done,
+                           const Preview& preview) {
   const auto whole = std::make_shared<AccessChange>(std::move(result));
   change(
       [&](AccessTable& table) -> Result<void> {
@@ -156,7 +164,8 @@ void AccessControl::revoke(const AccessStore::Edit& edit, AccessChange result, D
         if (!confirmations) return done(fail(confirmations.error()));
         whole->confirmations = *confirmations;
         done(std::move(*whole));
-      });
+      },
+      preview);
 }
 
 Result<void> AccessControl::spend_token(const AccessTable::SpentToken& use, const AccessStore::Edit& also) {
@@ -230,7 +239,28 @@ void AccessControl::log_in(const LoginRequest& request, AccessDone<GrantedLogin>
       });
 }
 
-void AccessControl::add_user(const UserRequest& request, const Caller& by, AccessDone<UserCredential> done) {
+Result<UserCredential> AccessControl::preview_user(const UserRequest& request, Role role, const Caller& by,
+                                                   const Preview& preview) {
+  const WallTime now = parts_.clock.wall();
+  UserCredential result{request.name, role};
+  if (request.wants_api_key && request.lifetime) result.expires = now + *request.lifetime;
+  const auto edit = [&](AccessTable& next) -> Result<void> {
+    if (next.find_user(request.name) == nullptr)
+      if (auto added = next.add_user({.name = request.name, .role = role, .created = now}); !added)
+        return added;
+    if (!request.wants_api_key) return {};
+    return next.add_api_key(request.name, {previewed_id, "", result.expires});
+  };
+  if (auto possible = preview_change(edit, *preview); !possible) return fail(possible.error());
+  if (request.wants_api_key) return result;
+  result.expires_in = request.lifetime.value_or(default_claim_ttl);
+  const Result<Secret> claim = parts_.enrolment->issue_claim(request.name, result.expires_in, by, preview);
+  if (!claim) return fail(claim.error());
+  return result;
+}
+
+void AccessControl::add_user(const UserRequest& request, const Caller& by, AccessDone<UserCredential> done,
+                             const Preview& preview) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   const std::string& name = request.name;
   const AccessTablePtr table = parts_.table.snapshot();
@@ -240,6 +270,7 @@ void AccessControl::add_user(const UserRequest& request, const Caller& by, Acces
     return done(
         fail(Errc::conflict, fmt::format("{} already exists with the role {}", name, role_name(known->role)),
              Value{{"hint", "to change the role, remove the user first: p2p_admin user rm " + name}}));
+  if (preview) return done(preview_user(request, role, by, preview));
   if (known != nullptr) return add_credential(request, role, by, std::move(done));
   change([user = User{.name = name, .role = role, .created = parts_.clock.wall()}](
              AccessTable& next) { return next.add_user(user); },
@@ -300,7 +331,8 @@ void AccessControl::add_credential(const UserRequest& request, Role role, const 
          });
 }
 
-void AccessControl::remove_user(std::string_view name, bool also_last_admin, Done done) {
+void AccessControl::remove_user(std::string_view name, bool also_last_admin, Done done,
+                                const Preview& preview) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   const std::string user(name);
   const AccessTablePtr table = parts_.table.snapshot();
@@ -315,7 +347,7 @@ void AccessControl::remove_user(std::string_view name, bool also_last_admin, Don
              Value{{"hint",
                     "add another administrator first, or run this command on the coordinator's machine"}}));
   revoke([&](AccessTable& next) { return next.remove_user(user, parts_.clock.wall()); }, {.name = user},
-         std::move(done));
+         std::move(done), preview);
 }
 
 void AccessControl::add_rule(const User& user, Rule rule, AccessDone<RuleChange> done) {
@@ -343,6 +375,11 @@ void AccessControl::add_rule(const User& user, Rule rule, AccessDone<RuleChange>
       });
 }
 
+Result<void> AccessControl::preview_rule(const User& user, Rule rule, Differences& differences) const {
+  if (rule.id.empty()) rule.id = previewed_id;
+  return preview_change([&](AccessTable& next) { return next.add_rule(user.name, rule); }, differences);
+}
+
 Result<RuleRow> AccessControl::find_rule(const std::string& id) const {
   const AccessTablePtr table = parts_.table.snapshot();
   for (const User& user : table->users)
@@ -351,17 +388,18 @@ Result<RuleRow> AccessControl::find_rule(const std::string& id) const {
   return fail(Errc::not_found, "no rule " + id);
 }
 
-void AccessControl::remove_rule(const std::string& id, AccessDone<RuleChange> done) {
+void AccessControl::remove_rule(const std::string& id, AccessDone<RuleChange> done, const Preview& preview) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   revoke([&id](AccessTable& next) { return next.remove_rule(id); }, {},
-         [row = find_rule(id).value_or(RuleRow()),
+         [row = find_rule(id).value_or(RuleRow()), is_made = !preview,
           done = std::move(done)](const Result<AccessChange>& removed) mutable {
            if (!removed) return done(fail(removed.error()));
            done(RuleChange{.row = std::move(row),
                            .ended_tokens = removed->ended_tokens,
-                           .has_changed_table = true,
+                           .has_changed_table = is_made,
                            .confirmations = removed->confirmations});
-         });
+         },
+         preview);
 }
 
 /// Only access tokens are revoked by the beginning of their id.
@@ -378,7 +416,7 @@ std::string AccessControl::id_that_begins_with(std::string_view part) const {
   return {};
 }
 
-void AccessControl::revoke_tokens(const RevocationRequest& request, Done done) {
+void AccessControl::revoke_tokens(const RevocationRequest& request, Done done, const Preview& preview) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   const std::string &subject = request.subject, &token = request.token;
   std::string id = request.id;
@@ -411,7 +449,7 @@ void AccessControl::revoke_tokens(const RevocationRequest& request, Done done) {
               Value{{"hint", "for an access token, give the first 8 characters of its id, or all of it"}}));
         return table.revoke_token(id, now + longest_token_life);
       },
-      std::move(result), std::move(done));
+      std::move(result), std::move(done), preview);
 }
 
 }  // namespace p2p

@@ -1,7 +1,8 @@
 // AccessControl: who may use the cluster in network mode. Users log in with a key of their own machine; the coordinator
 // adds and removes them, revokes tokens, removes nodes and replaces keys. Each change is one new version of the
 // access table (AccessStore), which all nodes confirm. On other nodes a change fails with the address of the coordinator.
-// `done` runs when the other nodes have confirmed it or were found out of reach.
+// `done` runs when the other nodes have confirmed it or were found out of reach. With a `preview`, a change makes the same
+// checks, and only records its differences there.
 //
 // Threads:  the main loop.
 // Lifetime: what `Parts` refers to outlives it.
@@ -60,22 +61,26 @@ class AccessControl {
   /// Exchanges a claim token for a login: adds the public key of the user's machine.
   void claim(const LoginRequest& request, AccessDone<GrantedLogin> done);
   /// The claim token that this may issue ends when the token of `by` is revoked.
-  void add_user(const UserRequest& request, const Caller& by, AccessDone<UserCredential> done);
+  void add_user(const UserRequest& request, const Caller& by, AccessDone<UserCredential> done,
+                const Preview& preview = {});
   /// The last administrator only if `also_last_admin`: then only the coordinator's own machine has access.
-  void remove_user(std::string_view name, bool also_last_admin, Done done);
+  void remove_user(std::string_view name, bool also_last_admin, Done done, const Preview& preview = {});
   [[nodiscard]] AccessTablePtr table() const { return parts_.table.snapshot(); }
   /// Gives `rule`, which has been checked, its id.
   void add_rule(const User& user, Rule rule, AccessDone<RuleChange> done);
+  [[nodiscard]] Result<void> preview_rule(const User& user, Rule rule, Differences& differences) const;
   [[nodiscard]] Result<RuleRow> find_rule(const std::string& id) const;
   /// Also ends the work that the rule has allowed.
-  void remove_rule(const std::string& id, AccessDone<RuleChange> done);
+  void remove_rule(const std::string& id, AccessDone<RuleChange> done, const Preview& preview = {});
   /// Ends tokens before they expire.
-  void revoke_tokens(const RevocationRequest& request, Done done);
+  void revoke_tokens(const RevocationRequest& request, Done done, const Preview& preview = {});
   /// Ends a node's certificate, and changes the gossip key that it knows.
-  void remove_node(const std::string& node_id, Done done);
-  void rotate_key(KeyRotationRequest::Key key, Done done);
+  void remove_node(const std::string& node_id, Done done, const Preview& preview = {});
+  /// The dry run of `remove_node` for this node, as the next writer would make it.
+  void preview_own_removal(Done done, const Preview& preview);
+  void rotate_key(KeyRotationRequest::Key key, Done done, const Preview& preview = {});
   /// Replaces the gossip key. `first` is part of the first of the versions that this takes.
-  void rotate_gossip_key(AccessStore::Edit first, Confirmed done);
+  void rotate_gossip_key(AccessStore::Edit first, Confirmed done, const Preview& preview = {});
 
   /// As `remove_node`, but the machine stays in the inventory: another one takes its place.
   void revoke_node(const std::string& node_id, Done done) { end_node(node_id, false, std::move(done)); }
@@ -107,15 +112,19 @@ class AccessControl {
   [[nodiscard]] Result<CallerPtr> authenticate_api_key(std::string_view text, WallTime now) const;
   [[nodiscard]] Result<CallerPtr> authenticate_assertion(std::string_view assertion, WallTime now);
   [[nodiscard]] CallerPtr caller_of(const User& user, std::string amr, WallTime now) const;
-  void end_node(const std::string& node_id, bool is_forgotten, Done done);
+  void end_node(const std::string& node_id, bool is_forgotten, Done done, const Preview& preview = {});
+  void end_certificate(const std::string& node_id, bool is_forgotten, Done done, const Preview& preview);
   void log_in(const LoginRequest& request, AccessDone<GrantedLogin> done);
   /// The id of an API key, join or claim token that is longer than `part`; empty: none.
   [[nodiscard]] std::string id_that_begins_with(std::string_view part) const;
-  void change(const AccessStore::Edit& edit, Confirmed done);
+  void change(const AccessStore::Edit& edit, Confirmed done, const Preview& preview = {});
+  [[nodiscard]] Result<void> preview_change(const AccessStore::Edit& edit, Differences& differences) const;
+  [[nodiscard]] Result<UserCredential> preview_user(const UserRequest& request, Role role, const Caller& by,
+                                                    const Preview& preview);
   /// A change that ends credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
   /// with the confirmations and `ended_tokens`.
-  void revoke(const AccessStore::Edit& edit, AccessChange result, Done done);
-  void rotate_token_key(Done done);
+  void revoke(const AccessStore::Edit& edit, AccessChange result, Done done, const Preview& preview = {});
+  void rotate_token_key(Done done, const Preview& preview);
   static void make_signing_key(AccessTable& table, const std::string& key, WallTime now);
   void add_credential(const UserRequest& request, Role role, const Caller& by,
                       AccessDone<UserCredential> done);

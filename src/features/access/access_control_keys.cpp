@@ -73,7 +73,14 @@ struct AccessControl::GossipKeyChange {
   }
 };
 
-void AccessControl::rotate_gossip_key(AccessStore::Edit first, Confirmed done) {
+void AccessControl::rotate_gossip_key(AccessStore::Edit first, Confirmed done, const Preview& preview) {
+  if (preview) {
+    const auto all_steps = [&](AccessTable& table) {
+      table.gossip_keys = {std::string(random_key(parts_.random).reveal())};
+      return first(table);
+    };
+    return change(all_steps, std::move(done), preview);
+  }
   auto state = std::make_shared<GossipKeyChange>();
   state->first = std::move(first);
   state->done = std::move(done);
@@ -81,7 +88,8 @@ void AccessControl::rotate_gossip_key(AccessStore::Edit first, Confirmed done) {
   if (gossip_key_changes_.size() == 1) GossipKeyChange::begin(*this, state);
 }
 
-void AccessControl::remove_node(const std::string& node_id, Done done) {
+void AccessControl::remove_node(const std::string& node_id, Done done, const Preview& preview) {
+  if (preview) return end_node(node_id, true, std::move(done), preview);
   end_node(node_id, true, [this, node_id, done = std::move(done)](Result<AccessChange> revoked) mutable {
     if (!revoked) return done(std::move(revoked));
     if (auto dropped = parts_.drop_machine(node_id); !dropped)
@@ -92,7 +100,8 @@ void AccessControl::remove_node(const std::string& node_id, Done done) {
   });
 }
 
-void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done done) {
+void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done done,
+                             const Preview& preview) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
   if (node_id == parts_.self.node_id)
     return done(
@@ -105,12 +114,25 @@ void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done
   if (!is_node_id(node_id))
     return done(
         fail(Errc::node_not_found, "no node " + node_id.substr(0, 64), Value{{"hint", "p2p_admin nodes"}}));
-  if (auto possible = parts_.check_removal(node_id); !possible)
+  end_certificate(node_id, is_forgotten, std::move(done), preview);
+}
+
+void AccessControl::preview_own_removal(Done done, const Preview& preview) {
+  if (!parts_.leadership.store().is_shared())
+    return remove_node(parts_.self.node_id, std::move(done), preview);
+  end_certificate(parts_.self.node_id, true, std::move(done), preview);
+}
+
+void AccessControl::end_certificate(const std::string& node_id, bool is_forgotten, Done done,
+                                    const Preview& preview) {
+  // With the last three coordinators, the check begins to move jobs and stores out of etcd.
+  const bool skips_check = preview && table()->coordinators().size() == AccessTable::Roster::min_for_etcd;
+  if (auto possible = skips_check ? Result<void>() : parts_.check_removal(node_id); !possible)
     return done(fail(std::move(possible.error())));
-  removed_nodes_.insert(node_id);
+  if (!preview) removed_nodes_.insert(node_id);
   rotate_gossip_key(
       [this, node_id, is_forgotten, now = parts_.clock.wall(),
-       has_waited = !gossip_key_changes_.empty()](AccessTable& table) {
+       has_waited = !preview && !gossip_key_changes_.empty()](AccessTable& table) {
         // The check pauses the stores of services only for a moment.
         if (auto still = has_waited ? parts_.check_removal(node_id) : Result<void>(); !still) return still;
         if (table.uses_etcd() && table.is_coordinator(node_id)) retire_signing_key(table, now);
@@ -118,7 +140,9 @@ void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done
         if (removed) table.removed_nodes.back().is_forgotten = is_forgotten;
         return removed;
       },
-      [this, node_id, done = std::move(done)](Result<Confirmations> confirmations) mutable {
+      [this, node_id, preview, done = std::move(done)](Result<Confirmations> confirmations) mutable {
+        if (preview)
+          return done(confirmations.transform([&](const auto&) { return AccessChange{.node_id = node_id}; }));
         if (!confirmations) {
           removed_nodes_.erase(node_id);
           return done(fail(confirmations.error()));
@@ -128,7 +152,8 @@ void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done
         confirmations->unsaved.erase(node_id);
         cluster_changed(parts_.peers.members());
         done(AccessChange{.node_id = node_id, .is_removed = true, .confirmations = *confirmations});
-      });
+      },
+      preview);
 }
 
 void AccessControl::cluster_changed(const ClusterViewPtr& view) {
@@ -150,14 +175,15 @@ void AccessControl::forget_removed(const ClusterViewPtr& view) const {
   }
 }
 
-void AccessControl::rotate_key(KeyRotationRequest::Key key, Done done) {
+void AccessControl::rotate_key(KeyRotationRequest::Key key, Done done, const Preview& preview) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));
-  if (key == KeyRotationRequest::Key::jwt) return rotate_token_key(std::move(done));
+  if (key == KeyRotationRequest::Key::jwt) return rotate_token_key(std::move(done), preview);
   rotate_gossip_key([](AccessTable&) { return Result<void>(); },
                     [this, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
                       if (!confirmations) return done(fail(confirmations.error()));
                       done(rotation_result("gossip", *confirmations, *parts_.peers.machines()));
-                    });
+                    },
+                    preview);
 }
 
 /// `key` signs from now on; the others are accepted until their last token has expired.
@@ -174,7 +200,7 @@ void AccessControl::retire_signing_key(AccessTable& table, WallTime now) {
 }
 
 /// The new key is accepted everywhere before it signs.
-void AccessControl::rotate_token_key(Done done) {
+void AccessControl::rotate_token_key(Done done, const Preview& preview) {
   const auto seed = std::make_shared<Secret>(random_key(parts_.random));
   const Result<KeyRing> ring = KeyRing::from_seed(*seed);
   if (!ring) return done(fail(ring.error()));
@@ -188,14 +214,16 @@ void AccessControl::rotate_token_key(Done done) {
         make_signing_key(table, key, now);
         return {};
       },
-      [this, seed, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+      [this, seed, preview, done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
         --token_key_changes_;
         if (!confirmations) return done(fail(confirmations.error()));
+        if (preview) return done(AccessChange{.key = "jwt"});
         if (auto used = parts_.use_signing_key(std::move(*seed)); !used)
           return done(fail(
               partly_done(used.error(), "tokens are still signed with the old key; repeat the command")));
         done(rotation_result("jwt", *confirmations, *parts_.peers.machines()));
-      });
+      },
+      preview);
 }
 
 /// A new key and not the same one again, which may have been retired because it was stolen. Other nodes refuse the tokens

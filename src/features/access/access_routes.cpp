@@ -23,17 +23,15 @@ void list_users(AccessControl* control, ApiContext& api, const Request& request,
 void add_user(const AccessFeature& access, AccessControl* control,
               const RouteChange<UserRequest, UserCredential>& change) {
   const std::string address = access.browser_address(change.call().request.headers.host);
-  control->add_user(change.body(), *change.call().request.caller,
-                    [change, address](Result<UserCredential> issued) {
-                      if (issued && !issued->claim.empty()) issued->browser_address = address;
-                      if (issued) issued->warnings = ignored_member_warnings(change.call());
-                      ending(change)(std::move(issued));
-                    });
-}
-
-Result<AccessChange> preview_user_removal(const AccessControl& access, const std::string& name) {
-  if (access.table()->find_user(name) == nullptr) return fail(Errc::not_found, "no user " + name);
-  return AccessChange{.name = name};
+  const Preview preview = preview_of(change.call());
+  control->add_user(
+      change.body(), *change.call().request.caller,
+      [change, address, preview](Result<UserCredential> issued) {
+        if (issued && !issued->claim.empty()) issued->browser_address = address;
+        if (issued) issued->warnings = ignored_member_warnings(change.call());
+        ending(change, preview)(std::move(issued));
+      },
+      preview);
 }
 
 void remove_user(const AccessContext& node, AccessControl* control, const AccessRemoval& change) {
@@ -41,19 +39,21 @@ void remove_user(const AccessContext& node, AccessControl* control, const Access
   const auto revokes = [name](const ServiceCopies& service) {
     return service.credential && service.credential->subject == name;
   };
-  const auto remove = [&node, control, name, change](AccessControl::Done done) {
-    if (change.call().is_dry_run) return done(preview_user_removal(*control, name));
+  const Preview preview = preview_of(change.call());
+  const auto remove = [&node, control, name, change, preview](AccessControl::Done done) {
     const bool is_local = change.call().request.http.local_peer != nullptr;
-    control->remove_user(name, is_local,
-                         [schedules = node.jobs->schedules_of(name),
-                          done = std::move(done)](Result<AccessChange> removed) mutable {
-                           if (removed) removed->schedules = std::move(schedules);
-                           done(std::move(removed));
-                         });
+    control->remove_user(
+        name, is_local,
+        [schedules = node.jobs->schedules_of(name),
+         done = std::move(done)](Result<AccessChange> removed) mutable {
+          if (removed) removed->schedules = std::move(schedules);
+          done(std::move(removed));
+        },
+        preview);
   };
   assess_change<AccessChange>(node, *node.placements,
                               {.change = {.revokes = revokes}, .options = ImpactOptions::of(change.call())},
-                              ending(change), remove);
+                              ending(change, preview), remove);
 }
 
 /// As short as in the record of the token's issue.
@@ -63,10 +63,15 @@ std::string audited_token_id(const std::string& id) {
 }
 
 void revoke_tokens(AccessControl* control, const RouteChange<RevocationRequest, AccessChange>& change) {
-  control->revoke_tokens(change.body(), [change](Result<AccessChange> done) {
-    if (done && change.body().subject.empty()) change.call().event.object = audited_token_id(done->revoked);
-    ending(change)(std::move(done));
-  });
+  const Preview preview = preview_of(change.call());
+  control->revoke_tokens(
+      change.body(),
+      [change, preview](Result<AccessChange> done) {
+        if (done && change.body().subject.empty())
+          change.call().event.object = audited_token_id(done->revoked);
+        ending(change, preview)(std::move(done));
+      },
+      preview);
 }
 
 void remove_node(const AccessContext& node, AccessControl* control, const AccessRemoval& change) {
@@ -75,17 +80,32 @@ void remove_node(const AccessContext& node, AccessControl* control, const Access
   ImpactQuestion question{
       .change = {.stopped = {id}}, .options = ImpactOptions::of(change.call()), .is_urgent = true};
   question.change.stopped.insert(loss.stranded.begin(), loss.stranded.end());
-  const auto remove = [control, id, loss](AccessControl::Done done) {
-    control->remove_node(id, [loss, done = std::move(done)](Result<AccessChange> removed) mutable {
+  const Preview preview = preview_of(change.call());
+  const ClusterViewPtr machines = node.peers.machines();
+  if (const ClusterMember* const machine = machines->find(id); preview && machine != nullptr)
+    preview_machine_removal(node.view.row_of(*machine), *preview);
+  const bool has_handed_over =
+      preview && id == node.facts.node_id && change.call().query.has("after_handover");
+  const auto remove = [control, id, loss, preview, has_handed_over](AccessControl::Done done) {
+    AccessControl::Done report = [loss, done = std::move(done)](Result<AccessChange> removed) mutable {
       if (removed) removed->hub_loss = loss.if_any();
       done(std::move(removed));
-    });
+    };
+    if (has_handed_over) return control->preview_own_removal(std::move(report), preview);
+    control->remove_node(id, std::move(report), preview);
   };
-  assess_change<AccessChange>(node, *node.placements, std::move(question), ending(change), remove);
+  assess_change<AccessChange>(node, *node.placements, std::move(question), ending(change, preview), remove);
+}
+
+Result<void> prepare_node_removal(NoBody& body, ChangeCall& call) {
+  if (call.query.has("after_handover") && (!call.is_dry_run || call.query.get("after_handover") != "true"))
+    return fail(Errc::invalid_request, "after_handover: expected true, together with dry_run=true");
+  return prepare_removal(body, call);
 }
 
 void rotate_key(AccessControl* control, const RouteChange<KeyRotationRequest, AccessChange>& change) {
-  control->rotate_key(change.body().key, ending(change));
+  const Preview preview = preview_of(change.call());
+  control->rotate_key(change.body().key, ending(change, preview), preview);
 }
 
 }  // namespace
@@ -115,7 +135,7 @@ std::vector<Route> access_routes(const AccessContext& node, const AccessFeature&
                .errors = {Errc::unavailable}}},
       checked_first(needs_users(control), change_route<UserRequest, UserCredential>(
         {.verb = "POST", .pattern = "/admin/users",
-         .policy = policies::manage_access,
+         .policy = policies::manage_access, .query = {"dry_run"},
          .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "createUser", .tag = "Access", .summary = "Create a user, a claim token or an API key",
                  .description = "The claim token or API key is shown only in this response.",
@@ -132,7 +152,7 @@ std::vector<Route> access_routes(const AccessContext& node, const AccessFeature&
         "user.remove", std::bind_front(&remove_user, std::cref(node), control), &prepare_removal)),
       checked_first(needs_users(control), change_route<RevocationRequest, AccessChange>(
         {.verb = "POST", .pattern = "/admin/tokens/revoke",
-         .policy = policies::manage_access, .needs_writer = true, .accepts_idempotency_key = true,
+         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "revokeTokens", .tag = "Access",
                  .summary = "Revoke a token, or all tokens of a user, on all nodes",
                  .description = "Send exactly one of `token`, `id` and `subject` (the name of a user).",
@@ -141,14 +161,15 @@ std::vector<Route> access_routes(const AccessContext& node, const AccessFeature&
         "token.revoke", std::bind_front(&revoke_tokens, control))),
       checked_first(needs_users(control), change_route<NoBody, AccessChange>(
         {.verb = "POST", .pattern = "/admin/nodes/{id}/remove",
-         .policy = policies::manage_nodes, .query = {"keep_available"}, .needs_writer = true, .accepts_idempotency_key = true,
+         .policy = policies::manage_nodes, .query = {"dry_run", "after_handover", "keep_available"},
+         .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "removeNode", .tag = "Access", .summary = "Revoke the certificate of a node",
                  .description = "The node can rejoin only with a new join token.",
                  .errors = {Errc::node_not_found, Errc::conflict, Errc::unavailable}}},
-        "node.remove", std::bind_front(&remove_node, std::cref(node), control), &prepare_removal)),
+        "node.remove", std::bind_front(&remove_node, std::cref(node), control), &prepare_node_removal)),
       checked_first(needs_users(control), change_route<KeyRotationRequest, AccessChange>(
         {.verb = "POST", .pattern = "/admin/keys/rotate",
-         .policy = policies::manage_access, .needs_writer = true, .accepts_idempotency_key = true,
+         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "rotateKey", .tag = "Access", .summary = "Rotate the token signing key or the gossip key",
                  .example = R"({"key": "jwt"})",
                  .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable}}},

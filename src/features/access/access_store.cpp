@@ -116,6 +116,12 @@ void AccessStore::save() {
   });
 }
 
+Error access_table_is_full() {
+  return {Errc::too_large,
+          "the access table (users and revocations) is full; remove users, or try again tomorrow, when old "
+          "revocations have expired"};
+}
+
 /// The table is read back, since no node could start with a version that is over a limit.
 Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) const {
   Result<Secret> document = sign(table.authority.is_rotating() && outgoing_ca_ ? *outgoing_ca_ : *ca_, table);
@@ -123,9 +129,7 @@ Result<AccessStore::Copy> AccessStore::signed_copy(const AccessTable& table) con
   Result<AccessTable> read = verify(document->reveal());
   if (!read || document->size() > AccessTable::max_bytes ||
       unreadable_rows(*read).size() > unreadable_rows(table).size())
-    return fail(Errc::too_large,
-                "the access table (users and revocations) is full; remove users, or try again tomorrow, when "
-                "old revocations have expired");
+    return fail(access_table_is_full());
   return Copy{*std::move(document), *std::move(read)};
 }
 

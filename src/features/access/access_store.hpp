@@ -34,6 +34,8 @@ namespace p2p {
 inline constexpr TableFormat access_format{
     .name = "access table", .prefix = {}, .max_bytes = AccessTable::max_bytes};
 
+[[nodiscard]] Error access_table_is_full();
+
 class AccessStore final : public TableStore {
  public:
   using Edit = std::function<Result<void>(AccessTable& table)>;

@@ -156,15 +156,20 @@ Result<void> CaRotation::check_beginning() const {
 }
 
 /// Whoever has the CA's key also has the key that signs tokens, so that is replaced first.
-void CaRotation::begin(AccessDone<CaStatus> done) {
+void CaRotation::begin(AccessDone<CaStatus> done, const Preview& preview) {
   if (auto possible = check_beginning(); !possible) return done(fail(std::move(possible.error())));
   is_changing_ = true;
-  parts_.control.rotate_key(KeyRotationRequest::Key::jwt,
-                            [this, done = std::move(done)](const Result<AccessChange>& rotated) mutable {
-                              is_changing_ = false;
-                              if (!rotated) return done(fail(rotated.error()));
-                              add_ca(std::move(done));
-                            });
+  parts_.control.rotate_key(
+      KeyRotationRequest::Key::jwt,
+      [this, preview, done = std::move(done)](const Result<AccessChange>& rotated) mutable {
+        is_changing_ = false;
+        if (!rotated) return done(fail(rotated.error()));
+        if (!preview) return add_ca(std::move(done));
+        preview->add("CA", "rotating", status().is_rotating, true);
+        preview->add_secret("CA", "key", true, true);
+        done(status());
+      },
+      preview);
 }
 
 void CaRotation::add_ca(AccessDone<CaStatus> done) {
@@ -268,10 +273,10 @@ Result<void> CaRotation::check_end(const CaFinishRequest& request) const {
   return {};
 }
 
-void CaRotation::finish(const CaFinishRequest& request, AccessDone<CaStatus> done) {
+void CaRotation::finish(const CaFinishRequest& request, AccessDone<CaStatus> done, const Preview& preview) {
   Result<void> ready = check_end(request);
-  if (ready) ready = parts_.inventory.sign_labels_again();
-  if (ready) ready = parts_.node.leadership.store().reissue_all();
+  if (ready && !preview) ready = parts_.inventory.sign_labels_again();
+  if (ready && !preview) ready = parts_.node.leadership.store().reissue_all();
   if (!ready) return done(fail(std::move(ready.error())));
   parts_.control.rotate_gossip_key(
       [this, request](AccessTable& table) -> Result<void> {
@@ -290,7 +295,8 @@ void CaRotation::finish(const CaFinishRequest& request, AccessDone<CaStatus> don
         if (!std::ranges::all_of(table.token_keys, is_replaced)) std::erase_if(table.token_keys, is_replaced);
         return {};
       },
-      [this, cut_off = unmoved(), labels = labels_of_cut_off(parts_.inventory.inventory(), unmoved()),
+      [this, preview, cut_off = unmoved(),
+       labels = labels_of_cut_off(parts_.inventory.inventory(), unmoved()),
        done = std::move(done)](Result<Confirmations> confirmations) mutable {
         const Result<void> labelled = parts_.store.table()->authority.is_rotating()
                                           ? Result<void>()
@@ -301,10 +307,12 @@ void CaRotation::finish(const CaFinishRequest& request, AccessDone<CaStatus> don
         if (!labelled) return done(fail(labelled.error()));
         for (const Unmoved& row : cut_off)
           if (row.kind == Unmoved::Kind::machine) std::erase(confirmations->unreachable, row.name);
-        CaStatus finished = status_after(*std::move(confirmations));
+        if (preview) preview->add("CA", "rotating", true, false);
+        CaStatus finished = preview ? status() : status_after(*std::move(confirmations));
         finished.cut_off = std::move(cut_off);
         done(std::move(finished));
-      });
+      },
+      preview);
 }
 
 }  // namespace p2p

@@ -46,11 +46,11 @@ class CaRotation {
 
   // On the writer.
 
-  void begin(AccessDone<CaStatus> done);
+  void begin(AccessDone<CaStatus> done, const Preview& preview = {});
   /// The response of GET /admin/ca.
   [[nodiscard]] CaStatus status() const;
   /// conflict unless `request` names all that it cuts off.
-  void finish(const CaFinishRequest& request, AccessDone<CaStatus> done);
+  void finish(const CaFinishRequest& request, AccessDone<CaStatus> done, const Preview& preview = {});
   /// The machine with the login key in `request` has saved the new CA.
   [[nodiscard]] Result<CaMoveResponse> mark_moved(const Caller& user, const CaMoveRequest& request);
 

@@ -17,15 +17,24 @@ void show_ca_status(CaRotation* rotation, ApiContext& api, const Request& reques
   respond_json(api, request, exchange, to_response(rotation->status()));
 }
 
+void add_new_ca(CaRotation* rotation, const RouteChange<NoBody, CaStatus>& change) {
+  const Preview preview = preview_of(change.call());
+  rotation->begin(finishing(change, preview), preview);
+}
+
 void finish_ca_rotation(CaRotation* rotation, const RouteChange<CaFinishRequest, CaStatus>& change) {
-  rotation->finish(change.body(), [change](const Result<CaStatus>& status) {
-    if (status && status->cut_off) {
-      Value ids = Value::array();
-      for (const Unmoved& row : *status->cut_off) ids.push_back(row.id());
-      change.call().event.params = Value{{"cut_off", std::move(ids)}};
-    }
-    change.done(status);
-  });
+  const Preview preview = preview_of(change.call());
+  rotation->finish(
+      change.body(),
+      [change, preview](const Result<CaStatus>& status) {
+        if (status && status->cut_off) {
+          Value ids = Value::array();
+          for (const Unmoved& row : *status->cut_off) ids.push_back(row.id());
+          change.call().event.params = Value{{"cut_off", std::move(ids)}};
+        }
+        finishing(change, preview)(status);
+      },
+      preview);
 }
 
 void confirm_new_ca(CaRotation* rotation, ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -55,13 +64,13 @@ void add_ca_routes(NodeContext& node, CaRotation* rotation) {
                .response_type = &CaStatus::document, .errors = {Errc::unavailable}}},
       checked_first(writes, change_route<NoBody, CaStatus>(
         {.verb = "POST", .pattern = "/admin/ca/rotate",
-         .policy = policies::manage_access, .needs_writer = true,
+         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "rotateCa", .tag = "Access", .summary = "Begin to replace the CA",
                  .description = "Both CAs are trusted until `POST /admin/ca/finish`.", .errors = {Errc::conflict, Errc::unavailable}}},
-        "key.rotate", std::bind_front(&CaRotation::begin, rotation), name_ca)),
+        "key.rotate", std::bind_front(&add_new_ca, rotation), name_ca)),
       checked_first(writes, change_route<CaFinishRequest, CaStatus>(
         {.verb = "POST", .pattern = "/admin/ca/finish",
-         .policy = policies::manage_access, .needs_writer = true,
+         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "finishCaRotation", .tag = "Access", .summary = "Stop trusting the old CA",
                  .description = "It is refused unless `cut_off` has the id of each row of `unmoved` in `GET /admin/ca`.",
                  .example = R"({"cut_off": ["machine/web-7"]})",

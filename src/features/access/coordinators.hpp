@@ -68,10 +68,10 @@ class Coordinators {
   /// On the writer of three or more: lets another one take over, unless `from` names a writer that was replaced already.
   [[nodiscard]] Result<HandoverResponse> hand_over(const std::optional<std::string>& from = {});
   /// Makes this node the only coordinator. conflict while the cluster has a writer.
-  void recover(bool pauses_schedules, AccessDone<RecoveryResponse> done);
+  void recover(bool pauses_schedules, AccessDone<RecoveryResponse> done, const Preview& preview = {});
   /// Empty unless this node has a RecoveryNotice.
   [[nodiscard]] std::string recovery_warning() const;
-  [[nodiscard]] Result<RecoveryDismissal> dismiss_recovery_warning();
+  [[nodiscard]] Result<RecoveryDismissal> dismiss_recovery_warning(const Preview& preview = {});
 
   /// The response of GET /cluster/coordinators, as far as this node knows it.
   [[nodiscard]] CoordinatorReport report() const;
@@ -93,7 +93,10 @@ class Coordinators {
   void update_addresses();
   [[nodiscard]] Result<void> check_recovery() const;
   [[nodiscard]] Result<void> mark_recovery(bool pauses_schedules);
-  void replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done);
+  [[nodiscard]] Result<void> take_over(AccessTable& table) const;
+  [[nodiscard]] Result<RecoveryResponse> preview_recovery(bool pauses_schedules,
+                                                          Differences& differences) const;
+  void replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done, const Preview& preview);
   [[nodiscard]] std::vector<std::string> voters() const;
   [[nodiscard]] bool has_majority() const;
   [[nodiscard]] std::optional<QuorumReport> quorum() const;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "access/access_preview.hpp"
 #include "access/change_outcome.hpp"
 #include "access/coordinators.hpp"
 #include "access/earlier_nodes.hpp"
@@ -130,21 +131,21 @@ Result<void> Coordinators::check_recovery() const {
 }
 
 /// The others may have newer tables, or a majority that this node is cut off from.
-void Coordinators::recover(bool pauses_schedules, AccessDone<RecoveryResponse> done) {
+void Coordinators::recover(bool pauses_schedules, AccessDone<RecoveryResponse> done, const Preview& preview) {
   with_majority_.clear();
   // After a start or a failure, it takes a few seconds to know that no majority forms.
   if (is_shared() && !parts_.etcd->has_majority() && !parts_.etcd->is_down()) {
     parts_.node.loop.post_at(parts_.node.clock.now() + std::chrono::milliseconds(250),
-                             [this, pauses_schedules, done = std::move(done)]() mutable {
-                               recover(pauses_schedules, std::move(done));
+                             [this, pauses_schedules, preview, done = std::move(done)]() mutable {
+                               recover(pauses_schedules, std::move(done), preview);
                              });
     return;
   }
   if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
-  if (!is_shared()) return replace_others(pauses_schedules, std::move(done));
-  ask_all(parts_.node.peers, partners(), [this, pauses_schedules, done = std::move(done)]() mutable {
+  if (!is_shared()) return replace_others(pauses_schedules, std::move(done), preview);
+  ask_all(parts_.node.peers, partners(), [this, pauses_schedules, preview, done = std::move(done)]() mutable {
     if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
-    replace_others(pauses_schedules, std::move(done));
+    replace_others(pauses_schedules, std::move(done), preview);
   });
 }
 
@@ -153,9 +154,12 @@ std::string Coordinators::recovery_warning() const {
                         parts_.node.clock.wall());
 }
 
-Result<RecoveryDismissal> Coordinators::dismiss_recovery_warning() {
+Result<RecoveryDismissal> Coordinators::dismiss_recovery_warning(const Preview& preview) {
   const bool has_warning = !recovery_warning().empty();
-  if (auto saved = has_warning ? recovery_.dismiss() : Result<void>(); !saved) return fail(saved.error());
+  if (preview && has_warning)
+    preview->add("coordinator " + parts_.node.facts.node_id, "warning", recovery_warning(), Value());
+  if (auto saved = has_warning && !preview ? recovery_.dismiss() : Result<void>(); !saved)
+    return fail(saved.error());
   return RecoveryDismissal{parts_.node.facts.node_id, has_warning};
 }
 
@@ -168,7 +172,35 @@ Result<void> Coordinators::mark_recovery(bool pauses_schedules) {
   return node.state.write(restore_mark_file, fmt::format("{}{}", recovery_mark_prefix, node.random.next()));
 }
 
-void Coordinators::replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done) {
+/// With a second gossip key in the same version, AccessControl::resume finishes the key change after a crash.
+Result<void> Coordinators::take_over(AccessTable& table) const {
+  NodeContext& node = parts_.node;
+  table.gossip_keys = {table.gossip_keys.front(), std::string(random_key(node.random).reveal())};
+  AccessControl::retire_signing_key(table, node.clock.wall());
+  return table.recover_with(node.facts.node_id, node.clock.wall());
+}
+
+Result<RecoveryResponse> Coordinators::preview_recovery(bool pauses_schedules,
+                                                        Differences& differences) const {
+  const NodeContext& node = parts_.node;
+  const std::string& self = node.facts.node_id;
+  differences.add("coordinator " + self, "writer", false, true);
+  const auto edit = [this](AccessTable& table) {
+    parts_.enrolment->revoke_all_tokens(table);
+    return take_over(table);
+  };
+  if (auto possible =
+          preview_access_edit(*parts_.store.table(), edit, *parts_.enrolment, node.clock.wall(), differences);
+      !possible)
+    return fail(possible.error());
+  if (pauses_schedules) differences.add("all schedules", "paused", Value(), true);
+  return RecoveryResponse{
+      self, node.leadership.other_coordinators(), {}, outdated_copy_text(self), pauses_schedules};
+}
+
+void Coordinators::replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done,
+                                  const Preview& preview) {
+  if (preview) return done(preview_recovery(pauses_schedules, *preview));
   NodeContext& node = parts_.node;
   const std::string& self = node.facts.node_id;
   const std::vector<std::string> others = node.leadership.other_coordinators();
@@ -178,12 +210,7 @@ void Coordinators::replace_others(bool pauses_schedules, AccessDone<RecoveryResp
   // The lost coordinators may have accepted any of the tokens.
   if (auto voided = parts_.enrolment->forget_tokens(); !voided) return done(fail(std::move(voided.error())));
   if (auto marked = mark_recovery(pauses_schedules); !marked) return done(fail(marked.error()));
-  // With a second gossip key in the same version, AccessControl::resume finishes the key change after a crash.
-  const Result<void> promoted = parts_.store.change([&](AccessTable& table) {
-    table.gossip_keys = {table.gossip_keys.front(), std::string(random_key(node.random).reveal())};
-    AccessControl::retire_signing_key(table, node.clock.wall());
-    return table.recover_with(self, node.clock.wall());
-  });
+  const Result<void> promoted = parts_.store.change([this](AccessTable& table) { return take_over(table); });
   if (!promoted) return done(fail(promoted.error()));
   parts_.table.changed(true);  // also merges the tables that have diverged
   parts_.control.forget_removed(node.peers.members());

@@ -37,11 +37,13 @@ void hand_over_writing(Coordinators* coordinators,
 void recover_coordinator(Coordinators* coordinators,
                          const RouteChange<RecoveryRequest, RecoveryResponse>& change) {
   change.call().event.params = to_request(change.body());
-  coordinators->recover(change.body().pauses_schedules, ending(change));
+  const Preview preview = preview_of(change.call());
+  coordinators->recover(change.body().pauses_schedules, ending(change, preview), preview);
 }
 
 void dismiss_recovery(Coordinators* coordinators, const RouteChange<NoBody, RecoveryDismissal>& change) {
-  change.done(coordinators->dismiss_recovery_warning());
+  const Preview preview = preview_of(change.call());
+  finishing(change, preview)(coordinators->dismiss_recovery_warning(preview));
 }
 
 }  // namespace
@@ -204,14 +206,14 @@ void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
         "coordinators.handover", std::bind_front(&hand_over_writing, coordinators), name_self)),
       checked_first(is_networked, change_route<RecoveryRequest, RecoveryResponse>(
         {.verb = "POST", .pattern = "/admin/coordinators/recover",
-         .policy = policies::manage_access,
+         .policy = policies::manage_access, .query = {"dry_run"},
          .doc = {.id = "recoverCoordinator", .tag = "Access", .summary = "Make this coordinator the only one, after the writer or the majority is lost",
                  .description = "It removes all other coordinators from the cluster.", .example = R"({"pause_schedules": true})",
                  .errors = {Errc::conflict, Errc::unavailable}}},
         "coordinators.recover", std::bind_front(&recover_coordinator, coordinators), name_self)),
       checked_first(is_networked, change_route<NoBody, RecoveryDismissal>(
         {.verb = "POST", .pattern = "/admin/coordinators/dismiss",
-         .policy = policies::manage_access,
+         .policy = policies::manage_access, .query = {"dry_run"},
          .doc = {.id = "dismissRecoveryWarning", .tag = "Access", .summary = "End this coordinator's warning that it was recovered from a copy that may be outdated",
                  .errors = {Errc::unavailable}}},
         "coordinators.dismiss", std::bind_front(&dismiss_recovery, coordinators), name_self)),

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "access/access_preview.hpp"
 #include "access/access_store.hpp"
 #include "access/change_outcome.hpp"
 #include "base/digest.hpp"
@@ -55,6 +56,16 @@ Result<bool> must_revoke_owner(const Machine* owner, const Machine& joining, con
   if (owner->is_ephemeral) return !joining.is_ephemeral;
   if (owner->state == Machine::State::forgotten) return true;
   return name_is_taken(*owner);
+}
+
+JoinTokenRow token_row(const EnrolmentEntry& token) {
+  return {token.id, std::string(purpose_name(token.purpose)), token.uses_left, token.expires, {token.terms}};
+}
+
+void preview_new_token(const EnrolmentEntry& token, Differences& differences) {
+  JoinTokenRow row = token_row(token);
+  row.id = previewed_id;
+  preview_token(row, Differences::Action::add, differences);
 }
 
 Value issuer_of(const Caller& by) { return by.credential ? by.credential->to_value() : Value(); }
@@ -184,7 +195,8 @@ Result<JoinTerms> Enrolment::checked_terms(const JoinTokenRequest& request) cons
   return terms;
 }
 
-Result<IssuedJoinToken> Enrolment::issue_join_token(const JoinTokenRequest& request, const Caller& by) {
+Result<IssuedJoinToken> Enrolment::issue_join_token(const JoinTokenRequest& request, const Caller& by,
+                                                    const Preview& preview) {
   const auto lifetime = request.lifetime.value_or(request.is_for_coordinator ? coordinator_ttl : default_ttl);
   const Result<JoinTerms> terms = checked_terms(request);
   if (!terms) return fail(terms.error());
@@ -193,8 +205,14 @@ Result<IssuedJoinToken> Enrolment::issue_join_token(const JoinTokenRequest& requ
       changed.issue(EnrolmentToken::Purpose::join, request.uses, lifetime, ca_.key_hash(), parts_.random,
                     parts_.clock.wall(), {}, *terms, issuer_of(by));
   if (!token) return fail(std::move(token.error()));
-  if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
-  IssuedJoinToken issued{std::string(token->text().reveal()), token->id, request.uses, lifetime, {*terms}};
+  IssuedJoinToken issued{.uses = request.uses, .expires_in = lifetime, .shown = {*terms}};
+  if (preview) {
+    preview_new_token(*changed.find(token->id), *preview);
+  } else {
+    if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
+    issued.token = token->text().reveal();
+    issued.id = token->id;
+  }
   if (!terms->replaces.empty())
     issued.hub_loss =
         HubLoss::of({terms->replaces}, *parts_.access_table(), *parts_.inventory->view()).if_any();
@@ -206,16 +224,18 @@ std::vector<JoinTokenRow> Enrolment::tokens() const {
   EnrolmentRegister current = tokens_;
   const AccessTablePtr table = parts_.access_table();
   for (const EnrolmentEntry& token : tokens_.list()) apply_table(current, token, *table);
-  for (const EnrolmentEntry& token : current.list())
-    rows.push_back(
-        {token.id, std::string(purpose_name(token.purpose)), token.uses_left, token.expires, {token.terms}});
+  for (const EnrolmentEntry& token : current.list()) rows.push_back(token_row(token));
   return rows;
 }
 
-void Enrolment::revoke_token(std::string_view id, Done done) {
+void Enrolment::revoke_token(std::string_view id, Done done, const Preview& preview) {
   const EnrolmentRegister current = tokens_for(id);
   const EnrolmentEntry* const token = current.find(id);
   if (token == nullptr) return done(fail(Errc::not_found, "no join token " + std::string(id.substr(0, 64))));
+  if (preview) {
+    preview_token(token_row(*token), Differences::Action::remove, *preview);
+    return done(AccessChange{.revoked = token->id});
+  }
   parts_.publish(revocation_of(*token),
                  [this, id = token->id, done = std::move(done)](Result<AccessChange> revoked) mutable {
                    if (revoked) (void)save(tokens_for(id));  // only frees its place: the access table decides
@@ -485,12 +505,16 @@ void Enrolment::renew(const Caller& node, std::string_view serial, const Value& 
 }
 
 Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seconds lifetime,
-                                      const Caller& by) {
+                                      const Caller& by, const Preview& preview) {
   EnrolmentRegister changed = tokens_;
   const Result<EnrolmentToken> token =
       changed.issue(EnrolmentToken::Purpose::claim, 1, lifetime, ca_.key_hash(), parts_.random,
                     parts_.clock.wall(), user, {}, issuer_of(by));
   if (!token) return fail(token.error());
+  if (preview) {
+    preview_new_token(*changed.find(token->id), *preview);
+    return Secret();
+  }
   if (auto saved = save(std::move(changed)); !saved) return fail(std::move(saved.error()));
   return token->text();
 }

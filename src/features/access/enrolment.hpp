@@ -24,6 +24,7 @@
 #include "base/executor.hpp"
 #include "base/random.hpp"
 #include "base/result.hpp"
+#include "model/differences.hpp"
 #include "pki/certificate_identity.hpp"
 #include "pki/cluster_ca.hpp"
 #include "pki/enrolment_register.hpp"
@@ -72,11 +73,12 @@ class Enrolment {
   [[nodiscard]] static Result<Enrolment> open(ClusterCa ca, Parts parts);
 
   /// The join token ends when the token of `by` is revoked.
-  [[nodiscard]] Result<IssuedJoinToken> issue_join_token(const JoinTokenRequest& request, const Caller& by);
+  [[nodiscard]] Result<IssuedJoinToken> issue_join_token(const JoinTokenRequest& request, const Caller& by,
+                                                         const Preview& preview = {});
   /// The join tokens, without their secrets.
   [[nodiscard]] std::vector<JoinTokenRow> tokens() const;
   /// not_found when there is no such token. `done` runs as for a change of AccessControl.
-  void revoke_token(std::string_view id, Done done);
+  void revoke_token(std::string_view id, Done done, const Preview& preview = {});
   /// Exchanges a join token for a certificate and the keys of the cluster. `from`: the machine's address.
   /// `worker`: the id in its certificate if it is a member already, which lets it keep its name when it becomes a coordinator.
   /// May call `done` inside.
@@ -103,7 +105,7 @@ class Enrolment {
 
   /// A claim token, with which `user` logs in; an empty name: the first administrator.
   [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime,
-                                           const Caller& by);
+                                           const Caller& by, const Preview& preview = {});
   /// Spends a claim token, unless `is_possible` fails for its user. The caller enters the result in the access table.
   [[nodiscard]] Result<AccessTable::SpentToken> use_claim(
       const std::string& id, const Secret& secret,

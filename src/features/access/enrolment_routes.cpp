@@ -56,7 +56,9 @@ void issue_join_token(const AccessContext& node, Enrolment* enrolment,
   if (auto allowed = check_enrols(enrolment, node.leadership); !allowed)
     return change.done(fail(allowed.error()));
   change.call().event.params = audited_terms(change.body());
-  Result<IssuedJoinToken> token = enrolment->issue_join_token(change.body(), *change.call().request.caller);
+  const Preview preview = preview_of(change.call());
+  Result<IssuedJoinToken> token =
+      enrolment->issue_join_token(change.body(), *change.call().request.caller, preview);
   if (token) {
     const JoinTerms& terms = token->shown.terms;
     // A new coordinator gets all that this one has.
@@ -64,14 +66,15 @@ void issue_join_token(const AccessContext& node, Enrolment* enrolment,
         node.vars->secrets_of({terms.is_for_coordinator ? node.facts.node_id : terms.replaces, terms.labels});
     token->warnings = ignored_member_warnings(change.call());
   }
-  ending(change)(std::move(token));
+  ending(change, preview)(std::move(token));
 }
 
 void revoke_token(const AccessContext& node, Enrolment* enrolment,
                   const RouteChange<NoBody, AccessChange>& change) {
   if (auto allowed = check_enrols(enrolment, node.leadership); !allowed)
     return change.done(fail(allowed.error()));
-  enrolment->revoke_token(change.name(), ending(change));
+  const Preview preview = preview_of(change.call());
+  enrolment->revoke_token(change.name(), ending(change, preview), preview);
 }
 
 void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -116,14 +119,14 @@ void add_enrolment_routes(AccessContext& node, Enrolment* enrolment, InventorySy
                .errors = {Errc::unavailable}}},
       checked_first(enrols, change_route<JoinTokenRequest, IssuedJoinToken>(
         {.verb = "POST", .pattern = "/admin/join-tokens",
-         .policy = policies::manage_nodes, .needs_writer = true, .accepts_idempotency_key = true,
+         .policy = policies::manage_nodes, .query = {"dry_run"}, .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "createJoinToken", .tag = "Access", .summary = "Create a join token",
                  .example = R"({"uses": 40, "ttl_seconds": 86400})",
                  .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable}}},
         "join_token.issue", std::bind_front(&issue_join_token, std::cref(node), enrolment))),
       checked_first(enrols, change_route<NoBody, AccessChange>(
         {.verb = "DELETE", .pattern = "/admin/join-tokens/{id}",
-         .policy = policies::manage_nodes, .needs_writer = true,
+         .policy = policies::manage_nodes, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "deleteJoinToken", .tag = "Access", .summary = "Revoke a join token",
                  .parameters = {{"id", "join_token_id"}},
                  .errors = {Errc::not_found, Errc::unavailable}}},

@@ -97,19 +97,24 @@ void add_secret_changes(const AccessContext& node, const ClusterView& earlier, L
   std::ranges::set_difference(before, after, std::back_inserter(row.secrets_to_replace));
 }
 
-void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change, bool is_dry_run,
-                  AccessDone<LabelResponse> done) {
+void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
+                  const Preview& preview, AccessDone<LabelResponse> done) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   const ClusterViewPtr earlier = node.peers.machines();
-  Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, is_dry_run);
+  Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, preview != nullptr);
   if (!rows) return done(fail(std::move(rows.error())));
   for (LabelledMachine& row : *rows) add_secret_changes(node, *earlier, row);
-  if (!is_dry_run) return confirm_labels(node, inventory, *std::move(rows), std::move(done));
+  if (!preview) return confirm_labels(node, inventory, *std::move(rows), std::move(done));
+  const Inventory& current = inventory.inventory();
+  for (const LabelledMachine& row : *rows)
+    preview->compare("machine " + row.node_id,
+                     Value{{"labels", labels_value(current.labels_of(*current.find(row.node_id)))}},
+                     Value{{"labels", labels_value(row.labels)}});
   done(LabelResponse{*std::move(rows)});
 }
 
 void assess_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                   const ImpactOptions& options, AccessDone<LabelResponse> done) {
+                   const ImpactOptions& options, const Preview& preview, AccessDone<LabelResponse> done) {
   const Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, /*is_dry_run=*/true);
   if (!rows) return done(fail(rows.error()));
   // A label can carry rights and secrets.
@@ -122,9 +127,8 @@ void assess_labels(AccessContext& node, InventorySync& inventory, const LabelCha
     changed.labels = row.labels;
   }
   assess_change<LabelResponse>(node, *node.placements, std::move(question), std::move(done),
-                               [&node, &inventory, change, options](AccessDone<LabelResponse> changed) {
-                                 apply_labels(node, inventory, change, options.is_dry_run,
-                                              std::move(changed));
+                               [&node, &inventory, change, preview](AccessDone<LabelResponse> changed) {
+                                 apply_labels(node, inventory, change, preview, std::move(changed));
                                });
 }
 
@@ -139,8 +143,9 @@ void change_labels(AccessContext& node, InventorySync* inventory,
                    const RouteChange<LabelRequest, LabelResponse>& change) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return change.done(fail(allowed.error()));
   change.call().event.params = to_request(change.body());
-  assess_labels(node, *inventory, label_change_of(change.body()), ImpactOptions::of(change.call()),
-                ending(change));
+  const Preview preview = preview_of(change.call());
+  assess_labels(node, *inventory, label_change_of(change.body()), ImpactOptions::of(change.call()), preview,
+                ending(change, preview));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 
 #include "access/change_outcome.hpp"
 #include "access/login_guard.hpp"
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 
 namespace p2p {
 
@@ -23,10 +23,10 @@ using RouteCheck = std::function<Result<void>(ApiContext&, const Request&)>;
 
 /// The callback that ends a change. Without a caller, the change is a login or a join, whose failures are counted.
 template <class In, class Out>
-[[nodiscard]] auto ending(const RouteChange<In, Out>& change) {
-  return [change](Result<Out> result) {
+[[nodiscard]] auto ending(const RouteChange<In, Out>& change, const Preview& preview = {}) {
+  return [change, preview](Result<Out> result) {
     count_login(change.call().api, change.call().request, result ? nullptr : &result.error());
-    change.done(with_change_outcome(std::move(result)));
+    finishing(change, preview)(with_change_outcome(std::move(result)));
   };
 }
 

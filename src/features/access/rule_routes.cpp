@@ -124,15 +124,19 @@ void add_rule(const AccessContext& node, AccessControl* control,
   // The table may have changed while the start was recorded.
   const Result<RulePlan> plan = plan_rule(*control, change.body(), change.call());
   if (!plan) return change.done(fail(plan.error()));
-  const auto done = [&node, change, changes_expiry = plan->changes_expiry](Result<RuleChange> added) {
+  const Preview preview = preview_of(change.call());
+  const auto done = [&node, change, preview,
+                     changes_expiry = plan->changes_expiry](Result<RuleChange> added) {
     if (added) {
       add_new_rule_warnings(node, added->row);
       added->changes_expiry = changes_expiry;
       change.call().event.params = audited_rule(added->row);
     }
-    ending(change)(std::move(added));
+    ending(change, preview)(std::move(added));
   };
-  if (!change.body().is_dry_run) return control->add_rule(plan->user, plan->rule, done);
+  if (!preview) return control->add_rule(plan->user, plan->rule, done);
+  if (auto possible = control->preview_rule(plan->user, plan->rule, *preview); !possible)
+    return done(fail(possible.error()));
   done(RuleChange{.row = describe_rule(plan->user, plan->rule, *node.peers.machines()), .is_added = false});
 }
 
@@ -152,14 +156,13 @@ void remove_rule(const AccessContext& node, AccessControl* control,
   const std::string id = change.call().event.object;
   ImpactQuestion question{.change = {.revokes = std::bind_front(&depends_on_rule, control->table(), id)},
                           .options = ImpactOptions::of(change.call())};
-  const auto remove = [control, id, change](AccessDone<RuleChange> done) {
-    if (!change.call().is_dry_run) return control->remove_rule(id, std::move(done));
-    const Result<RuleRow> row = control->find_rule(id);
-    done(row ? Result<RuleChange>(RuleChange{*row}) : fail(row.error()));
+  const Preview preview = preview_of(change.call());
+  const auto remove = [control, id, preview](AccessDone<RuleChange> done) {
+    control->remove_rule(id, std::move(done), preview);
   };
-  const auto record = [change](Result<RuleChange> removed) {
+  const auto record = [change, preview](Result<RuleChange> removed) {
     if (removed) change.call().event.params = audited_rule(removed->row);
-    ending(change)(std::move(removed));
+    ending(change, preview)(std::move(removed));
   };
   assess_change<RuleChange>(node, *node.placements, std::move(question), record, remove);
 }

@@ -28,6 +28,12 @@ NodeDetail row_with_moves(const ControlContext& node) {
   return detail;
 }
 
+Result<void> check_forgetting(const Leadership& leadership, const std::string& id) {
+  if (leadership.store().is_shared() && std::ranges::count(leadership.coordinators(), id) > 0)
+    return fail(Errc::conflict, id + " is a coordinator, and would still count for the majority");
+  return leadership.is_networked() ? leadership.check_may_write() : Result<void>();
+}
+
 class ControlFeature final : public Feature {
  public:
   ControlFeature(ControlContext& node, NodeMethods& methods)
@@ -45,7 +51,9 @@ class ControlFeature final : public Feature {
              .unlisted = [&node](const std::string& id) { return node.inventory->unlisted_machine(id); },
              .is_moving = [&node] { return node.placements->is_moving(); },
              .drain_status = [&node] { return node.placements->drain_status(); },
-             .survey = [&node](auto done) { node.placements->survey(std::move(done)); }}),
+             .survey = [&node](auto done) { node.placements->survey(std::move(done)); },
+             .check_forget =
+                 [&node](const std::string& id) { return check_forgetting(node.leadership, id); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
         copies_(node),
         superseded_(node),

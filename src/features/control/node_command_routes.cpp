@@ -3,7 +3,7 @@
 #include "control/control.hpp"
 #include "feature/service_impact.hpp"
 #include "service_layer/api_context.hpp"
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -12,6 +12,16 @@ constexpr std::chrono::seconds longest_wait{30};
 
 constexpr const char* node_action(NodeCommand act) {
   return act == NodeCommand::drain ? "node.drain" : "node.resume";
+}
+
+/// `row` is the node as it is now.
+Result<Value> with_drain_preview(NodeCommand command, Result<Value> row) {
+  if (!row) return row;
+  Differences differences;
+  differences.add("machine " + (*row)["node_id"].get<std::string>(), "drained",
+                  (*row)["state"] == Value("draining"), command == NodeCommand::drain);
+  differences.report_in(*row);
+  return row;
 }
 
 void run_for_user(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange,
@@ -24,7 +34,9 @@ void run_for_user(NodeCommands& commands, ApiContext& api, const Request& reques
   command_request.by = request.caller;
   const std::string node(request.path_params[0]);
   if (command_request.is_dry_run)
-    return commands.run(node, command_request, responder(api, request, exchange));
+    return commands.run(node, command_request,
+                        [command = command_request.command, respond = responder(api, request, exchange)](
+                            Result<Value> row) { respond(with_drain_preview(command, std::move(row))); });
   api.node.audit().run_recorded(
       make_audit_event(request, node_action(command_request.command), node.substr(0, 128)),
       [&](NodeDone done) { commands.run(node, command_request, std::move(done)); },
@@ -50,14 +62,17 @@ void drain(NodeCommands& commands, ApiContext& api, const Request& request, Http
   run_for_user(commands, api, request, exchange, command_request);
 }
 void resume(NodeCommands& commands, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  run_for_user(commands, api, request, exchange, {.command = NodeCommand::resume});
+  if (const auto options = ImpactOptions::read(api, request, exchange))
+    run_for_user(commands, api, request, exchange,
+                 {.command = NodeCommand::resume, .is_dry_run = options->is_dry_run});
 }
 
 Result<void> prepare_forgetting(NoBody&, ChangeCall& call) {
   return check_no_body(call.request, call.api.settings.json);
 }
 void forget(NodeCommands& commands, const RouteChange<NoBody, NodeDetail>& change) {
-  commands.forget(change.name(), change);
+  const Preview preview = preview_of(change.call());
+  commands.forget(change.name(), finishing(change, preview), preview);
 }
 
 void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerCall& call, NodeDone reply) {
@@ -101,13 +116,14 @@ void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
                .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/nodes/{id}/resume", .handler = bound(&resume, commands),
-       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .accepts_idempotency_key = true,
+       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .query = {"dry_run"}, .accepts_idempotency_key = true,
        .doc = {.id = "resumeNode", .tag = "Administration", .summary = "Resume a drained node",
                .response = "Node",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::audit_unavailable}}},
       change_route<NoBody, NodeDetail>(
-          {.verb = "DELETE", .pattern = "/admin/nodes/{id}", .policy = policies::manage_nodes, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/admin/nodes/{id}", .policy = policies::manage_nodes,
+           .query = {"dry_run"}, .needs_writer = true,
            .doc = {.id = "forgetNode", .tag = "Administration", .summary = "Remove a node that is dead or has left from the inventory",
                    .errors = {Errc::node_not_found, Errc::conflict}}},
           "node.forget", std::bind_front(&forget, std::ref(commands)), &prepare_forgetting),

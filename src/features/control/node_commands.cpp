@@ -1,5 +1,6 @@
 #include "control/node_commands.hpp"
 
+#include "service_layer/dry_run.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
@@ -62,8 +63,16 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
   if (request.command == NodeCommand::drain && member != nullptr &&
       (request.is_dry_run || (!is_self && member->level() < readiness_level)))
     return drain_with_forecast(*member, request, std::move(done));
+  if (request.is_dry_run && member != nullptr) return done(preview_resume(*member));
   if (request.is_dry_run) return done(fail(Errc::unavailable, id + " is still starting; try again shortly"));
   is_self ? run_here(request, std::move(done)) : forward(id, request, std::move(done));
+}
+
+Result<Value> NodeCommands::preview_resume(const ClusterMember& member) const {
+  if (member.is_self) return to_response(node_.row());
+  if (!member.is_living())
+    return fail(Errc::node_unreachable, member.id + " is off; a node accepts calls again when it starts");
+  return to_response(NodeDetail{.row = node_.row_of(member)});
 }
 
 /// For a dry run, and for a node whose release does not ask the writer itself.
@@ -194,7 +203,8 @@ void NodeCommands::cluster_changed(const ClusterViewPtr& view) {
   for (GossipWaiter& wait : over) wait.done(std::move(wait.row));
 }
 
-void NodeCommands::forget(const std::string& id, std::move_only_function<void(Result<NodeDetail>)> done) {
+void NodeCommands::forget(const std::string& id, std::move_only_function<void(Result<NodeDetail>)> done,
+                          const Preview& preview) {
   const ClusterViewPtr view = peers_.machines();
   const ClusterMember* member = view->find(id);
   const std::optional<ClusterMember> unlisted =
@@ -206,16 +216,20 @@ void NodeCommands::forget(const std::string& id, std::move_only_function<void(Re
                      Value{{"hint",
                             "stop the node (SIGTERM), then repeat the command with another node's address: "
                             "--coord HOST:PORT"}}));
-  node_.forget(member->id, [id = member->id, row = node_.row_of(*member),
-                            done = std::move(done)](const Result<void>& forgotten) mutable {
-    if (forgotten) return done(NodeDetail{.row = row, .is_forgotten = true});
+  Forgotten report = [id = member->id, row = node_.row_of(*member), preview,
+                      done = std::move(done)](const Result<void>& forgotten) mutable {
+    if (forgotten && preview) preview_machine_removal(row, *preview);
+    if (forgotten) return done(NodeDetail{.row = row, .is_forgotten = !preview});
     if (forgotten.error().code() != Errc::conflict) return done(fail(forgotten.error()));
     done(fail(Errc::conflict, id + " is still a member of the cluster",
               Value{{"hint",
                      "if it is running, stop it (SIGTERM) first; if it has crashed, wait until 'p2p_admin "
                      "nodes' shows it as dead. To keep it running without calls: p2p_admin drain " +
                          id}}));
-  });
+  };
+  if (!preview) return node_.forget(member->id, std::move(report));
+  if (!node_.row_of(*member).is_off()) return report(fail(Errc::conflict, id + " is alive"));
+  report(node_.check_forget(id));
 }
 
 void NodeCommands::stop() {

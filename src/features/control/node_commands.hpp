@@ -27,6 +27,7 @@
 #include "base/result.hpp"
 #include "feature/placements.hpp"
 #include "fleet/peers.hpp"
+#include "model/differences.hpp"
 #include "service_layer/node_detail.hpp"
 
 namespace p2p {
@@ -38,7 +39,8 @@ struct NodeCommandRequest {
   NodeCommand command = NodeCommand::drain;
   std::chrono::milliseconds wait{0};  ///< how long to wait at most until no call runs there
   CallerPtr by{};
-  bool keeps_available = false, is_dry_run = false;  ///< of a drain
+  bool keeps_available = false;  ///< of a drain
+  bool is_dry_run = false;
 };
 
 inline constexpr PeerRoute drain_route{.verb = "POST", .pattern = "/peer/drain", .scope = "admin:nodes"};
@@ -63,6 +65,10 @@ class NodeCommands {
     std::function<void(std::move_only_function<void(const Availability&)>)> survey = [](auto done) {
       done({});
     };
+    /// What `forget` requires besides that the machine is off.
+    std::function<Result<void>(const std::string&)> check_forget = [](const std::string&) {
+      return Result<void>();
+    };
   };
 
   NodeCommands(Peers& peers, Node node) : loop_(peers.loop()), peers_(peers), node_(std::move(node)) {}
@@ -74,7 +80,8 @@ class NodeCommands {
   /// the node is stopping; or why it cannot be reached.
   void run(const std::string& id, const NodeCommandRequest& request, Done done);
   /// Deletes the record of a node that is dead or has left; conflict for any other.
-  void forget(const std::string& id, std::move_only_function<void(Result<NodeDetail>)> done);
+  void forget(const std::string& id, std::move_only_function<void(Result<NodeDetail>)> done,
+              const Preview& preview = {});
   /// Called when gossip reports changes.
   void cluster_changed(const ClusterViewPtr& view);
   /// Ends all waiting: local commands with the node's row, forwarded ones with `unavailable`. Later commands
@@ -100,6 +107,7 @@ class NodeCommands {
 
   void run_here(const NodeCommandRequest& request, Done done);
   void drain_with_forecast(const ClusterMember& member, const NodeCommandRequest& request, Done done);
+  [[nodiscard]] Result<Value> preview_resume(const ClusterMember& member) const;
   void forward(const std::string& id, const NodeCommandRequest& request, Done done);
   [[nodiscard]] Result<void> check_target(const std::string& id, const ClusterMember* member) const;
   void on_response(std::uint64_t number, bool drain, Result<Value> response);

@@ -7,6 +7,7 @@
 #include "control/control.hpp"
 #include "feature/service_impact.hpp"
 #include "hosting/service_actions.hpp"
+#include "service_layer/dry_run.hpp"
 #include "service_layer/lists/node_filter.hpp"
 
 namespace p2p {
@@ -17,6 +18,9 @@ constexpr PeerRoute command_route{.verb = "POST",
                                   .pattern = "/peer/service",
                                   .scope = "admin:services",
                                   .timeout = std::chrono::minutes(4)};  // the service may be compiled there
+/// Apart from `command_route`, where an earlier release would ignore a request for a dry run.
+constexpr PeerRoute service_preview_route{
+    .verb = "POST", .pattern = "/peer/service/preview", .scope = "admin:services"};
 constexpr std::array<std::string_view, 2> impact_parameters{"dry_run", "keep_available"};
 
 std::string audit_action_of(ServiceAction action) { return "service." + std::string(action_name(action)); }
@@ -42,18 +46,52 @@ Result<void> check_may_command(const ControlContext& node, const std::vector<std
   return std::ranges::any_of(ids, is_other) ? node.leadership.check_may_order() : Result<void>();
 }
 
+/// The service's document as it is, with `disabled`, or why the command would be refused.
+Result<Value> check_here(ControlContext& node, ServiceAction action, const AuditEvent& event) {
+  const Result<bool> is_disabled = node.actions.check(event.caller->role, action, event.object);
+  if (!is_disabled) return fail(is_disabled.error());
+  Value service = node.view.local_service(event.object);
+  service.set("disabled", *is_disabled);
+  return service;
+}
+
+/// Takes the result of `check_here`, and returns it without `disabled`.
+Result<Value> preview_action(ServiceAction action, const std::string& name, const std::string& id,
+                             Result<Value> service, Differences& differences) {
+  if (!service && service.error().code() == Errc::not_found)
+    return fail(Errc::conflict,
+                "dry_run: " + id + " runs an earlier release, which lacks it; nothing was changed");
+  if (!service) return service;
+  const std::string object = "service " + name + " on " + id;
+  const bool was_disabled = (*service)["disabled"] == Value(true),
+             disables = action == ServiceAction::disable;
+  differences.add(object, "disabled", was_disabled, disables);
+  if (action != ServiceAction::enable || was_disabled)
+    differences.add(object, "status", (*service)["status"], disables ? "stopped" : "running");
+  if (action == ServiceAction::reload || action == ServiceAction::restart)
+    differences.add(object, "generation", (*service)["generation"], "(new)");
+  std::erase_if(service->make_object(), [](const Member& member) { return member.first == "disabled"; });
+  return service;
+}
+
 /// Responds with a row for each node, like a broadcast.
 void run_on_nodes(ControlContext& node, ServiceAction action, const AuditEvent& event,
-                  std::vector<std::string> nodes, NodeDone respond) {
+                  std::vector<std::string> nodes, const Preview& preview, NodeDone respond) {
   if (auto allowed = check_may_command(node, nodes); !allowed) return respond(fail(allowed.error()));
   const Value order{
       {"service", event.object}, {"act", action_name(action)}, {"actor", forwarded_actor(*event.caller)}};
-  const auto run = [&node, action, event, order](std::size_t, const std::string& id, NodeDone done) {
+  const auto run = [&node, action, event, order, preview](std::size_t, const std::string& id, NodeDone done) {
     if (node.peers.revocations().is_revoked(*event.caller))
       return done(fail(Errc::unauthenticated, "revoked"));
+    if (preview)
+      done = [action, name = event.object, id, preview,
+              checked = std::move(done)](Result<Value> service) mutable {
+        checked(preview_action(action, name, id, std::move(service), *preview));
+      };
+    if (id == node.facts.node_id && preview) return done(check_here(node, action, event));
     if (id == node.facts.node_id) return run_here(node, action, event, std::move(done));
-    node.peers.request(command_route, {.node = id, .body = order, .purpose = "service " + event.object},
-                       std::move(done));
+    node.peers.request(preview ? service_preview_route : command_route,
+                       {.node = id, .body = order, .purpose = "service " + event.object}, std::move(done));
   };
   fan_out(node.loop, std::move(nodes), Peers::request_rules, run,
           [respond = std::move(respond)](std::vector<FanOutRow> rows) mutable {
@@ -69,8 +107,7 @@ using RunCommand = std::function<void(NodeDone)>;
 
 void disable_service(ControlContext& node, const AuditEvent& event, const std::vector<std::string>& ids,
                      const ImpactOptions& options, const RunCommand& run, const Responder& respond) {
-  if (auto allowed = check_may_command(node, ids); !allowed && !options.is_dry_run)
-    return respond(fail(allowed.error()));
+  if (auto allowed = check_may_command(node, ids); !allowed) return respond(fail(allowed.error()));
   ImpactQuestion question{
       .change = {.stopped = {ids.begin(), ids.end()}, .service = event.object},
       .options = options,
@@ -81,10 +118,7 @@ void disable_service(ControlContext& node, const AuditEvent& event, const std::v
     node.audit.record_outcome(event, std::move(result), respond);
   };
   assess_impact(node, *node.placements, std::move(question), record_refusal,
-                [options, run](const ServiceImpact&, NodeDone done) {
-                  if (options.is_dry_run) return done(Value::object());
-                  run(std::move(done));
-                });
+                [run](const ServiceImpact&, NodeDone done) { run(std::move(done)); });
 }
 
 std::vector<std::string> filtered_node_ids(const ControlContext& node, NodeFilter& filter) {
@@ -108,16 +142,22 @@ void run_command(ControlContext& node, ApiContext& api, const Request& request, 
   const bool is_here = query->canonical_text(impact_parameters).empty();
   const std::vector<std::string> ids =
       is_here ? std::vector{node.facts.node_id} : filtered_node_ids(node, *filter);
-  const RunCommand run = [&node, event, is_here, ids](NodeDone done) {
-    if (is_here) return run_here(node, Action, event, std::move(done));
-    run_on_nodes(node, Action, event, ids, std::move(done));
+  const auto options = ImpactOptions::read(api, request, exchange);
+  if (!options) return;
+  const Preview preview = options->is_dry_run ? std::make_shared<Differences>() : nullptr;
+  const RunCommand run = [&node, event, is_here, ids, preview](NodeDone done) {
+    if (!is_here) return run_on_nodes(node, Action, event, ids, preview, std::move(done));
+    if (!preview) return run_here(node, Action, event, std::move(done));
+    done(preview_action(Action, event.object, node.facts.node_id, check_here(node, Action, event), *preview));
   };
-  if (Action != ServiceAction::disable) return run(responder(api, request, exchange));
-  if (const auto options = ImpactOptions::read(api, request, exchange))
-    disable_service(node, event, ids, *options, run, responder(api, request, exchange));
+  const Responder respond = [preview, send = responder(api, request, exchange)](const Result<Value>& result) {
+    send(with_preview(result, preview));
+  };
+  if (Action != ServiceAction::disable) return run(respond);
+  disable_service(node, event, ids, *options, run, respond);
 }
 
-void run_for_peer(ControlContext& node, const PeerCall& call, NodeDone reply) {
+void run_for_peer(ControlContext& node, bool is_dry_run, const PeerCall& call, NodeDone reply) {
   const Value& service = call.body["service"];
   const std::optional<ServiceAction> action = action_of(call.body["act"].get<std::string>());
   if (!action || !service.is_string())
@@ -127,16 +167,18 @@ void run_for_peer(ControlContext& node, const PeerCall& call, NodeDone reply) {
   const Result<AuditEvent> event =
       forwarded_event(call, audit_action_of(*action), service.as_string().substr(0, 128));
   if (!event) return reply(fail(event.error()));
+  if (is_dry_run) return reply(check_here(node, *action, *event));
   run_here(node, *action, *event, std::move(reply));
 }
 
 }  // namespace
 
 void add_service_command_routes(ControlContext& node) {
-  node.peers.handle(command_route, std::bind_front(&run_for_peer, std::ref(node)));
-  const std::vector<std::string_view> command_query{"node", "role", "tag", "service", "status"};
+  node.peers.handle(command_route, std::bind_front(&run_for_peer, std::ref(node), false));
+  node.peers.handle(service_preview_route, std::bind_front(&run_for_peer, std::ref(node), true));
+  const std::vector<std::string_view> command_query{"node", "role", "tag", "service", "status", "dry_run"};
   std::vector<std::string_view> disable_query = command_query;
-  disable_query.insert(disable_query.end(), impact_parameters.begin(), impact_parameters.end());
+  disable_query.emplace_back("keep_available");
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/admin/services/{name}/reload",

@@ -212,4 +212,24 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
           .proxy_problems = proxy_problems(deployment, fleet)};
 }
 
+/// What a user has chosen; null for a service that is to run nowhere.
+static Value deployment_choices(const Deployment* deployment) {
+  if (deployment == nullptr || (deployment->package.empty() && deployment->canaries.empty())) return {};
+  Value choices{{"package", deployment->package.empty() ? Value() : Value(deployment->package)},
+                {"select", selector_value(deployment->candidates())}};
+  for (const auto& [node, package] : deployment->canaries) choices.set("canaries." + node, package);
+  if (const std::optional<Copies>& copies = deployment->copies) {
+    choices.set("copies", copies->count == 0 ? Value("all") : Value(copies->count));
+    choices.set("replace_after_ms", copies->replace_after.count());
+    choices.set("replace_unhealthy_ms", copies->replace_unhealthy.count());
+    if (copies->failover) choices.set("failover_ms", copies->failover->count());
+  }
+  return choices;
+}
+
+void compare_deployments(const Deployment* current, const Deployment& planned, Differences& differences) {
+  differences.compare("deployment " + planned.service, deployment_choices(current),
+                      deployment_choices(&planned));
+}
+
 }  // namespace p2p

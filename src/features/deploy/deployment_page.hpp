@@ -15,6 +15,9 @@ namespace p2p {
 [[nodiscard]] DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& fleet,
                                              const std::string& stalled = {});
 
+/// `current` may be null.
+void compare_deployments(const Deployment* current, const Deployment& planned, Differences& differences);
+
 /// Why the deployment has fewer copies than it should; empty if it has not.
 [[nodiscard]] std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet);
 

@@ -3,6 +3,7 @@
 
 #include "deploy/deployment.hpp"
 #include "deploy/deployment_request.hpp"
+#include "model/differences.hpp"
 #include "model/fact_remarks.hpp"
 
 namespace p2p {
@@ -57,6 +58,7 @@ struct DeploymentPage {
   bool is_dry_run = false;
   std::optional<std::vector<std::string>> warnings{}, widens_to{};
   std::vector<std::string> rules{};
+  Preview preview{};    ///< of a dry run; the route adds it
   FactRemarks facts{};  ///< for the schema; the HTTP layer adds them
   static const DocumentType document;
 };

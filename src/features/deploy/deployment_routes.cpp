@@ -3,7 +3,7 @@
 #include "deploy/deployment_follow.hpp"
 #include "model/rights.hpp"
 #include "service_layer/api_context.hpp"
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 #include "service_layer/lists/where.hpp"
 
 namespace p2p {
@@ -45,7 +45,7 @@ Deployments::Done record_as_started(const RouteChange<Body, DeploymentPage>& cha
       admitted->rules = page->rules;
       event.caller = std::move(admitted);
     }
-    change.done(page);
+    finishing(change, page ? page->preview : nullptr)(page);
   };
 }
 
@@ -97,7 +97,8 @@ void roll_back_deployment(Deployments& deployments,
 
 void remove_deployment(Deployments& deployments, const RouteChange<NoBody, DeploymentPage>& change) {
   const Request& request = change.call().request;
-  deployments.remove(service_in_path(request), *request.caller, record_as_started(change));
+  deployments.remove(service_in_path(request), change.call().is_dry_run, *request.caller,
+                     record_as_started(change));
 }
 
 /// Resolves `select.where`. Unlike in other routes, an empty body is invalid JSON.
@@ -163,7 +164,7 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
                    .errors = {Errc::not_found, Errc::conflict}}},
           "deploy.rollback", std::bind_front(&roll_back_deployment, std::ref(deployments)), &admit_service_in_path<DeploymentRollback>),
       change_route<NoBody, DeploymentPage>(
-          {.verb = "DELETE", .pattern = "/deployments/{service}", .policy = policies::deploy, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/deployments/{service}", .policy = policies::deploy, .query = {"dry_run"}, .needs_writer = true,
            .doc = {.id = "removeDeployment", .tag = "Administration",
                    .summary = "Remove a service from all nodes", .parameters = {{"service", "deployed_service"}}, .errors = {Errc::not_found}}},
           "deploy.remove", std::bind_front(&remove_deployment, std::ref(deployments)), &admit_service_in_path<NoBody>),

@@ -485,7 +485,14 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
     if (!is_dry_run) page.rules = (*admitted)->rules;
     return page;
   };
-  if (is_dry_run) return page_of(*planned);
+  if (is_dry_run) {
+    if (auto checked = check_relay_is_free(*planned, table_.snapshot()); !checked)
+      return fail(checked.error());
+    DeploymentPage page = page_of(*planned);
+    page.preview = std::make_shared<Differences>();
+    compare_deployments(table_.snapshot().find(service), *planned, *page.preview);
+    return page;
+  }
   const bool was_skipped = !table_.snapshot().check_readable(service);  // only a removal has a plan then
   if (auto raised = planned->copies ? raise_format() : Result<void>(); !raised) return fail(raised.error());
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
@@ -597,16 +604,16 @@ void Deployments::roll_back(const std::string& service, bool is_dry_run, const C
   });
 }
 
-void Deployments::remove(const std::string& service, const Caller& by, Done done) {
+void Deployments::remove(const std::string& service, bool is_dry_run, const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
-  ask_all({}, [this, service, by, done = std::move(done)]() mutable {
+  ask_all({}, [this, service, is_dry_run, by, done = std::move(done)]() mutable {
     const Result<void> readable = table_.snapshot().check_readable(service);
     // Rules apply to nodes, and those of a skipped row are unknown.
     if (!readable && by.role != Role::admin)
       return done(fail(Error(readable.error()).with("hint", "removing it requires the admin role")));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
     const FleetNodes nodes = fleet();
-    done(change(service, nodes, false, by, [&](const Deployment* current) -> Result<Deployment> {
+    done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
       if (!readable) return plan_skipped_removal(service, nodes, author);
       if (current == nullptr) return fail(no_deployment(service));
       return plan_removal(*current, nodes, author);

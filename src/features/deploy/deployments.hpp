@@ -62,7 +62,7 @@ class Deployments final : public Placements {
   /// deployment as it would be.
   void deploy(const DeploymentRequest& wanted, const Caller& by, Done done);
   void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done);
-  void remove(const std::string& service, const Caller& by, Done done);
+  void remove(const std::string& service, bool is_dry_run, const Caller& by, Done done);
   /// What is wrong on this node: edited files, or a table that cannot be written.
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
   /// The services that are to run somewhere. One whose first rollout is under way is not expected yet.

@@ -1,9 +1,9 @@
 // POST /peer/audit: another node reports the head of its audit log to this one, its witness.
 // POST /admin/nodes/{id}/audit/acknowledge: an administrator accepts the faults of a node's log. Another node gets the order
-// through POST /peer/audit/acknowledge.
+// through POST /peer/audit/acknowledge, and a dry run through POST /peer/audit/faults.
 #include "model/documents/fields.hpp"
 #include "records/records.hpp"
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -15,6 +15,10 @@ constexpr PeerRoute acknowledge_route{.verb = "POST",
                                       .pattern = "/peer/audit/acknowledge",
                                       .scope = "admin:nodes",
                                       .timeout = std::chrono::minutes(10)};  // as for system.verify_audit
+constexpr PeerRoute audit_faults_route{.verb = "POST",
+                                       .pattern = "/peer/audit/faults",
+                                       .scope = "admin:nodes",
+                                       .timeout = acknowledge_route.timeout};
 
 AuditChecks::Done copyable(NodeDone reply) {
   return [shared = std::make_shared<NodeDone>(std::move(reply))](Result<Value> result) {
@@ -44,36 +48,49 @@ void acknowledge_audit(AuditChecks& checks,
                        const RouteChange<AcknowledgeRequest, AcknowledgedFaults>& change) {
   ChangeCall& call = change.call();
   const std::string node = call.event.object;
+  const Preview preview = preview_of(change.call());
+  const auto done = [change, node, preview](const Result<AcknowledgedFaults>& found) {
+    if (found && preview)
+      for (const std::string& fault : found->faults)
+        preview->add("audit log of " + node, fault, "unacknowledged", "acknowledged");
+    finishing(change, preview)(found);
+  };
   if (node == call.api.settings.self.node_id) {
+    if (preview) return checks.find_faults(done);
     call.handler_records_outcome = true;
     return checks.acknowledge(call.event, change.body().reason, change);
   }
   call.event.params = to_request(change.body());
   call.api.node.peers().request(
-      acknowledge_route,
+      preview ? audit_faults_route : acknowledge_route,
       {.node = node,
        .body = to_request(change.body()).set("actor", forwarded_actor(*call.request.caller)),
        .purpose = "audit acknowledge"},
-      [node, change](const Result<Value>& response) {
-        if (response) return change.done(from_response<AcknowledgedFaults>(*response));
+      [node, change, done](const Result<Value>& response) {
+        if (response) return done(from_response<AcknowledgedFaults>(*response));
         if (response.error().code() != Errc::not_found) return change.done(fail(response.error()));
+        if (change.call().is_dry_run)
+          return change.done(
+              fail(Errc::conflict,
+                   "dry_run: " + node + " runs an earlier release, which lacks it; nothing was changed"));
         change.done(
             fail(Errc::unavailable, node + ": its release cannot acknowledge gaps; upgrade it first"));
       });
 }
 
 /// Needs no record of its start: writing the record is all that it changes.
-void acknowledge_for_peer(AuditChecks& checks, const std::string& self, const PeerCall& call,
+void acknowledge_for_peer(AuditChecks& checks, const std::string& self, bool is_dry_run, const PeerCall& call,
                           NodeDone reply) {
   const auto body = from_request<AcknowledgeRequest>(call.body);
   Result<AuditEvent> event = body ? forwarded_event(call, acknowledge_action, self) : fail(body.error());
   if (!event) return reply(fail(event.error()));
   if (event->caller->role != Role::admin)
     return reply(fail(Errc::forbidden, "this requires the admin role", Value{{"reason", "role"}}));
-  checks.acknowledge(*std::move(event), body->reason,
-                     [respond = copyable(std::move(reply))](const Result<AcknowledgedFaults>& faults) {
-                       respond(faults ? Result<Value>(to_response(*faults)) : fail(faults.error()));
-                     });
+  const auto done = [respond = copyable(std::move(reply))](const Result<AcknowledgedFaults>& faults) {
+    respond(faults ? Result<Value>(to_response(*faults)) : fail(faults.error()));
+  };
+  if (is_dry_run) return checks.find_faults(done);
+  checks.acknowledge(*std::move(event), body->reason, done);
 }
 
 }  // namespace
@@ -83,11 +100,13 @@ void add_audit_check_routes(NodeContext& node, AuditChecks& checks) {
     checks.witness(call.from.subject, call.body, copyable(std::move(reply)));
   });
   node.peers.handle(acknowledge_route,
-                    std::bind_front(&acknowledge_for_peer, std::ref(checks), node.facts.node_id));
+                    std::bind_front(&acknowledge_for_peer, std::ref(checks), node.facts.node_id, false));
+  node.peers.handle(audit_faults_route,
+                    std::bind_front(&acknowledge_for_peer, std::ref(checks), node.facts.node_id, true));
   // clang-format off
   node.add_routes({change_route<AcknowledgeRequest, AcknowledgedFaults>(
       {.verb = "POST", .pattern = "/admin/nodes/{id}/audit/acknowledge", .policy = policies::manage_nodes,
-       .accepts_idempotency_key = true,
+       .query = {"dry_run"}, .accepts_idempotency_key = true,
        .doc = {.id = "acknowledgeAuditGap", .tag = "Administration",
                .summary = "Acknowledge missing or changed records in a node's audit log",
                .description = "Records your reason, and which records are missing or "

@@ -102,16 +102,37 @@ void AuditChecks::finish_report(const Result<AuditHeads>& heads) {
   done(Value{{"heads", audit_heads_document(*heads)}});
 }
 
-void AuditChecks::acknowledge(AuditEvent event, std::string reason, Acknowledged done) {
-  parts_.witnesses.ask([this, event = std::move(event), reason = std::move(reason),
-                        done = std::move(done)](const AuditTestimony& testimony) {
-    const auto finish = [=, this](const Result<AuditVerdict>& verdict) {
-      record_acknowledgement(event, reason, testimony, verdict, done);
-    };
+void AuditChecks::verify_later(Verified done) {
+  parts_.witnesses.ask([this, done = std::move(done)](const AuditTestimony& testimony) {
+    const auto finish = [done, testimony](const Result<AuditVerdict>& verdict) { done(testimony, verdict); };
     const bool is_accepted = parts_.executor.run_blocking([this, heads = testimony.heads, finish] {
       parts_.executor.post([finish, verdict = parts_.audit.verify(heads)] { finish(verdict); });
     });
     if (!is_accepted) finish(fail(audit_pool_is_busy()));
+  });
+}
+
+AcknowledgedFaults AuditChecks::faults_of(const AuditTestimony& testimony,
+                                          const AuditVerdict& verdict) const {
+  std::vector<std::string> faults;
+  faults.reserve(verdict.faults.size());
+  for (const AuditBreak& fault : verdict.faults) faults.push_back(fault.text());
+  return {parts_.peers.self(), std::move(faults), verdict.faults.size() == AuditVerdict::max_faults,
+          coverage_of(testimony)};
+}
+
+void AuditChecks::find_faults(Acknowledged done) {
+  verify_later(
+      [this, done = std::move(done)](const AuditTestimony& testimony, const Result<AuditVerdict>& verdict) {
+        if (!verdict) return done(fail(verdict.error()));
+        done(faults_of(testimony, *verdict));
+      });
+}
+
+void AuditChecks::acknowledge(AuditEvent event, std::string reason, Acknowledged done) {
+  verify_later([this, event = std::move(event), reason = std::move(reason), done = std::move(done)](
+                   const AuditTestimony& testimony, const Result<AuditVerdict>& verdict) {
+    record_acknowledgement(event, reason, testimony, verdict, done);
   });
 }
 
@@ -123,15 +144,12 @@ void AuditChecks::record_acknowledgement(AuditEvent event, const std::string& re
   parts_.audit.record(event, [this, testimony, verdict, done = std::move(done)](bool written) {
     if (!verdict) return done(fail(verdict.error()));
     if (!written) return done(fail(audit_unavailable(parts_.audit)));
-    std::vector<std::string> faults;
-    faults.reserve(verdict->faults.size());
-    for (const AuditBreak& fault : verdict->faults) faults.push_back(fault.text());
-    const bool has_more = verdict->faults.size() == AuditVerdict::max_faults;
+    const AcknowledgedFaults faults = faults_of(testimony, *verdict);
     std::vector<AuditLink> links;
     links.reserve(testimony.heads.size());
     for (const WitnessedHead& head : testimony.heads) links.push_back(head.link);
-    parts_.witnesses.settle(has_more ? verdict->settled : links);
-    done(AcknowledgedFaults{parts_.peers.self(), std::move(faults), has_more, coverage_of(testimony)});
+    parts_.witnesses.settle(faults.has_more ? verdict->settled : links);
+    done(faults);
   });
 }
 

@@ -59,6 +59,8 @@ class AuditChecks {
   void witness(const std::string& node, const Value& report, const Done& done);
   /// Verifies this node's log, and records `event` with the faults that it has found.
   void acknowledge(AuditEvent event, std::string reason, Acknowledged done);
+  /// What `acknowledge` would report. It records nothing.
+  void find_faults(Acknowledged done);
 
  private:
   /// Each node has one report under way, unless it has given up waiting for the response.
@@ -70,6 +72,11 @@ class AuditChecks {
     Done done;
   };
 
+  using Verified = std::function<void(const AuditTestimony&, const Result<AuditVerdict>&)>;
+
+  void verify_later(Verified done);
+  [[nodiscard]] AcknowledgedFaults faults_of(const AuditTestimony& testimony,
+                                             const AuditVerdict& verdict) const;
   void store_next_report();
   void finish_report(const Result<AuditHeads>& heads);
   void record_acknowledgement(AuditEvent event, const std::string& reason, const AuditTestimony& testimony,

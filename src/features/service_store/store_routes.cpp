@@ -1,6 +1,6 @@
 // The routes of /stores, for administrators. The audit log gets keys, but no values.
 #include "model/method_path.hpp"
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 #include "service_store/store_responses.hpp"
 #include "service_store/store_writer.hpp"
 
@@ -63,7 +63,39 @@ Result<void> prepare_store_removal(NoBody&, ChangeCall& call) {
   return check_store_and_key(call.request, call.query);
 }
 
+/// Values may be secrets, and reading them is audited, so only versions and sizes are shown.
+void preview_key_removal(StoreWriter& writer, const RouteChange<NoBody, StoreRemoval>& change) {
+  const std::string key(change.call().query.get("key"));
+  writer.submit({.verb = StoreRequest::Verb::show, .store = change.name(), .key = key},
+                [change, key](const Result<Value>& found) {
+                  if (!found) return change.done(fail(found.error()));
+                  const Value& entry = (*found)["entries"][0];
+                  const Preview preview = preview_of(change.call());
+                  const std::string object = "key " + key + " in the store of " + change.name();
+                  preview->compare(object, Value{{"version", entry["version"]}, {"bytes", entry["bytes"]}},
+                                   Value());
+                  preview->add_secret(object, "value", true, false, Differences::Action::remove);
+                  finishing(change, preview)(StoreRemoval{change.name(), 1});
+                });
+}
+
+void preview_store_removal(StoreWriter& writer, const RouteChange<NoBody, StoreRemoval>& change) {
+  writer.list([change](const Result<Value>& all) {
+    if (!all) return change.done(fail(all.error()));
+    const Preview preview = preview_of(change.call());
+    StoreRemoval removal{change.name()};
+    for (const Value& store : (*all)["stores"].as_array()) {
+      if (store["service"] != Value(removal.service)) continue;
+      preview->add("store of " + removal.service, "keys", store["keys"], 0);
+      if (!store["keys"].is_null()) removal.removed = store["keys"].as_int();
+    }
+    finishing(change, preview)(removal);
+  });
+}
+
 void remove_store_keys(StoreWriter& writer, const RouteChange<NoBody, StoreRemoval>& change) {
+  if (change.call().is_dry_run && change.call().query.has("key")) return preview_key_removal(writer, change);
+  if (change.call().is_dry_run) return preview_store_removal(writer, change);
   const StoreRequest asked{.verb = StoreRequest::Verb::erase,
                            .store = change.name(),
                            .key = std::string(change.call().query.get("key"))};
@@ -92,7 +124,7 @@ std::vector<Route> store_routes(StoreWriter& writer) {
                .parameters = {{"key", "store_key"}, {"after", "store_after"}, {"limit", "store_limit"}}, .response_type = &StoreKeyList::document,
                .errors = {Errc::invalid_params, Errc::not_found, Errc::audit_unavailable}}},
       change_route<NoBody, StoreRemoval>(
-          {.verb = "DELETE", .pattern = "/stores/{store_name}", .policy = manage_stores, .query = {"key"}, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/stores/{store_name}", .policy = manage_stores, .query = {"key", "dry_run"}, .needs_writer = true,
            .doc = {.id = "removeStoreKeys", .tag = "Administration", .summary = "Remove a key of a service's store, or all keys",
                    .parameters = {{"key", "store_key"}}, .errors = {Errc::invalid_params, Errc::not_found}}},
           "store.remove", std::bind_front(&remove_store_keys, std::ref(writer)), &prepare_store_removal),

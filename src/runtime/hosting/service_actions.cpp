@@ -18,6 +18,20 @@ Error failure_error(std::string message, const FailureReason& reason) {
   return Error(Errc::unavailable, std::move(message) + reason.text(), Value{{"reason", reason.to_value()}});
 }
 
+bool ends_admin_commands(Role role, ServiceAction action, const ServiceSlot* slot) {
+  return role != Role::admin && slot != nullptr && slot->folder == "system" &&
+         (action == ServiceAction::reload || action == ServiceAction::restart);
+}
+
+bool begins_later(ServiceAction action, const ServiceSlot& slot) {
+  return action == ServiceAction::restart && !slot.is_idle();
+}
+
+bool loads_folder(ServiceAction action, const ServiceSlot& slot) {
+  return action == ServiceAction::reload ||
+         (action == ServiceAction::restart && slot.running == nullptr && slot.is_idle());
+}
+
 }  // namespace
 
 std::string_view action_name(ServiceAction action) noexcept {
@@ -40,17 +54,35 @@ ServiceActions::~ServiceActions() {
   for (auto& [folder, waiting] : pending_) loop_.cancel(waiting.timer);
 }
 
+Result<const ServiceSlot*> ServiceActions::find_free(std::string_view service) const {
+  const ServiceSlot* slot = registry_.find(service);
+  if (slot == nullptr) return fail(no_such_service(registry_, service));
+  if (const auto other = pending_.find(slot->folder); other != pending_.end())
+    return fail(Errc::conflict, (other->second.action == ServiceAction::enable ? "an " : "a ") +
+                                    std::string(action_name(other->second.action)) + " of " + slot->service +
+                                    " is already running; try again when it has finished");
+  return slot;
+}
+
+Result<bool> ServiceActions::check(Role role, ServiceAction action, std::string_view service) {
+  if (const ServiceSlot* system = registry_.find(service); ends_admin_commands(role, action, system)) {
+    if (auto closed = close_system(*system); !closed) return fail(closed.error());
+    guard_.reopen();
+  }
+  const Result<const ServiceSlot*> slot = find_free(service);
+  if (!slot) return fail(slot.error());
+  if (!begins_later(action, **slot))
+    if (auto possible = check_begin(action, **slot); !possible) return fail(possible.error());
+  return folder_.is_disabled((*slot)->folder);
+}
+
 void ServiceActions::run(ServiceAction action, std::string_view service, std::chrono::milliseconds limit,
                          Done done) {
-  const ServiceSlot* slot = registry_.find(service);
-  if (slot == nullptr) return done(fail(no_such_service(registry_, service)));
+  const Result<const ServiceSlot*> found = find_free(service);
+  if (!found) return done(fail(found.error()));
+  const ServiceSlot* slot = *found;
   const std::string folder = slot->folder;
-  if (const auto other = pending_.find(folder); other != pending_.end())
-    return done(fail(Errc::conflict, (other->second.action == ServiceAction::enable ? "an " : "a ") +
-                                         std::string(action_name(other->second.action)) + " of " +
-                                         slot->service +
-                                         " is already running; try again when it has finished"));
-  const bool later = action == ServiceAction::restart && !slot->is_idle();
+  const bool later = begins_later(action, *slot);
   if (!later)
     if (auto begun = begin(action, *slot); !begun) return done(fail(std::move(begun.error())));
   PendingAction& waiting = pending_[folder];
@@ -77,19 +109,21 @@ static ServiceActions::Done unless_proxies_are_stale(const ServiceRegistry& regi
   };
 }
 
+Result<void> ServiceActions::close_system(const ServiceSlot& slot) {
+  // The action would wait, and then end an instance that the guard has not seen.
+  if (!slot.is_idle() || pending_.contains(slot.folder))
+    return fail(Errc::conflict,
+                "the system service is being started or changed; try again when it is running");
+  return guard_.close();
+}
+
 void ServiceActions::run_as(Role role, ServiceAction action, std::string_view service,
                             std::chrono::milliseconds limit, Done done) {
   const ServiceSlot* slot = registry_.find(service);
   if (slot != nullptr && slot->is_program)
     done = unless_proxies_are_stale(registry_, slot->service, std::move(done));
-  const bool ends_commands = slot != nullptr && slot->folder == "system" &&
-                             (action == ServiceAction::reload || action == ServiceAction::restart);
-  if (role == Role::admin || !ends_commands) return run(action, service, limit, std::move(done));
-  // The action would wait, and then end an instance that the guard has not seen.
-  if (!slot->is_idle() || pending_.contains(slot->folder))
-    return done(
-        fail(Errc::conflict, "the system service is being started or changed; try again when it is running"));
-  if (auto closed = guard_.close(); !closed) return done(fail(std::move(closed.error())));
+  if (!ends_admin_commands(role, action, slot)) return run(action, service, limit, std::move(done));
+  if (auto closed = close_system(*slot); !closed) return done(fail(std::move(closed.error())));
   run(action, service, limit, [this, done = std::move(done)](Result<Value> result) mutable {
     guard_.reopen();
     done(std::move(result));
@@ -108,33 +142,31 @@ Error ServiceActions::timeout_error(const std::string& folder, const PendingActi
               ", see `GET /local/services` for the state"};
 }
 
-Result<void> ServiceActions::begin(ServiceAction action, const ServiceSlot& slot) {
-  const std::string folder = slot.folder, service = slot.service;
-  const bool builtin = folder == "system";
-  switch (action) {
-    case ServiceAction::disable:
-      if (builtin)
-        return fail(Errc::conflict,
-                    "the system service is built in and other services need it, so it cannot be disabled; "
-                    "to restrict it, use the settings under [system] in the node's config.toml");
-      return folder_.disable(folder);
-    case ServiceAction::enable: return builtin ? Result<void>() : folder_.enable(folder);
-    case ServiceAction::reload: return force_load(folder, service);
-    case ServiceAction::restart:
-      if (slot.running == nullptr && slot.is_idle()) return force_load(folder, service);
-      if (const std::string why = slot.running ? slot.running->instance().obstacle_to_restart() : "";
-          !why.empty())
-        return fail(Errc::unavailable, service + ": " + why);
-      if (registry_.restart(folder)) return {};
-      return fail(Errc::conflict, service + " is being stopped; try again when it has stopped");
-  }
+Result<void> ServiceActions::check_begin(ServiceAction action, const ServiceSlot& slot) const {
+  if (action == ServiceAction::disable && slot.folder == "system")
+    return fail(Errc::conflict,
+                "the system service is built in and other services need it, so it cannot be disabled; "
+                "to restrict it, use the settings under [system] in the node's config.toml");
+  if (loads_folder(action, slot) && folder_.is_disabled(slot.folder))
+    return fail(Error(Errc::conflict, slot.service + " is disabled")
+                    .with("hint", "p2p_admin service enable " + slot.service));
+  if (action != ServiceAction::restart || slot.running == nullptr) return {};
+  if (const std::string why = slot.running->instance().obstacle_to_restart(); !why.empty())
+    return fail(Errc::unavailable, slot.service + ": " + why);
   return {};
 }
 
-Result<void> ServiceActions::force_load(const std::string& folder, const std::string& service) {
-  if (folder_.is_disabled(folder))
-    return fail(
-        Error(Errc::conflict, service + " is disabled").with("hint", "p2p_admin service enable " + service));
+Result<void> ServiceActions::begin(ServiceAction action, const ServiceSlot& slot) {
+  if (auto possible = check_begin(action, slot); !possible) return possible;
+  const std::string folder = slot.folder, service = slot.service;
+  if (action == ServiceAction::disable) return folder_.disable(folder);
+  if (action == ServiceAction::enable) return folder == "system" ? Result<void>() : folder_.enable(folder);
+  if (loads_folder(action, slot)) return force_load(folder);
+  if (registry_.restart(folder)) return {};
+  return fail(Errc::conflict, service + " is being stopped; try again when it has stopped");
+}
+
+Result<void> ServiceActions::force_load(const std::string& folder) {
   if (folder == "system")
     registry_.request_reload(folder);
   else if (!folder_.reload(folder))

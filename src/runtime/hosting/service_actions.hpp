@@ -55,6 +55,8 @@ class ServiceActions {
   /// As `run`, for a user with this role.
   void run_as(Role role, ServiceAction action, std::string_view service, std::chrono::milliseconds limit,
               Done done);
+  /// For a dry run: why `run_as` would refuse to begin, or else whether the service is disabled.
+  [[nodiscard]] Result<bool> check(Role role, ServiceAction action, std::string_view service);
 
  private:
   struct PendingAction {
@@ -65,8 +67,11 @@ class ServiceActions {
     bool has_started = true;  // false while a restart waits for another operation on the service
   };
 
+  [[nodiscard]] Result<const ServiceSlot*> find_free(std::string_view service) const;
+  [[nodiscard]] Result<void> close_system(const ServiceSlot& slot);
+  [[nodiscard]] Result<void> check_begin(ServiceAction action, const ServiceSlot& slot) const;
   [[nodiscard]] Result<void> begin(ServiceAction action, const ServiceSlot& slot);
-  [[nodiscard]] Result<void> force_load(const std::string& folder, const std::string& service);
+  [[nodiscard]] Result<void> force_load(const std::string& folder);
   [[nodiscard]] Error timeout_error(const std::string& folder, const PendingAction& waiting,
                                     std::chrono::milliseconds limit) const;
   void check_finished(const std::string& folder);

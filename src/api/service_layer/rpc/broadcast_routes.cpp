@@ -36,6 +36,17 @@ Result<CallerPtr> admit_broadcast(const ApiContext& api, const CallerPtr& caller
   return admitted;
 }
 
+Result<Value> preview_broadcast(ApiContext& api, const Request& request, Value body) {
+  const Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
+  const Result<MethodPath> path = options ? MethodPath::parse(options->method) : fail(options.error());
+  if (!path) return fail(path.error());
+  const NodeRows nodes = api.node.cluster_nodes().nodes;
+  const ChosenNodes chosen = choose_nodes(*options, nodes, request.trace);
+  const Result<CallerPtr> by = admit_broadcast(api, request.caller, *path, options->params, chosen.ids);
+  if (!by) return fail(by.error());
+  return plan(api, nodes, chosen, *path);
+}
+
 void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exchange, Value body) {
   const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
   Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));

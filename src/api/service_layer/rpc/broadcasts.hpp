@@ -75,6 +75,9 @@ inline constexpr RoutePolicy broadcast_with_rules{.min_role = policies::broadcas
 /// GET and DELETE of /admin/broadcast/{id}. The feature `jobs` installs them, because the id may be that of a unit job.
 [[nodiscard]] std::vector<Route> broadcast_id_routes();
 
+/// The response of a dry run of this broadcast.
+[[nodiscard]] Result<Value> preview_broadcast(ApiContext& api, const Request& request, Value body);
+
 /// Handles POST /admin/broadcast: `body` holds the options. Responds with an error when they are invalid or
 /// not allowed.
 void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exchange, Value body);

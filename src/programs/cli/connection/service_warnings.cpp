@@ -45,7 +45,13 @@ Result<void> ServiceWarnings::preview(QueryBuilder target, const Send& send) {
 Result<int> ServiceWarnings::dry_run(QueryBuilder target, const Send& send) {
   target.add("dry_run", "true");
   if (keeps_available()) target.add("keep_available", "1");
-  return report_dry_run(cli_, send(target.text()));
+  Result<Value> plan = send(target.text());
+  if (plan && (*plan)["warnings"].is_array() && !is_machine_readable(cli_.output)) {
+    Array fresh = (*plan)["warnings"].as_array();
+    std::erase_if(fresh, [this](const Value& line) { return shown_.contains(cell_text(line)); });
+    plan->set("warnings", std::move(fresh));
+  }
+  return report_dry_run(cli_, plan);
 }
 
 Result<Value> ServiceWarnings::confirm_and_request(NodeSession& session, const std::string& what,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
 
 namespace p2p {
 namespace {
@@ -20,7 +21,24 @@ std::string difference_value(const Value& row, const char* side) {
   return row["secret"] == Value(true) ? cell_text(value) : escape_json_controls(value.to_json());
 }
 
+std::string failing_nodes_text(const Value& rows) {
+  std::string text;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const Value &outcome = rows[i]["outcome"], &message = rows[i]["error"]["message"];
+    if (outcome != Value("ok") && outcome != Value("planned"))
+      text += fmt::format("no preview for {}: {}\n", cell_text(rows[i]["node_id"]),
+                          cell_text(message.is_null() ? outcome : message));
+  }
+  return text;
+}
+
 }  // namespace
+
+/// Earlier releases have no code for this, and their texts no longer change.
+bool is_too_old_for_dry_run(const Error& error) {
+  return error.message().starts_with("unknown query parameter") ||
+         error.message().starts_with("dry_run: the writer");
+}
 
 std::string dry_run_target(const std::string& target) {
   return target + (target.contains('?') ? '&' : '?') + "dry_run=true";
@@ -41,23 +59,22 @@ std::string differences_text(const Value& response) {
 }
 
 Result<int> report_dry_run(CliContext& cli, const Result<Value>& response) {
-  // Earlier releases have no code for this, and their texts no longer change.
-  if (!response && response.error().message() == "unknown query parameter dry_run")
-    return fail(too_old_for_dry_run());
-  if (!response) return fail(response.error());
+  if (!response)
+    return fail(is_too_old_for_dry_run(response.error()) ? too_old_for_dry_run() : response.error());
   if (!(*response)["changes"].is_array())
     return fail(too_old_for_dry_run());  // it has only checked the change
-  const Value& warnings = (*response)["warnings"];
+  const Value &warnings = (*response)["warnings"], &rows = (*response)["results"];
   for (std::size_t i = 0; i < warnings.size(); ++i)
     cli.terminal.err("warning: " + cell_text(warnings[i]) + '\n');
+  const std::string failures = failing_nodes_text(rows);
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *response);
-    return 0;
+  } else {
+    const std::string text = differences_text(*response) + failures;
+    cli.terminal.out((text.empty() ? "no differences\n" : text) + "dry run: nothing was changed\n");
   }
-  const std::string differences = differences_text(*response);
-  cli.terminal.out((differences.empty() ? "no differences\n" : differences) +
-                   "dry run: nothing was changed\n");
-  return 0;
+  if (rows.is_array() && rows.size() == 0) return exit_nothing_matched;
+  return failures.empty() ? 0 : exit_partial;
 }
 
 }  // namespace p2p

@@ -16,11 +16,15 @@ inline constexpr Option dry_run_option{.names = "--dry-run",
 /// Adds the query parameter to a path, which may have others.
 [[nodiscard]] std::string dry_run_target(const std::string& target);
 
+/// Whether the node or the writer has refused a dry run because of its release.
+[[nodiscard]] bool is_too_old_for_dry_run(const Error& error);
+
 /// A heading for each object in the response's `changes`, and a line for each member. Empty if there are none.
 [[nodiscard]] std::string differences_text(const Value& response);
 
 /// Prints the response, or its warnings, its differences and that nothing was changed. Fails with the node's error, and
-/// with conflict if the node or the writer is too old.
+/// with conflict if the node or the writer is too old. With a row for each node in `results`, it returns 7 if one would fail,
+/// and 8 if there is none.
 [[nodiscard]] Result<int> report_dry_run(CliContext& cli, const Result<Value>& response);
 
 }  // namespace p2p

@@ -13,6 +13,7 @@
 #include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/lists.hpp"
 
 namespace p2p {
@@ -89,7 +90,11 @@ Result<int> add_rule(const Invocation& args, CliContext& cli) {
       : (*response)["added"] == Value(true) ? "rule " + id
       : !is_changed                         ? "rule " + id + " exists already"
                     : "rule " + id + (rule["expires"].is_null() ? " no longer expires" : " has a new expiry");
-  return report_change(cli, *response, label + ": " + rule_sentence(rule, is_plan ? "could use" : "may use"));
+  const std::string outcome = label + ": " + rule_sentence(rule, is_plan ? "could use" : "may use");
+  const bool lacks_last_line = args.has("dry-run") && !is_plan;
+  return report_change(
+      cli, *response,
+      differences_text(*response) + outcome + (lacks_last_line ? "\ndry run: nothing was changed" : ""));
 }
 
 /// A user who is not an administrator gets her own.
@@ -122,8 +127,10 @@ Result<int> list_rules(const Invocation& args, CliContext& cli, NodeSession& ses
 
 Result<int> remove_rule(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string id = args.text("ID");
+  const QueryBuilder route("/admin/rules/" + percent_encoded(id));
+  if (args.has("dry-run")) return report_dry_run(cli, session.client().remove(dry_run_target(route.text())));
   const Result<Value> removed = ServiceWarnings(args, cli).confirm_and_request(
-      session, "allow rm " + id, QueryBuilder("/admin/rules/" + percent_encoded(id)),
+      session, "allow rm " + id, route,
       [&](const std::string& target) { return session.client().remove(target); });
   if (!removed) return fail(removed.error());
   return report_change(
@@ -148,6 +155,7 @@ Command allow_command() {
       .purpose = "remove a rule and stop the running jobs and sessions that it allowed",
       .run = &connected<remove_rule>,
       .arguments = {{.name = "ID", .purpose = "the id of the rule, from allow ls", .required = true}},
+      .options = {dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin allow rm 3fa9c210"},
       .description =

@@ -10,6 +10,7 @@
 #include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
@@ -108,6 +109,12 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
   ServiceWarnings warnings(args, cli);
   if (const Result<Value> plan = show_removal_plan(cli, session, Array{Value(name)}, warnings); !plan)
     return fail(plan.error());
+  if (args.has("dry-run")) {
+    QueryBuilder route("/admin/nodes/" + percent_encoded(name) + "/remove");
+    if (is_writer) route.add("after_handover", "true");
+    return warnings.dry_run(
+        route, [&](const std::string& target) { return session.client().post(target, Value::object()); });
+  }
   const char* const effect = rows.size() == 3 ? ", and the other two will be a writer and its standby" : "";
   if (auto agreed = confirm_risk(args, cli, name + " will be removed from the cluster" + effect); !agreed)
     return fail(agreed.error());
@@ -178,10 +185,12 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
       *survivor, cell_text(others));
   cli.terminal.err("warning: " + outdated_copy_text(*survivor) +
                    (pauses ? "\n" : "; --pause-schedules pauses all schedules\n"));
+  const Value request{{"pause_schedules", pauses}};
+  if (args.has("dry-run"))
+    return report_dry_run(cli, session.client().post(dry_run_target("/admin/coordinators/recover"), request));
   if (auto agreed = confirm_risk(args, cli, effect); !agreed) return fail(agreed.error());
   session.client().set_timeout(session.timeout());
-  const Result<Value> recovered =
-      session.client().post("/admin/coordinators/recover", Value{{"pause_schedules", pauses}});
+  const Result<Value> recovered = session.client().post("/admin/coordinators/recover", request);
   if (!recovered) return fail(recovered.error());
   const int status = report_change(cli, *recovered,
                                    fmt::format("{} is the writer, and {} {} removed", *survivor,
@@ -197,14 +206,18 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
   return status;
 }
 
-Result<int> dismiss_recovery_warning(const Invocation& /*args*/, CliContext& cli, NodeSession& session) {
-  const Result<Value> done = session.client().post("/admin/coordinators/dismiss", Value::object());
-  if (!done) return fail(done.error());
+Result<int> dismiss_recovery_warning(const Invocation& args, CliContext& cli, NodeSession& session) {
+  const bool is_dry_run = args.has("dry-run");
+  const std::string route = "/admin/coordinators/dismiss";
+  const Result<Value> done =
+      session.client().post(is_dry_run ? dry_run_target(route) : route, Value::object());
+  if (!done) return is_dry_run ? report_dry_run(cli, done) : fail(done.error());
   const std::string node = cell_text((*done)["node_id"]);
   if ((*done)["dismissed"] != Value(true))
     return fail(
         Errc::not_found, node + " has no warning of a recovery",
         Value{{"hint", "if `p2p_admin status` shows one on another coordinator, add --coord HOST:PORT"}});
+  if (is_dry_run) return report_dry_run(cli, done);
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, *done);
   else
@@ -233,7 +246,7 @@ Command coordinators_command() {
                      .purpose = "the name of the coordinator",
                      .required = true,
                      .value_kind = ValueKind::node}},
-      .options = {refuse_outage_option},
+      .options = {refuse_outage_option, dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin coordinators rm hub2"},
       .description =
@@ -245,7 +258,8 @@ Command coordinators_command() {
       .purpose = "continue alone, after the writer or the majority is lost",
       .run = &connected<recover_writer>,
       .options = {{.names = "--pause-schedules",
-                   .purpose = "pause all schedules, since they may be outdated"}},
+                   .purpose = "pause all schedules, since they may be outdated"},
+                  dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin coordinators recover", "p2p_admin coordinators recover --pause-schedules"},
       .description =
@@ -256,6 +270,7 @@ Command coordinators_command() {
   const Command dismiss{.name = "dismiss",
                         .purpose = "end the warning that `status` shows after a recovery",
                         .run = &connected<dismiss_recovery_warning>,
+                        .options = {dry_run_option},
                         .option_sets = request_options,
                         .examples = {"p2p_admin coordinators dismiss"},
                         .description =

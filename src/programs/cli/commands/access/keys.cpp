@@ -8,6 +8,7 @@
 #include "cli/connection/transport.hpp"
 #include "cli/connection/user_login.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -78,6 +79,9 @@ Result<int> rotate_key(const Invocation& args, CliContext& cli, NodeSession& ses
                               : begin_ca_rotation(args, cli, session);
   if (args.has("finish"))
     return fail(Errc::invalid_params, "--finish: only a rotation of the CA has a second step");
+  if (args.has("dry-run"))
+    return report_dry_run(cli,
+                          session.client().post(dry_run_target("/admin/keys/rotate"), Value{{"key", key}}));
   if (auto agreed = confirm(args, cli, session, "keys rotate " + key); !agreed) return fail(agreed.error());
   const Result<Value> rotated = session.client().post("/admin/keys/rotate", Value{{"key", key}});
   if (!rotated) return fail(rotated.error());
@@ -98,7 +102,8 @@ Command keys_command() {
                                 "membership messages between nodes) or ca (signs the certificates of nodes)",
                      .required = true,
                      .choices = "jwt|gossip|ca"}},
-      .options = {{"--finish", "", "with ca: stop trusting the old CA, after listing what that cuts off"}},
+      .options = {{"--finish", "", "with ca: stop trusting the old CA, after listing what that cuts off"},
+                  dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin keys rotate jwt", "p2p_admin keys rotate ca",
                    "p2p_admin keys rotate ca --finish"},

@@ -9,6 +9,7 @@
 #include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "pki/certificate_identity.hpp"
 
 namespace p2p {
@@ -88,6 +89,8 @@ std::string unmoved_text(const Array& rows) {
 
 Result<int> begin_ca_rotation(const Invocation& args, CliContext& cli, NodeSession& session) {
   if (const Result<Value> supported = fetch_ca_status(session); !supported) return fail(supported.error());
+  if (args.has("dry-run"))
+    return report_dry_run(cli, session.client().post(dry_run_target("/admin/ca/rotate"), Value::object()));
   if (auto agreed =
           confirm_risk(args, cli, "all API keys will have to be replaced, and the rotation cannot be undone");
       !agreed)
@@ -107,7 +110,8 @@ Result<int> begin_ca_rotation(const Invocation& args, CliContext& cli, NodeSessi
 }
 
 Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSession& session) {
-  try_to_move_own_login(cli, session);
+  const bool is_dry_run = args.has("dry-run");
+  if (!is_dry_run) try_to_move_own_login(cli, session);
   const Result<Value> status = wait_for_running_nodes(cli, session);
   if (!status) return fail(status.error());
   const Array& rows = (*status)["unmoved"].as_array();
@@ -120,14 +124,17 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
   if (!machines.empty())
     if (const Result<Value> plan = show_removal_plan(cli, session, machines, warnings); !plan)
       return fail(plan.error());
+  Value ids = Value::array();
+  for (const Value& row : rows) ids.push_back(row["id"]);
+  if (is_dry_run)
+    return report_dry_run(cli,
+                          session.client().post(dry_run_target("/admin/ca/finish"), Value{{"cut_off", ids}}));
   const Result<void> agreed = rows.empty()
                                   ? confirm(args, cli, session, "keys rotate ca --finish")
                                   : confirm_risk(args, cli,
                                                  "the machines, logins and API keys in this list will be cut "
                                                  "off, and all jobs and shells of the listed users will end");
   if (!agreed) return fail(agreed.error());
-  Value ids = Value::array();
-  for (const Value& row : rows) ids.push_back(row["id"]);
   session.client().set_timeout(session.timeout());
   const Result<Value> finished =
       session.client().post("/admin/ca/finish", Value{{"cut_off", std::move(ids)}});

@@ -17,6 +17,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
 #include "cli/output/details.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/table.hpp"
@@ -229,8 +230,10 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
     if (const Result<Value> plan = show_removal_plan(cli, **session, Array{request["replace"]}, warnings);
         !plan)
       return fail(plan.error());
-  const Result<Value> issued = create_join_token(client, request);
-  if (!issued) return fail(issued.error());
+  const bool is_dry_run = args.has("dry-run");
+  const Result<Value> issued = is_dry_run ? client.post(dry_run_target("/admin/join-tokens"), request)
+                                          : create_join_token(client, request);
+  if (!issued) return is_dry_run ? report_dry_run(cli, issued) : fail(issued.error());
   if (!(*issued)["hub_loss"].is_null())
     cli.terminal.err(
         fmt::format("warning: the new machine will not be a hub until you run: p2p_admin hub add {} "
@@ -238,6 +241,7 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
                     args.text("replace")));
   warn_of_secrets(cli, *issued, "a machine that joins with this token");
   if (args.has("replace") && labels->empty()) warn_of_lost_labels(cli, client, args.text("replace"));
+  if (is_dry_run) return report_dry_run(cli, issued);
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *issued);
     return 0;
@@ -263,12 +267,25 @@ Result<int> list_join_tokens(const Invocation&, CliContext& cli, NodeSession& se
   return 0;
 }
 
+Result<int> preview_revocation(const Invocation& args, CliContext& cli, P2PClient& client,
+                               const Value& request) {
+  if (const Value& id = request["id"]; id.is_string() && is_join_token_id(id.as_string())) {
+    const Result<Value> plan = client.remove(dry_run_target("/admin/join-tokens/" + id.as_string()));
+    if (plan || plan.error().code() != Errc::not_found) return report_dry_run(cli, plan);
+  }
+  const Result<Value> plan = client.post(dry_run_target("/admin/tokens/revoke"), request);
+  if (const std::string doubt = plan ? doubt_about(args, *plan) : ""; !doubt.empty())
+    cli.terminal.err("warning: " + doubt + '\n');
+  return report_dry_run(cli, plan);
+}
+
 Result<int> revoke_token(const Invocation& args, CliContext& cli) {
   const Result<Value> request = revocation(args);
   if (!request) return fail(request.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
+  if (args.has("dry-run")) return preview_revocation(args, cli, client, *request);
   const std::string what = args.has("user") ? "the tokens of " + args.text("user") : "the token";
   if (auto agreed = confirm(args, cli, **session, "revoke " + what); !agreed) return fail(agreed.error());
   if (const Value& id = (*request)["id"]; id.is_string() && is_join_token_id(id.as_string())) {
@@ -318,7 +335,8 @@ Command token_command() {
                    .value = "NODE",
                    .purpose = "let the joining machine take over the name of this existing "
                               "node; the old node's certificate is then revoked",
-                   .value_kind = ValueKind::node}},
+                   .value_kind = ValueKind::node},
+                  dry_run_option},
       .option_sets = request_options,
       .examples = {"p2p_admin token join", "p2p_admin token join --uses 40 --ttl 24h",
                    "p2p_admin token join --ephemeral --uses 500 --ttl 720h",
@@ -341,7 +359,8 @@ Command token_command() {
       .options = {{.names = "--user",
                    .value = "NAME",
                    .purpose = "revoke all current access tokens of this user",
-                   .value_kind = ValueKind::user}},
+                   .value_kind = ValueKind::user},
+                  dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin token revoke 4e1d07c2a9b8", "p2p_admin token revoke - < token",
                    "p2p_admin token revoke --user eve"},

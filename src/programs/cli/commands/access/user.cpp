@@ -11,6 +11,7 @@
 #include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/one_row.hpp"
 
@@ -48,6 +49,7 @@ Result<int> add_user(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
+  if (args.has("dry-run")) return report_dry_run(cli, client.post(dry_run_target("/admin/users"), request));
   const Result<Value> issued = client.post("/admin/users", request);
   if (!issued) return fail(issued.error());
   if (is_machine_readable(cli.output)) {
@@ -84,9 +86,17 @@ Result<int> list_users(const Invocation& args, CliContext& cli, NodeSession& ses
 Result<int> remove_user(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string name = args.text("NAME");
   P2PClient& client = session.client();
+  const QueryBuilder route("/admin/users/" + percent_encoded(name));
+  if (args.has("dry-run")) {
+    const Result<Value> plan = client.remove(dry_run_target(route.text()));
+    if (!plan) return report_dry_run(cli, fail(with_user_hint(client, name, plan.error())));
+    if (const Value& schedules = (*plan)["schedules"]; schedules.size() > 0)
+      cli.terminal.note(
+          fmt::format("the schedules that {} wrote would continue: {}\n", name, cell_text(schedules)));
+    return report_dry_run(cli, plan);
+  }
   const Result<Value> removed = ServiceWarnings(args, cli).confirm_and_request(
-      session, "user rm " + name, QueryBuilder("/admin/users/" + percent_encoded(name)),
-      [&](const std::string& target) { return client.remove(target); });
+      session, "user rm " + name, route, [&](const std::string& target) { return client.remove(target); });
   if (!removed) return fail(with_user_hint(client, name, removed.error()));
   const int status = report_change(cli, *removed, name + " no longer has access");
   if (const Value& schedules = (*removed)["schedules"];
@@ -114,7 +124,8 @@ Command user_command() {
                    .choices = "viewer|operator|admin"},
                   {.names = "--api-key", .purpose = "print an API key, for a program that cannot log in"},
                   {"--ttl", "DUR", "how long the printed login command or API key is valid",
-                   "1h; an API key does not expire"}},
+                   "1h; an API key does not expire"},
+                  dry_run_option},
       .option_sets = request_options,
       .examples = {"p2p_admin user add eve --role operator",
                    "p2p_admin user add ci --api-key --ttl 2160h > ci.key"},
@@ -137,6 +148,7 @@ Command user_command() {
                                   .purpose = "the name of the user",
                                   .required = true,
                                   .value_kind = ValueKind::user}},
+                   .options = {dry_run_option},
                    .option_sets = request_options | confirmation_options,
                    .examples = {"p2p_admin user rm eve"},
                    .description =

@@ -8,6 +8,7 @@
 #include "cli/connection/node_session.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/formats.hpp"
 
@@ -61,6 +62,12 @@ Result<int> invalidate_cache(const Invocation& args, CliContext& cli, NodeSessio
   P2PClient& client = session.client();
   const Result<Value> request = invalidation_body(args, client);
   if (!request) return fail(request.error());
+  if (args.has("dry-run")) {
+    const Result<Value> plan = client.post(dry_run_target("/admin/cache/invalidate"), *request);
+    const Result<int> end = report_dry_run(cli, plan);
+    if (end == 0 && (*plan)["changes"].size() == 0) return exit_nothing_matched;
+    return end;
+  }
   if (auto agreed = confirm(args, cli, session, "cache invalidate"); !agreed) return fail(agreed.error());
   const Result<Value> response = client.post("/admin/cache/invalidate", *request);
   if (!response) return fail(response.error());
@@ -90,7 +97,8 @@ Command cache_command() {
                    .value_kind = ValueKind::service},
                   {"--tag", "TAG",
                    "remove the cached results of all methods that have TAG in their cache_tags"},
-                  {.names = "--all", .purpose = "remove all cached results"}},
+                  {.names = "--all", .purpose = "remove all cached results"},
+                  dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin cache invalidate prices.get item=tea",
                    "p2p_admin cache invalidate --tag stock"},

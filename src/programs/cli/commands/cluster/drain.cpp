@@ -11,6 +11,7 @@
 #include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "fleet/broadcast.hpp"
 
@@ -153,6 +154,7 @@ Result<int> preview_drain(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   const Result<Value> row = (*session)->client().post(drain_path(args, {}), Value::object());
+  if (!row && is_too_old_for_dry_run(row.error())) return report_dry_run(cli, row);
   if (!row) return fail(with_node_hint((*session)->client(), args.text("NODE"), row.error()));
   print_drain_warnings(cli, *row);
   std::string text;
@@ -162,7 +164,7 @@ Result<int> preview_drain(const Invocation& args, CliContext& cli) {
       text += "--keep-available would refuse because of " + cell_text(loss["service"]) + '\n';
   }
   if ((*row)["service_losses"].size() == 0) text = "no deployed service would lose a ready copy\n";
-  return print_node_operation(cli, *row, text + "dry run: nothing was changed");
+  return print_node_operation(cli, *row, text + differences_text(*row) + "dry run: nothing was changed");
 }
 
 Result<int> drain_node(const Invocation& args, CliContext& cli) {
@@ -193,7 +195,15 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
   return stuck.empty() ? 0 : exit_partial;
 }
 
+Result<int> preview_resume(const Invocation& args, CliContext& cli, NodeSession& session) {
+  const std::string name = args.text("NODE");
+  const Result<Value> plan = session.client().post(
+      dry_run_target("/admin/nodes/" + percent_encoded(name) + "/resume"), Value::object());
+  return report_dry_run(cli, plan ? plan : fail(with_node_hint(session.client(), name, plan.error())));
+}
+
 Result<int> resume_node(const Invocation& args, CliContext& cli) {
+  if (args.has("dry-run")) return connected<preview_resume>(args, cli);
   const Result<std::unique_ptr<NodeSession>> session = open_confirmed(args, cli);
   if (!session) return fail(session.error());
   const std::string name = args.text("NODE");
@@ -213,8 +223,24 @@ Result<int> finish_forget_preview(CliContext& cli, P2PClient& client, const std:
   if (known && !removes && !is_off(*known))
     return fail(Errc::conflict, name + " is still a member of the cluster, so it would not be forgotten",
                 Value{{"hint", "stop it first, or add --remove"}});
-  if (removes) cli.terminal.note("the certificate of " + name + " would be revoked\n");
-  return print_node_operation(cli, Value(plan).set("node_id", name), "dry run: nothing was changed");
+  const std::string node = "/admin/nodes/" + percent_encoded(name);
+  const Result<Value> tried = removes ? client.post(dry_run_target(node + "/remove"), Value::object())
+                                      : client.remove(dry_run_target(node));
+  Value shown = plan;
+  if (tried) {
+    shown.set("dry_run", true).set("changes", (*tried)["changes"]);
+  } else if (is_too_old_for_dry_run(tried.error()) || tried.error().code() == Errc::unavailable) {
+    // The plan needs no writer.
+    cli.terminal.err("warning: cannot show the old and new values: " +
+                     (is_too_old_for_dry_run(tried.error()) ? "the node or the writer runs an earlier release"
+                                                            : cell_text(tried.error().message())) +
+                     '\n');
+    if (removes) cli.terminal.note("the certificate of " + name + " would be revoked\n");
+  } else {
+    return fail(tried.error());
+  }
+  shown.set("node_id", name);
+  return print_node_operation(cli, shown, differences_text(shown) + "dry run: nothing was changed");
 }
 
 Result<int> forget_node(const Invocation& args, CliContext& cli) {
@@ -269,6 +295,7 @@ Command resume_command() {
           .purpose = "send calls to a drained node again",
           .run = &resume_node,
           .arguments = {acted_node},
+          .options = {dry_run_option},
           .option_sets = request_options | confirmation_options,
           .examples = {"p2p_admin resume web-1"}};
 }

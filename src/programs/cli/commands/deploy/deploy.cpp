@@ -16,6 +16,7 @@
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/one_row.hpp"
@@ -67,8 +68,11 @@ DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& 
     cli.terminal.err("warning: " + warning + '\n');
   if (const Value& shortfall = plan["copies"]["shortfall"]; shortfall.is_string())
     cli.terminal.err("warning: " + cell_text(shortfall) + '\n');
+  // The plan of a first deployment already names all that is new.
+  const std::string differences = plan["changes"][0]["action"] == Value("add") ? "" : differences_text(plan);
   if (!is_machine_readable(cli.output))
-    cli.terminal.out(lines.plan(plan) + (args.has("dry-run") ? "dry run: nothing was changed\n" : ""));
+    cli.terminal.out(lines.plan(plan) +
+                     (args.has("dry-run") ? differences + "dry run: nothing was changed\n" : ""));
   else if (args.has("dry-run"))
     print_document(cli.terminal, cli.output, plan);
   else
@@ -485,9 +489,19 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
   const bool is_unreadable = is_skipped || (!current && current.error().code() == Errc::forbidden);
   if (!current && (!is_unreadable || args.has("dry-run")))
     return fail(with_deployment_hint(client, service, current.error()));
-  const Value plan{{"service", service},
-                   {"dry_run", true},
-                   {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
+  Value plan{{"service", service},
+             {"dry_run", true},
+             {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
+  if (args.has("dry-run")) {
+    // The plan needs no writer, and is all that an earlier release can show.
+    const Result<Value> tried = client.remove(dry_run_target(deployment_path(service)));
+    if (tried)
+      plan.set("changes", (*tried)["changes"]);
+    else if (tried.error().code() == Errc::unavailable)
+      cli.terminal.err("warning: the removal would fail now: " + cell_text(tried.error().message()) + '\n');
+    else if (!is_too_old_for_dry_run(tried.error()))
+      return fail(tried.error());
+  }
   (void)show_plan(args, cli, plan);
   if (args.has("dry-run")) return 0;
   if (auto agreed = confirm_plan(args, cli, session, "deploy rm " + service, plan,

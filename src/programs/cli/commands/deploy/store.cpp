@@ -1,6 +1,7 @@
 // store ls | get | rm.
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/lists.hpp"
 
 namespace p2p {
@@ -75,6 +76,8 @@ Result<int> read_store(const Invocation& args, CliContext& cli, NodeSession& ses
 }
 
 Result<int> remove_from_store(const Invocation& args, CliContext& cli, NodeSession& session) {
+  if (args.has("dry-run"))
+    return report_dry_run(cli, session.client().remove(dry_run_target(store_target(args, "", "key").text())));
   const std::string store = "the store of " + cell_text(Value(args.text("SERVICE")));
   if (!args.has("KEY"))
     if (auto agreed = confirm_risk(args, cli, "all keys will be removed from " + store); !agreed)
@@ -113,6 +116,7 @@ Command store_command() {
                    .purpose = "remove a key, or all keys",
                    .run = &connected<remove_from_store>,
                    .arguments = {service, key},
+                   .options = {dry_run_option},
                    .option_sets = request_options | confirmation_options,
                    .examples = {"p2p_admin store rm alerts sent", "p2p_admin store rm alerts --yes"}};
   return {.name = "store",

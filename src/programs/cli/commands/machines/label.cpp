@@ -11,6 +11,7 @@
 #include "cli/command_line/confirmation.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/removal_plan.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "fleet/broadcast.hpp"
@@ -93,6 +94,11 @@ bool asks_about_labels(const Invocation& args, const NodeSession& session,
   return !are_named || session.is_protected();
 }
 
+void warn_of_labelled(CliContext& cli, const Value& row) {
+  if (row["warning"].is_string()) cli.terminal.err("warning: " + cell_text(row["warning"]) + '\n');
+  warn_of_secrets(cli, row, cell_text(row["node_id"]));
+}
+
 Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& session,
                           const LabelWords& words, const Value& selected) {
   std::vector<std::string> ids;
@@ -102,6 +108,13 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
   const QueryBuilder route("/admin/labels");
   const auto send = [&](const std::string& target) { return session.client().post(target, body); };
   ServiceWarnings warnings(args, cli);
+  if (args.has("dry-run"))
+    return warnings.dry_run(route, [&](const std::string& target) {
+      Result<Value> plan = send(target);
+      if (plan)
+        for (const Value& row : (*plan)["nodes"].as_array()) warn_of_labelled(cli, row);
+      return plan;
+    });
   if (asks_about_labels(args, session, ids)) {
     if (auto possible = warnings.preview(route, send); !possible) return fail(possible.error());
     const std::string what = fmt::format("label {}", fmt::join(words.changes, " "));
@@ -113,8 +126,7 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
   print_list(cli, label_list, *changed);
   int status = 0;
   for (const Value& row : (*changed)["nodes"].as_array()) {
-    if (row["warning"].is_string()) cli.terminal.err("warning: " + cell_text(row["warning"]) + '\n');
-    warn_of_secrets(cli, row, cell_text(row["node_id"]));
+    warn_of_labelled(cli, row);
     if (row["confirmed"] == Value(true)) continue;
     cli.terminal.err(fmt::format("warning: {} has not confirmed its labels: {}\n", cell_text(row["node_id"]),
                                  cell_text(row["reason"])));
@@ -164,7 +176,7 @@ Command label_command() {
                              "names or globs of nodes, then KEY=VALUE to set a label or KEY- to remove one",
                          .takes_rest = true,
                          .value_kind = ValueKind::node}},
-          .options = {refuse_outage_option},
+          .options = {refuse_outage_option, dry_run_option},
           .option_sets = fleet_change_options,
           .examples = {"p2p_admin label web-3 env=prod team=shop", "p2p_admin label 'db-*' team- --yes",
                        "p2p_admin label", "p2p_admin label --label env=prod"},

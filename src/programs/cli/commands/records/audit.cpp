@@ -13,6 +13,7 @@
 #include "cli/commands/records/audit_lines.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/csv.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 
@@ -308,6 +309,16 @@ Result<int> verify_audit_logs(const Invocation& args, CliContext& cli) {
   return status;
 }
 
+int warn_of_unacknowledged(CliContext& cli, const Value& response) {
+  if (const Value& unchecked = response["unchecked"]; unchecked.is_string())
+    cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
+  if (response["has_more"] != Value(true)) return 0;
+  cli.terminal.err(
+      "the audit log has more missing or changed records than were acknowledged; run the command again to "
+      "acknowledge the rest\n");
+  return exit_partial;
+}
+
 Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
   if (!args.has("reason"))
     return fail(Errc::invalid_params, "--reason: is missing; explain why records are missing or changed");
@@ -316,10 +327,16 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
   P2PClient& client = (*session)->client();
   if (!(*session)->deadline()) client.set_timeout(acknowledge_timeout);
   const std::string node = args.text("NODE");
-  const Result<Value> done = client.post("/admin/nodes/" + percent_encoded(node) + "/audit/acknowledge",
-                                         Value{{"reason", args.text("reason")}});
+  const std::string route = "/admin/nodes/" + percent_encoded(node) + "/audit/acknowledge";
+  const Value request{{"reason", args.text("reason")}};
+  if (args.has("dry-run")) {
+    const Result<Value> plan = client.post(dry_run_target(route), request);
+    const int status = plan ? warn_of_unacknowledged(cli, *plan) : 0;
+    const Result<int> end = report_dry_run(cli, plan);
+    return end ? Result<int>(status) : end;
+  }
+  const Result<Value> done = client.post(route, request);
   if (!done) return fail(done.error());
-  const bool has_more = (*done)["has_more"] == Value(true);
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *done);
   } else {
@@ -327,13 +344,7 @@ Result<int> acknowledge_audit_gap(const Invocation& args, CliContext& cli) {
       cli.terminal.out(fmt::format("{}: acknowledged: {}\n", node, cell_text(fault)));
     if ((*done)["acknowledged"].size() == 0) cli.terminal.out(node + ": there is nothing to acknowledge\n");
   }
-  if (const Value& unchecked = (*done)["unchecked"]; unchecked.is_string())
-    cli.terminal.err(fmt::format("the end of the log is not confirmed: {}\n", cell_text(unchecked)));
-  if (has_more)
-    cli.terminal.err(
-        "the audit log has more missing or changed records than were acknowledged; run the command again to "
-        "acknowledge the rest\n");
-  return has_more ? exit_partial : 0;
+  return warn_of_unacknowledged(cli, *done);
 }
 
 }  // namespace
@@ -363,7 +374,7 @@ Command audit_command() {
                      .purpose = "the node whose audit log failed `audit verify`",
                      .required = true,
                      .value_kind = ValueKind::node}},
-      .options = {{"--reason", "TEXT", "why records are missing or changed (required)"}},
+      .options = {{"--reason", "TEXT", "why records are missing or changed (required)"}, dry_run_option},
       .option_sets = request_options,
       .examples = {"p2p_admin audit acknowledge web-1 --reason 'restored from the backup of 3 May'"},
       .description =

@@ -8,6 +8,7 @@
 #include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 
 namespace p2p {
@@ -32,6 +33,11 @@ Result<int> run_service_operation(const Invocation& args, CliContext& cli, NodeS
   const std::string action = fmt::format("service {} {}", args.command->name, name);
   ServiceWarnings warnings(args, cli);
   const auto send = [&](const std::string& target) { return session.client().post(target, Value::object()); };
+  if (args.has("dry-run")) {
+    const Result<int> end = warnings.dry_run(query, send);
+    if (!end) return fail(with_service_hint(session.client(), name, end.error()));
+    return *end == exit_nothing_matched && args.has("allow-empty") ? 0 : *end;
+  }
   if (args.command->name == "disable" && session.is_protected())
     if (auto possible = warnings.preview(query, send); !possible) return fail(possible.error());
   if (auto agreed = confirm(args, cli, session, action); !agreed) return fail(agreed.error());
@@ -62,13 +68,14 @@ Command service_command() {
                    .purpose = purpose,
                    .run = &connected<run_service_operation>,
                    .arguments = {acted_service},
+                   .options = {dry_run_option},
                    .option_sets = fleet_change_options,
                    .examples = {example},
                    .is_about_its_node = true};
   };
   Command disable =
       action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello");
-  disable.options = {refuse_outage_option};
+  disable.options = {refuse_outage_option, dry_run_option};
   disable.description = "A disabled copy of a deployed service is not replaced on another node.";
   return {
       .name = "service",

@@ -1,0 +1,40 @@
+#include "cli/output/dry_run.hpp"
+
+#include "cli/golden_test.hpp"
+
+namespace p2p {
+namespace {
+
+TEST(DryRun, values_are_json_so_that_text_stays_text) {
+  EXPECT_EQ(differences_text(test::document(R"x({"changes": [
+      {"object": "note a", "action": "change", "member": "text", "old": false, "new": "false\u001b"},
+      {"object": "note a", "action": "change", "member": "key", "old": null, "new": "(secret)", "secret": true},
+      {"object": "note b", "action": "remove", "member": null, "old": null, "new": null}]})x")),
+            "would change note a\n  text: false -> \"false\\u001b\"\n  key: (none) -> (secret)\nwould remove "
+            "note b\n");
+}
+
+TEST(DryRun, the_parameter_is_added_to_those_that_a_target_has) {
+  EXPECT_EQ(dry_run_target("/stores/a"), "/stores/a?dry_run=true");
+  EXPECT_EQ(dry_run_target("/stores/a?key=k"), "/stores/a?key=k&dry_run=true");
+}
+
+TEST(DryRun, an_earlier_release_is_never_reported_as_having_no_differences) {
+  test::KeptTerminal terminal;
+  const SystemClock clock;
+  const ClientEnvironment environment;
+  CliContext cli{terminal, environment, clock};
+  for (const Result<Value>& response :
+       {Result<Value>(fail(Errc::invalid_request, "unknown query parameter dry_run")),
+        Result<Value>(test::document(R"({"name": "eve", "dry_run": true})"))}) {
+    const Result<int> end = report_dry_run(cli, response);
+    ASSERT_FALSE(end);
+    EXPECT_TRUE(end.error().message().ends_with("earlier release, which lacks it; nothing was changed"));
+  }
+  EXPECT_EQ(terminal.out_text, "");
+  EXPECT_EQ(report_dry_run(cli, test::document(R"({"changes": []})")).value_or(-1), 0);
+  EXPECT_EQ(terminal.out_text, "no differences\ndry run: nothing was changed\n");
+}
+
+}  // namespace
+}  // namespace p2p
