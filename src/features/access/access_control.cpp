@@ -142,7 +142,10 @@ Result<void> AccessControl::preview_change(const AccessStore::Edit& edit, Differ
 }
 
 void AccessControl::change(const AccessStore::Edit& edit, Confirmed done, const Preview& preview) {
-  if (preview) return done(preview_change(edit, *preview).transform([] { return Confirmations(); }));
+  if (preview) {
+    if (auto possible = preview_change(edit, *preview); !possible) return done(fail(possible.error()));
+    return done(Confirmations());
+  }
   parts_.table.propose(edit, [this, done = std::move(done)](Result<Confirmations> confirmations) mutable {
     if (confirmations)
       std::erase_if(confirmations->unreachable,

@@ -141,12 +141,11 @@ void AccessControl::end_certificate(const std::string& node_id, bool is_forgotte
         return removed;
       },
       [this, node_id, preview, done = std::move(done)](Result<Confirmations> confirmations) mutable {
-        if (preview)
-          return done(confirmations.transform([&](const auto&) { return AccessChange{.node_id = node_id}; }));
         if (!confirmations) {
-          removed_nodes_.erase(node_id);
+          if (!preview) removed_nodes_.erase(node_id);
           return done(fail(confirmations.error()));
         }
+        if (preview) return done(AccessChange{.node_id = node_id});
         replace_retired_signing_key();
         std::erase(confirmations->unreachable, node_id);
         confirmations->unsaved.erase(node_id);
