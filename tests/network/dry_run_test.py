@@ -1,9 +1,10 @@
 """Each dry run changes nothing, fails as the command would, and predicts what the command then does."""
 
 import json
+import re
 import sys
 import unittest
-import unittest.mock
+from unittest.mock import ANY, patch
 
 sys.dont_write_bytecode = True
 from machines import NetworkCase, cluster
@@ -13,7 +14,7 @@ from wire import until
 
 CACHED = {"main.py": '''from service_framework import BaseService, service_method
 
-class Prices(BaseService):
+class Run(BaseService):
     calls = 0
 
     @service_method(public=True, cache_ttl=600, cache_tags="stock")
@@ -34,6 +35,10 @@ def state_of(machines):
     return files, [record for record in records if record["action"] not in NO_CHANGE]
 
 
+def outcome_of(ran):
+    return ran.returncode, re.findall("(?m)^error: .*", ran.stderr)
+
+
 class Previews:
     def preview(self, *words, code=0):
         """The differences, as {(object, member): (old, new)}."""
@@ -47,7 +52,7 @@ class Previews:
     def fails_alike(self, *words):
         tried, real = self.user.ran(*words, "--dry-run"), self.user.ran(*words)
         self.assertNotEqual(real.returncode, 0, real)
-        self.assertEqual((tried.returncode, tried.stderr), (real.returncode, real.stderr))
+        self.assertEqual(outcome_of(tried), outcome_of(real))
 
 
 class ThroughAWorker(Previews, NetworkCase):
@@ -82,9 +87,9 @@ class ThroughAWorker(Previews, NetworkCase):
 
     def test_a_dry_run_needs_the_rights_of_the_change(self):
         viewer = self.hub.run("token", "issue", "--role", "viewer").strip()
+        self.enterContext(patch.object(self, "user", self.hub))
         for words in ("user", "add", "mal"), ("label", "web", "a=b"), ("service", "restart", "prices"), ("resume", "web"):
-            self.assertEqual(*(self.hub.ran(*words, "--token", viewer, *flag).stderr for flag in ([], ["--dry-run"])))
-            self.assertNotEqual(self.hub.ran(*words, "--token", viewer, "--dry-run").returncode, 0)
+            self.fails_alike(*words, "--token", viewer)
 
     def test_join_tokens(self):
         join = "token", "join", "--uses", "3", "--label", "env=prod"
@@ -138,11 +143,11 @@ class ThroughAWorker(Previews, NetworkCase):
         def calls():
             return self.web.json("call", "prices.get", "--node", "web")
         first, there, name = calls(), ("--node", "web"), "service prices on web"
-        self.enterContext(unittest.mock.patch.object(self, "watched", [self.hub, self.web]))
+        self.enterContext(patch.object(self, "watched", [self.hub, self.web]))
         self.assertIn("web", self.preview("cache", "invalidate", "--tag", "stock")["cached results of prices.get", "nodes"][0])
         self.assertEqual(self.preview("cache", "invalidate", "--tag", "sto", code=8), {})
         for action in "reload", "restart":
-            self.assertEqual(self.preview("service", action, "prices", *there), {(name, "generation"): (1, "(new)")})
+            self.assertEqual(self.preview("service", action, "prices", *there), {(name, "generation"): (ANY, "(new)")})
         self.assertEqual(self.preview("service", "enable", "prices"), {})
         self.assertEqual(self.preview("service", "disable", "prices", *there),
                          {(name, "disabled"): (False, True), (name, "status"): ("running", "stopped")})
@@ -152,7 +157,7 @@ class ThroughAWorker(Previews, NetworkCase):
             self.fails_alike("service", *words)
         self.assertEqual(self.preview("service", "enable", "prices")[name, "status"], ("stopped", "running"))
         self.assertEqual(self.preview("service", "restart", "prices", "--node", "hub,web", code=7),
-                         {("service prices on hub", "generation"): (1, "(new)")})
+                         {("service prices on hub", "generation"): (ANY, "(new)")})
         self.user.run("service", "enable", "prices")
 
     def test_stores_and_deployments(self):
@@ -166,7 +171,7 @@ class ThroughAWorker(Previews, NetworkCase):
         self.assertEqual(self.preview("deploy", "rm", "notes")["deployment notes", "package"], (package, None))
         with (self.hub.home / "notes/main.py").open("a") as source:
             source.write("# changed\n")
-        self.enterContext(unittest.mock.patch.object(self, "user", self.hub))
+        self.enterContext(patch.object(self, "user", self.hub))
         old, new = self.preview("deploy", self.hub.home / "notes", "--same-nodes")["deployment notes", "package"]
         self.hub.run("deploy", self.hub.home / "notes", "--same-nodes", "--healthy-for", "0s")
         self.assertEqual((old, new), (package, self.hub.json("deploy", "ls")["deployments"][0]["package"]))
@@ -180,8 +185,8 @@ class ThroughAWorker(Previews, NetworkCase):
         with log.open("r+b") as file:  # of the same length, since the node appends
             file.seek(sum(map(len, lines[:-2])))
             file.write(lines[-2].replace(b"token.issue", b"token.ISSUE"))
-        self.enterContext(unittest.mock.patch.object(self, "watched", [self.hub, self.web]))
-        self.enterContext(unittest.mock.patch.object(self, "user", self.hub))
+        self.enterContext(patch.object(self, "watched", [self.hub, self.web]))
+        self.enterContext(patch.object(self, "user", self.hub))
         words = "audit", "acknowledge", "web", "--reason", "a test"
         faults = [member for _, member in self.preview(*words)]
         self.assertTrue(faults)

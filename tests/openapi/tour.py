@@ -145,7 +145,7 @@ class Tour:
         self.use("disableService", "shop", query="node=web&dry_run=1")
         self.use("drainNode", "web", query="dry_run=1")
         self.use("resumeNode", "web", query="dry_run=1")
-        self.use("reloadService", "shop", query="dry_run=1")
+        self.use("reloadService", "system", query="dry_run=1")
         self.use("invalidateCache", query="dry_run=1", all=True)
         self.use("createUser", query="dry_run=1", name="nobody")
         self.use("createJoinToken", query="dry_run=1")

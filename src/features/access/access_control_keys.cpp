@@ -135,6 +135,9 @@ void AccessControl::end_certificate(const std::string& node_id, bool is_forgotte
        has_waited = !preview && !gossip_key_changes_.empty()](AccessTable& table) {
         // The check pauses the stores of services only for a moment.
         if (auto still = has_waited ? parts_.check_removal(node_id) : Result<void>(); !still) return still;
+        // Only in `preview_own_removal`. The roster never drops its first member.
+        if (node_id == parts_.self.node_id && table.coordinators().front().node_id == node_id)
+          if (auto handed = table.make_writer(table.coordinators().back().node_id); !handed) return handed;
         if (table.uses_etcd() && table.is_coordinator(node_id)) retire_signing_key(table, now);
         Result<void> removed = table.remove_node(node_id, now);
         if (removed) table.removed_nodes.back().is_forgotten = is_forgotten;
