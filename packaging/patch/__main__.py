@@ -13,6 +13,7 @@ import signal
 import sys
 from pathlib import Path
 
+import automatic
 import left_out
 import report
 import transaction
@@ -104,15 +105,22 @@ def patch(manager: Manager, security: bool, preview: bool) -> tuple[list[str], b
                 say(f"{line} (by an earlier job)", REPORT_BYTES)
     while True:
         plan, remark = prepare(manager, security)
+        plan, warning = automatic.mark(manager, plan)
+        if warning:
+            remark += f"; {warning}"
         if not preview:
             left_out.record(manager, plan, security)
         if preview or all(row.state == "held" for row in plan.rows):
             return [*map(str, plan.rows), report.summary(plan.rows) + remark], True
+        if warning:
+            say(f"warning: {warning}")
         manager.run(*plan.command, manager.download_option, activity="downloading")
         manager.wait_for_locks()
         result = install(plan)
+        if result.outcome == "ok":
+            return [*result.lines[:-1], result.lines[-1] + remark], True
         if result.outcome != "locked":
-            return result.lines, result.outcome == "ok"
+            return result.lines, False
         on_cancel(UNCHANGED)
         manager.wait_after_lost_lock()
 

@@ -1,6 +1,7 @@
 """Finds the holders of locks without taking them, and waits for them."""
 
 import fcntl
+import re
 import struct
 import time
 from collections.abc import Callable
@@ -29,6 +30,16 @@ def holder(path: Path) -> str:
         return f"{Path(f'/proc/{pid}/comm').read_text(errors='replace').strip()} (pid {pid}), which holds {path}"
     except OSError:
         return f"the process that holds {path}"
+
+
+def is_queued(pid: int, paths: list[Path]) -> bool:
+    """Whether the process is blocked until it gets the lock of one of these files."""
+    try:
+        inodes = {str(path.stat().st_ino) for path in paths if path.exists()}
+        table = Path("/proc/locks").read_text() if inodes else ""
+    except OSError:
+        return False
+    return not inodes.isdisjoint(re.findall(rf"-> .* {pid} \w+:\w+:(\d+) ", table))
 
 
 class Waiting:

@@ -25,6 +25,7 @@ def latest(versions: Versions, name: str) -> str:
 def changes(before: Versions, after: Versions, plan: list[Row], broken: dict[str, str]) -> list[Row]:
     """The plan only adds what is missing from `after`. `broken` has a reason for each package."""
     wanted = {row.name: row.new for row in plan if row.state == "pending" and row.new != NONE}
+    notes = {row.name: row.note for row in plan if row.state == "pending" and row.new != NONE}
     rows = []
     for name in sorted({*before, *after, *wanted, *broken}):
         old, now = before.get(name, []), after.get(name, [])
@@ -33,9 +34,10 @@ def changes(before: Versions, after: Versions, plan: list[Row], broken: dict[str
             new = came[-1] if came else wanted.get(name, latest(after, name))
             rows.append(Row("failed", name, latest(before, name), new, broken.get(name, "not installed")))
         elif len(old) == len(gone) == len(came) == 1:
-            rows.append(Row("upgraded", name, gone[0], came[0]))
+            rows.append(Row("upgraded", name, gone[0], came[0], notes.get(name, "")))
         else:
-            rows += [Row("installed", name, NONE, v) for v in came] + [Row("removed", name, v, NONE) for v in gone]
+            rows += [Row("installed", name, NONE, v, notes.get(name, "")) for v in came]
+            rows += [Row("removed", name, v, NONE) for v in gone]
     return rows + [row for row in plan if row.state == "held" and row.new not in after.get(row.name, [])]
 
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import signal
 import subprocess
 import sys
@@ -102,9 +101,13 @@ def work(manager: Manager) -> None:
     with open_log() as log:
         log.write(f"{time.strftime('%F %T %z')}: starting {manager.name}\n".encode())
         begin = log.tell()
-        status = subprocess.call(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        was_queued = False
+        while process.poll() is None:
+            time.sleep(0.1)
+            was_queued = manager.kill_if_queued(process)
         end = os.fstat(log.fileno()).st_size
-        ran = Ran(status, "", os.pread(log.fileno(), max(0, end - begin), begin).decode(errors="replace"))
+        ran = Ran(process.wait(), "", os.pread(log.fileno(), max(0, end - begin), begin).decode(errors="replace"), was_queued)
         result = Result(*_judge(manager, before, [report.Row(*row) for row in rows], ran), end)
         partial = RESULT.with_suffix(".new")
         partial.write_text(json.dumps(result))
@@ -114,7 +117,7 @@ def work(manager: Manager) -> None:
 
 def _judge(manager: Manager, before: report.Versions, plan: list[report.Row], ran: Ran) -> tuple[list[str], str]:
     after = manager.installed()
-    if ran.status != 0 and after == before and re.search(manager.lock_message, ran.messages):
+    if ran.was_queued or (after == before and manager.has_lost_lock(ran)):
         return [], "locked"
     broken = manager.unfinished(ran.messages)
     rows = report.changes(before, after, plan, broken)

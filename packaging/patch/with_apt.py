@@ -8,6 +8,7 @@ from itertools import dropwhile
 from pathlib import Path
 from typing import NamedTuple
 
+from automatic import matches_start
 from locks import Waiting
 from manager import BLOCKED_NOTE, HOME, OWN, OWN_NOTE, Manager, Plan
 from output import Failure
@@ -43,6 +44,7 @@ def is_opt_in(version: Version) -> bool:
 
 class Apt(Manager):
     name, repair_advice, download_option = "apt", "fix the cause and run dpkg --configure -a", "--download-only"
+    automatic, hold_advice = "unattended-upgrades", "run apt-mark hold {}"
     lock_message, error_message = r"E: Could not get lock|dpkg: error: .* locked by another process", r"^E: (.*)"
 
     def __init__(self, waiting: Waiting) -> None:
@@ -87,6 +89,20 @@ class Apt(Manager):
             pending = self._simulate(command) if names else {}
         rows = [Row("pending", name, latest(installed, name), new) for name, new in sorted(pending.items())]
         return Plan(rows + [row for row in updates if pending.get(row.name) != row.new], command)
+
+    def excluded_from_automatic(self, coming: list[Row]) -> set[str]:
+        excluded = matches_start(self._list("Unattended-Upgrade::Package-Blacklist"), coming)
+        if not (whitelist := self._list("Unattended-Upgrade::Package-Whitelist")):
+            return excluded
+        allowed = matches_start(whitelist, coming)
+        is_strict = "true" in self.run("apt-config", "shell", "a", "Unattended-Upgrade::Package-Whitelist-Strict/b").out
+        if allowed and not is_strict:  # then their dependencies are allowed too
+            allowed.update(self._simulate([*APT, "install", "--only-upgrade", *sorted(allowed)]))
+        return excluded | ({row.name for row in coming} - allowed)
+
+    def _list(self, key: str) -> list[str]:
+        """The items of a list in apt.conf. The first line is the list itself."""
+        return self.run("apt-config", "dump", "--format", "%v%n", key).out.splitlines()[1:]
 
     def _field(self, field: str) -> dict[str, str]:
         """By the names that apt prints, which have an architecture only if it is foreign."""

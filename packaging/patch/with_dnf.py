@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+from automatic import excluded_by_dnf_automatic
 from locks import Waiting
 from manager import BLOCKED_NOTE, OWN, OWN_NOTE, Manager, Plan
 from output import Failure, quote
@@ -17,6 +18,10 @@ UPDATES_WAIT = 100  # the status of check-update
 
 class Dnf(Manager):
     name, repair_advice, download_option = "dnf", "see dnf history info, and reinstall or remove them", "--downloadonly"
+    automatic, hold_advice = "dnf-automatic", "add {} to excludepkgs in /etc/dnf/dnf.conf"
+    # Of dnf 5.4 and later. Its place differs between releases and distributions.
+    endless_locks = [Path(folder, "system-repo.lock")
+                     for folder in ("/var/lib/dnf", "/usr/lib/sysimage/libdnf5", "/var/lib/libdnf5")]
     lock_message = r"already locked by|can't create transaction lock|Failed to obtain (the|rpm) transaction lock"
     error_message = r"^(?:Error: |(?=Problem repository))(.*(?:\n .*)*)"
 
@@ -26,6 +31,7 @@ class Dnf(Manager):
         self._is_dnf5 = Path("/usr/bin/dnf").resolve().name == "dnf5"
         self.lock_files = [Path(path) for path in (lock, "/var/lib/dnf/rpmdb_lock.pid", "/var/cache/dnf/metadata_lock.pid",
                                                    "/var/cache/dnf/download_lock.pid", "/run/dnf/rpmtransaction.lock")]
+        self.lock_files += self.endless_locks
 
     def installed(self) -> Versions:
         listed = self.run("rpm", "--query", "--all", "--queryformat=%20{INSTALLTIME} %{NAME} %{ARCH} %{EVR}\n").out
@@ -71,6 +77,9 @@ class Dnf(Manager):
                       "excluded or version-locked")
             rows.append(Row("held", name, latest(installed, name), new, reason))
         return Plan(rows, [*command, "--assumeyes"])
+
+    def excluded_from_automatic(self, coming: list[Row]) -> set[str]:
+        return excluded_by_dnf_automatic(coming, self._native)
 
     def _name(self, name: str, architecture: str) -> str:
         return name if architecture in (self._native, "noarch") else f"{name}.{architecture}"

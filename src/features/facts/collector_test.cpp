@@ -159,6 +159,27 @@ TEST_F(Collectors, dnf_runs_only_after_a_change_and_missing_lists_are_a_failure)
   EXPECT_FALSE(run(updates));
 }
 
+TEST_F(Collectors, dnf_5_gets_a_temporary_home_and_takes_no_lock) {
+  root.put("var/lib/rpm/rpmdb.sqlite", "x");
+  root.put("var/cache/libdnf5/base-0123/repodata/repomd.xml", "x");
+  root.put("rpm", "#!/bin/sh\nprintf '\\t'");
+  root.put("dnf5", "#!/bin/sh\n");
+  for (const std::string version : {"5.2.18.0", "5.4.6.0", "5.10.0.0"}) {
+    root.put(
+        "dnf",
+        "#!/bin/sh\nmkdir -p \"${HOME:?}/.local/state\" || exit\ncase $* in\n--version) echo dnf5 version " +
+            version +
+            ";;\n*repolist) printf 'repo id\\nbase Base\\n';;\n"
+            "*skip_system_repo_lock=1*) echo update $HOME; echo update unlocked;;\n"
+            "*) echo update $HOME; esac");
+    const Value names =
+        updates_collector(settings).collect({true, is_stopping, true}).value().facts["updates.packages"];
+    ASSERT_EQ(names.size(), version == "5.2.18.0" ? 1U : 2U) << version;
+    EXPECT_THAT(names[0].as_string(), testing::HasSubstr("/p2p_admin-dnf-"));
+    EXPECT_FALSE(std::filesystem::exists(names[0].as_string()));
+  }
+}
+
 TEST(NameList, one_that_is_too_long_says_so) {
   std::set<std::string> names;
   for (int i = 0; i < 5000; ++i) names.insert("package-" + std::to_string(i));

@@ -107,13 +107,15 @@ std::string change_stamp(const std::filesystem::path& path) {
 }
 
 Result<std::string> output_of_program(const std::vector<std::string>& argv, const CollectorSettings& settings,
-                                      const CollectOrder& order, std::chrono::seconds limit) {
+                                      const CollectOrder& order, std::chrono::seconds limit,
+                                      const std::string& home) {
   const SystemClock clock;
   Loop loop(clock, nullptr);
   ChildSpec spec;
   spec.argv = argv;
   spec.environment = {"PATH=" + settings.search_path, "LC_ALL=C", "SYSTEMD_COLORS=0",
                       "APT_CONFIG=" + settings.apt_config};
+  if (!home.empty()) spec.environment.push_back("HOME=" + home);
   spec.capture_limit = 16 * FactSet::max_bytes;
   spec.time_limit = limit;
   ChildResult ended;
@@ -147,7 +149,7 @@ std::string dpkg_stamp(const std::filesystem::path& root) {
 std::string package_activity_stamp(const std::filesystem::path& root) {
   std::string stamp = dpkg_stamp(root) + rpm_stamp(root);
   for (const char* path : {"var/lib/apt/lists", "var/lib/apt/lists/partial", "var/cache/dnf",
-                           "run/reboot-required", "run/reboot-needed", left_out_file})
+                           "var/cache/libdnf5", "run/reboot-required", "run/reboot-needed", left_out_file})
     if (::access((root / path).c_str(), F_OK) == 0) stamp += path + change_stamp(root / path);
   return stamp;
 }

@@ -18,11 +18,12 @@ namespace p2p {
 [[nodiscard]] std::set<std::filesystem::path> folder_entries(const std::filesystem::path& folder);
 [[nodiscard]] Result<DpkgPackages> read_dpkg_packages(const std::filesystem::path& root);
 
-/// Runs a program until it ends. It is killed at the time limit, or when the node stops.
+/// Runs a program until it ends. It is killed at the time limit, or when the node stops. `home`: its HOME, if any.
 [[nodiscard]] Result<std::string> output_of_program(const std::vector<std::string>& argv,
                                                     const CollectorSettings& settings,
                                                     const CollectOrder& order,
                                                     std::chrono::seconds limit = Collector::time_limit -
-                                                                                 std::chrono::seconds(1));
+                                                                                 std::chrono::seconds(1),
+                                                    const std::string& home = {});
 
 }  // namespace p2p

@@ -1,5 +1,6 @@
 // The facts updates.*, from the lists that apt or dnf has already downloaded. Neither needs root or the network for this.
 #include <algorithm>
+#include <cstdlib>
 #include <ctime>
 #include <ranges>
 
@@ -94,6 +95,45 @@ std::set<std::filesystem::path> dnf_caches(const std::filesystem::path& root) {
   return folders;
 }
 
+bool has_update_program(const CollectorSettings& settings, const char* name) {
+  return std::ranges::any_of(std::views::split(settings.search_path, ':'), [&](const auto& folder) {
+    return ::access((std::filesystem::path(std::string_view(folder)) / name).c_str(), X_OK) == 0;
+  });
+}
+
+/// dnf 5 writes its log and a copy of root's cache into the home folder, which the node's account lacks. Each survey gets a
+/// new one, because --cacheonly would keep using an old copy.
+class DnfHome {
+ public:
+  DnfHome() {
+    for (const char* folder : {"/var/tmp", "/tmp"})  // the second one is often in memory
+      if (std::string name = folder + std::string("/p2p_admin-dnf-XXXXXX");
+          path_.empty() && ::mkdtemp(name.data()) != nullptr)
+        path_ = name;
+  }
+  DnfHome(const DnfHome&) = delete;
+  DnfHome& operator=(const DnfHome&) = delete;
+  ~DnfHome() {
+    std::error_code ignored;
+    if (!path_.empty()) std::filesystem::remove_all(path_, ignored);
+  }
+  /// Empty if it could not be made.
+  [[nodiscard]] const std::string& path() const { return path_; }
+
+ private:
+  std::string path_;
+};
+
+/// From 5.4 on, even a query locks system-repo.lock: it would wait for installations, delay them, and fail where it cannot
+/// create the file. A survey that overlaps an installation is repeated anyway. Earlier releases refuse the option.
+bool locks_for_queries(std::string_view version_text) {
+  std::string_view line = next_line(version_text);
+  if (next_word(line) != "dnf5" || next_word(line) != "version") return false;
+  const std::string_view version = next_word(line);
+  return std::ranges::none_of(std::array{"5.0.", "5.1.", "5.2.", "5.3."},
+                              [&](const char* earlier) { return version.starts_with(earlier); });
+}
+
 /// With --cacheonly, dnf reads root's cache for any user.
 Result<UpdateSurvey> survey_dnf(const CollectorSettings& settings, const CollectOrder& order) {
   if (rpm_stamp(settings.root).empty())
@@ -104,11 +144,20 @@ Result<UpdateSurvey> survey_dnf(const CollectorSettings& settings, const Collect
           order);
       !rpm || !rpm->contains('\t'))
     return fail(Errc::unavailable, "rpm lists no packages; check that `rpm -qa` works for the node's user");
+  const DnfHome home;
+  std::vector<std::string> command{"dnf"};
   const auto dnf = [&](std::vector<std::string> argv) {
-    argv.insert(argv.begin(), {"dnf", "--cacheonly", "--quiet", "--setopt=*.skip_if_unavailable=0",
-                               "--setopt=*.repo_gpgcheck=0"});
-    return output_of_program(argv, settings, order, update_query_limit);
+    argv.insert(argv.begin(), command.begin(), command.end());
+    return output_of_program(argv, settings, order, update_query_limit, home.path());
   };
+  if (!home.path().empty()) command.push_back("--setopt=logdir=" + home.path());
+  if (has_update_program(settings, "dnf5") &&
+      locks_for_queries(
+          output_of_program({"dnf", "--version"}, settings, order, update_query_limit, home.path())
+              .value_or("")))
+    command.emplace_back("--setopt=skip_system_repo_lock=1");
+  command.insert(command.end(), {"--cacheonly", "--quiet", "--setopt=*.skip_if_unavailable=0",
+                                 "--setopt=*.repo_gpgcheck=0"});
   const Result<std::string> enabled = dnf({"repolist"});
   if (!enabled) return fail(enabled.error());
   UpdateSurvey survey{.is_of_dnf = true};
@@ -173,8 +222,8 @@ class UpdatesCollector {
   explicit UpdatesCollector(CollectorSettings settings) : settings_(std::move(settings)) {}
 
   Result<Collected> operator()(const CollectOrder& order) {
-    const bool has_dnf = has_program("dnf");
-    const bool uses_apt = !dpkg_stamp(settings_.root).empty() && has_program("apt-get") &&
+    const bool has_dnf = has_update_program(settings_, "dnf");
+    const bool uses_apt = !dpkg_stamp(settings_.root).empty() && has_update_program(settings_, "apt-get") &&
                           (!has_dnf || read_text(settings_.root / "etc/os-release").contains("debian"));
     if (!uses_apt && !has_dnf) return Collected();
     const auto now = SystemClock().now();
@@ -198,12 +247,6 @@ class UpdatesCollector {
   }
 
  private:
-  [[nodiscard]] bool has_program(const char* name) const {
-    return std::ranges::any_of(std::views::split(settings_.search_path, ':'), [&](const auto& folder) {
-      return ::access((std::filesystem::path(std::string_view(folder)) / name).c_str(), X_OK) == 0;
-    });
-  }
-
   [[nodiscard]] std::string inputs_stamp() const {
     const std::filesystem::path& root = settings_.root;
     std::string stamp = dpkg_stamp(root) + rpm_stamp(root);

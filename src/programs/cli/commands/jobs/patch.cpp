@@ -135,7 +135,8 @@ Command patch_command() {
                    "p2p_admin patch --node 'web-*' --yes -o csv > patched.csv"},
       .description =
           "Refreshes the package lists and installs the updates. It keeps edited configuration files, "
-          "respects holds, and leaves p2p-admin itself to `upgrade`. The machines need the root socket.\n"
+          "respects holds, and leaves p2p-admin itself to `upgrade`. The machines need the root socket. "
+          "It also installs the packages that unattended-upgrades or dnf-automatic exclude, and names them.\n"
           "With -o json or -o csv, it prints a row for each package and a row with each machine's result, as "
           "`jobs show ID --packages` does.\n"
           "The job continues if you lose this terminal; reattach with `jobs attach`. Ctrl-C cancels it. "
