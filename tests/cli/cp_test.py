@@ -214,7 +214,7 @@ class Copying(Fleet):
         done = self.cli("cp", self.file, f":{self.copy}", "--yes", "--batch", "2",
                         "--validate", f"cat %s >>{self.there}/log; false")
         self.assertEqual((done.code, tree(self.there)), (7, {"log": b"port 80\n" * 2}))
-        self.assertIn("skipped", done.err)
+        self.assertIn("2 failed, 1 skipped", done.err)
         self.works("cp", self.file, f":{self.copy}", "--yes", "--batch", "10%")
 
     def test_links_at_the_target_are_followed_on_request(self):

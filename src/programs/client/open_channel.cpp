@@ -1,10 +1,12 @@
 #include "client/open_channel.hpp"
 
 #include "base/digest.hpp"
+#include "base/interrupted.hpp"
 #include "base/json.hpp"
 #include "channel/sockets.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
+#include "net/fd_watch.hpp"
 #include "net/http_client_connection.hpp"
 #include "net/http_fetch.hpp"
 #include "net/http_server.hpp"
@@ -25,7 +27,7 @@ Result<HttpFetchResponse> request_channel(const ChannelAccess& access, const std
 
   Result<HttpFetchResponse> response;
   Loop loop(*access.clock, nullptr);
-  http_fetch(
+  HttpFetch fetch = http_fetch(
       loop, access.server,
       {.target = target.text(),
        .bearer = token,
@@ -38,6 +40,13 @@ Result<HttpFetchResponse> request_channel(const ChannelAccess& access, const std
         loop.stop();
       },
       std::move(kept));
+  std::optional<FdWatch> watch;
+  if (to.interrupt >= 0)
+    watch.emplace(loop, to.interrupt, [&] {
+      fetch.cancel();
+      response = fail(interrupted_error());
+      loop.stop();
+    });
   loop.run();
   return response;
 }
@@ -58,6 +67,7 @@ Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& 
     Channel channel(std::move(response->socket), std::move(response->body),
                     !head.field(keep_connection_header).empty());
     if (head.field(first_frames_header).empty()) channel.queue_frames(to.first_frames);
+    channel.set_interrupt(to.interrupt);
     return channel;
   }
   const Result<Value> refusal = parse_response(

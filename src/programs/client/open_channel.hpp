@@ -32,6 +32,8 @@ struct ChannelAddress {
   /// with node_unreachable or timeout.
   std::string first_frames{};
   bool keeps_connection = false;  ///< asks for a connection that Channel::release can return
+  int interrupt =
+      -1;  ///< opening, and then the channel, fail with `cancelled` when this descriptor is readable
 };
 
 /// Gives the node's error when it refuses, and node_unreachable or timeout when there is no response within 30 s.

@@ -42,6 +42,7 @@ Value CopyReport::Row::document() const {
             {"files", files},
             {"files_omitted", changed + failed - files.size()},
             {"error", error ? error_document(*error)["error"] : Value()}};
+  if (is_skipped) row.set("skipped", true);
   if (!source_error.empty()) row.set("source_error", source_error);
   return row;
 }
@@ -174,6 +175,19 @@ CopyReport::Outcome CopyReport::finish_node(std::size_t node, const Result<void>
           (row.source.empty() ? row.sent : row.passed_on) > 0 || !row.source_error.empty()};
 }
 
+void CopyReport::skip_node(std::size_t node) {
+  const std::scoped_lock lock(mutex_);
+  Row& row = rows_[node];
+  ++finished_;
+  row.is_skipped = true;
+  row.error = Error(Errc::cancelled, "skipped, because the copy failed in an earlier batch");
+  if (!prints_text()) return;
+  clear_progress();
+  if (cli_.output == OutputFormat::name || options_.keeps_stdout)
+    return print_failure(row, row.error->message());
+  cli_.terminal.out(fmt::format("{:<{}}  {}\n", escape_control(row.node), name_width_, row.error->message()));
+}
+
 void CopyReport::show_progress() {
   const std::scoped_lock lock(mutex_);
   const double elapsed = seconds(cli_.clock.now() - began_);
@@ -198,6 +212,7 @@ int CopyReport::finish() {
   const std::scoped_lock lock(mutex_);
   clear_progress();
   const auto count = [&](std::string_view status) { return std::ranges::count(rows_, status, &Row::status); };
+  const auto skipped = std::ranges::count(rows_, true, &Row::is_skipped);
   if (!prints_text()) {
     Value nodes = Value::array();
     for (const Row& row : rows_) nodes.push_back(row.document());
@@ -209,10 +224,13 @@ int CopyReport::finish() {
                            {"changed", count("changed")},
                            {"unchanged", count("unchanged")},
                            {"failed", count("failed")},
+                           {"skipped", skipped},
                            {"nodes", std::move(nodes)}});
   } else if (!options_.keeps_stdout) {
-    cli_.terminal.note(fmt::format("{}: {} {}, {} unchanged, {} failed{}\n", quantity(rows_.size(), "node"),
-                                   count("changed"), changed_word(), count("unchanged"), count("failed"),
+    cli_.terminal.note(fmt::format("{}: {} {}, {} unchanged, {} failed{}{}\n", quantity(rows_.size(), "node"),
+                                   count("changed"), changed_word(), count("unchanged"),
+                                   count("failed") - skipped,
+                                   skipped > 0 ? fmt::format(", {} skipped", skipped) : "",
                                    options_.is_dry_run ? " (dry run: nothing was written)" : ""));
   }
   if (was_denied_ && options_.is_sandboxed)

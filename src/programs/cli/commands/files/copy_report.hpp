@@ -36,6 +36,8 @@ class CopyReport {
   void set_source(std::size_t node, const std::string& source);
   /// Call it once for each node.
   Outcome finish_node(std::size_t node, const Result<void>& copied);
+  /// Instead of `finish_node`, when an earlier batch has failed.
+  void skip_node(std::size_t node);
   /// Redraws the line of progress, if stderr is a terminal.
   void show_progress();
   /// From outside, only while no node is being copied to or from.
@@ -50,6 +52,7 @@ class CopyReport {
     Value files = Value::array();
     std::size_t listed_bytes = 0;
     std::optional<Error> error{};
+    bool is_skipped = false;  // documents count it as failed too, because its files are not in place
 
     [[nodiscard]] std::string_view status() const;
     [[nodiscard]] Value document() const;

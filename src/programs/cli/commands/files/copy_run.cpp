@@ -12,6 +12,7 @@
 #include "base/file_io.hpp"
 #include "cli/commands/files/copy_report.hpp"
 #include "cli/connection/channel_watch.hpp"
+#include "cli/connection/interruptible.hpp"
 #include "cli/output/errors.hpp"
 #include "files/copy_spread.hpp"
 #include "files/file_names.hpp"
@@ -33,22 +34,19 @@ constexpr std::string_view older_copy_hint =
     "the node or the coordinator runs an earlier release; upgrade it, or copy without this option or ~USER";
 
 /// Several nodes need standard input, which can be read only once. The file has no name, so nothing is left behind.
-Result<UniqueFd> spool_stdin(P2PClient& client, int interrupt) {
+Result<UniqueFd> spool_stdin(P2PClient& client) {
   std::error_code unusable;
   const std::string folder = std::filesystem::temp_directory_path(unusable);
   UniqueFd spool(::open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
   if (!spool) return file_failure("TMPDIR", "storing standard input");
   Result<void> stored;
-  std::jthread reading([&] {
+  const Result<void> ran = run_interruptibly(client, [&](int interrupt) {
     stored =
         PieceReader(interrupt).read_stream(STDIN_FILENO, -1, "standard input", [&](std::string_view piece) {
           return write_all(spool.get(), piece, "the copy of standard input in " + folder);
         });
-    client.loop().post([&client] { client.loop().stop(); });
   });
-  client.run_loop([interrupt] { (void)::eventfd_write(interrupt, 1); });
-  reading.join();
-  if (!stored) return fail(client.cancelled() ? interrupted_error() : stored.error());
+  if (!ran || !stored) return fail(ran ? stored.error() : ran.error());
   return spool;
 }
 
@@ -56,10 +54,11 @@ struct CopySize {
   std::uint64_t all = 0, passable = 0;
 };
 
-CopySize measure_sources(const std::vector<CopySource>& sources) {
+CopySize measure_sources(const std::vector<CopySource>& sources, int interrupt) {
   CopySize size;
   SourceTree tree(sources);
   while (const std::optional<SourceEntry> entry = tree.next()) {
+    if (is_interrupted(interrupt)) break;
     const std::uint64_t bytes = entry->offer.size.value_or(0);
     size.all += bytes;
     if (bytes >= min_passed_file) size.passable += bytes;
@@ -89,11 +88,15 @@ class CopyRun {
     while (true) {
       while (const std::optional<CopySpread::Step> step = spread.next()) {
         if (has_failure_ && spread.begins_batch(step->node) && !plan_.is_dry_run && !stopped_)
-          stopped_ = Error(Errc::cancelled, "skipped, because the copy failed in an earlier batch");
-        if (plan_.opens_at_once)
+          is_skipping_ = true;
+        if (is_skipping_ && !nodes_[step->node].is_off) {
+          report_.skip_node(step->node);
+          spread.finish(*step, false, false);
+        } else if (plan_.opens_at_once) {
           start(*step, finished, client.unchecked_channel_access(), client.release_connection());
-        else
+        } else {
           start(*step, finished, access_to(nodes_[step->node]));
+        }
       }
       if (running_.empty()) return {};
       if (stopped_) {
@@ -209,12 +212,13 @@ class CopyRun {
     const std::size_t at_once =
         std::min(CopySpread::max_running, plan_.batch > 0 ? plan_.batch : nodes_.size());
     const bool has_successor = step.node + at_once < nodes_.size();
-    Result<Channel> channel = open_channel(
-        access, {node, "files", user_, request.to_value(), frames, has_successor}, std::move(kept));
-    if (!channel && step.source) {
+    Result<Channel> channel =
+        open_channel(access, {node, "files", user_, request.to_value(), frames, has_successor, interrupt_},
+                     std::move(kept));
+    if (!channel && step.source && channel.error().code() != Errc::cancelled) {
       const std::string why = channel.error().message();
       request.source.clear();
-      channel = open_channel(access, {node, "files", user_, request.to_value()});
+      channel = open_channel(access, {node, "files", user_, request.to_value(), "", false, interrupt_});
       if (channel) listener.on_fallback(why);
     }
     // Only a hint depends on this text.
@@ -226,7 +230,6 @@ class CopyRun {
         (channel.error().code() == Errc::timeout || channel.error().detail()["reason"].is_string()))
       return fail(with_unknown_changes(channel.error()));
     if (!channel) return fail(channel.error());
-    channel->set_interrupt(interrupt_);
     Result<void> copied = watch_.during(access, *channel, [&] {
       return transfer(*channel, node, offers, !request.source.empty(), listener);
     });
@@ -249,7 +252,7 @@ class CopyRun {
     if (plan_.direction == CopyPlan::Direction::from_nodes) return fetch(channel, node, listener);
     return receive_stream(channel, [&](std::string_view piece) {
       listener.on_bytes(piece.size(), false);
-      return write_all(STDOUT_FILENO, piece, "standard output");
+      return write_stdout(piece, interrupt_);
     });
   }
 
@@ -276,7 +279,7 @@ class CopyRun {
   DigestCache digests_;
   std::optional<CopyPlan::Relay> relay_ = plan_.relay;
   bool is_unchecked_ = plan_.opens_at_once;
-  bool has_failure_ = false;
+  bool has_failure_ = false, is_skipping_ = false;
   std::optional<Error> stopped_;
   std::optional<Error>
       unreachable_;  // no coordinator responds, so the remaining nodes do not each wait for one
@@ -293,13 +296,17 @@ Result<int> run_copy(CliContext& cli, NodeSession& session, CopyPlan plan, std::
   if (!interrupt || !finished) return system_failure("cp", "eventfd");
   Result<UniqueFd> spool;
   if (plan.reads_stdin() && nodes.size() > 1) {
-    spool = spool_stdin(session.client(), interrupt.get());
+    spool = spool_stdin(session.client());
     if (!spool) return fail(spool.error());
     plan.sources = {{plan.sources[0].path, spool->get(), true}};
   }
   const bool may_pass_on = nodes.size() > CopySpread::client_copies && !plan.is_dry_run;
-  const CopySize size =
-      may_pass_on || cli.terminal.info().err_is_terminal ? measure_sources(plan.sources) : CopySize();
+  CopySize size;
+  if (may_pass_on || cli.terminal.info().err_is_terminal)
+    if (auto ran = run_interruptibly(session.client(),
+                                     [&](int stop) { size = measure_sources(plan.sources, stop); });
+        !ran)
+      return fail(ran.error());
   std::ranges::sort(nodes, {},
                     [](const CopyNode& node) { return std::tie(node.is_off, node.is_relay, node.id); });
   std::vector<std::string> ids;

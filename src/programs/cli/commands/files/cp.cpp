@@ -8,6 +8,7 @@
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/files/copy_run.hpp"
 #include "cli/connection/as_user.hpp"
+#include "cli/connection/interruptible.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/one_node.hpp"
 #include "cli/output/cells.hpp"
@@ -85,7 +86,9 @@ Result<void> check_copy_rules(NodeSession& session, CopyRequest request, const s
     if (refused.empty()) continue;
     request.is_dry_run = true;  // the attempt puts the refusal into the audit log
     if (const auto access = session.client().channel_access(refused[0]))
-      (void)open_channel(*access, {refused[0], "files", user, request.to_value()});
+      (void)run_interruptibly(session.client(), [&](int interrupt) {
+        (void)open_channel(*access, {refused[0], "files", user, request.to_value(), "", false, interrupt});
+      });
     return fail(Errc::forbidden, fmt::format("{}: {}; nothing was copied", fmt::join(refused, ", "), reason),
                 Value{{"reason", "rule"}, {"hint", "list your rules: p2p_admin allow ls"}});
   }
