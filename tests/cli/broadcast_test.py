@@ -66,7 +66,7 @@ class Broadcasts(Fleet):
     def test_the_exit_code_shows_whether_all_calls_succeeded(self):
         words = ["broadcast", "system.ping", "--node", self.ids[0], "--node", "nobody"]
         done = self.cli(*words)
-        self.assertEqual((done.code, done.lines[-1]), (7, "1 of 2 ok, 1 unreachable"), done)
+        self.assertEqual((done.code, done.lines[-1]), (7, "1 of 2 ok, 1 unknown"), done)
         self.assertEqual(done.err, "hint:  p2p_admin nodes\n")
         self.assertEqual(self.cli(*words, "--min-ok", "2").code, 7)
         for enough in (["--min-ok", "1"], ["--first", "1"], ["--quorum", "50%"]):

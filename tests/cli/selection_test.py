@@ -150,8 +150,8 @@ class MachinesThatAreOff(Machines):
         for selectors, live in ((), ["ctl", "web-1"]), (("--role", "worker"), ["web-1"]):
             done = self.stop("--yes", "--batch", "1", *selectors)
             self.assertEqual((done.code, self.stopped()), (7, live), done)
-            self.assertRegex(done.out, r"a-dead +dead .* is dead; last seen")
-            self.assertRegex(done.out, r"b-left +dead .* has left; last seen")
+            self.assertRegex(done.out, r"a-dead +dead .* is off \(dead\); last seen")
+            self.assertRegex(done.out, r"b-left +dead .* is off \(left\); last seen")
 
     def test_commands_that_only_look_account_for_them_too(self):
         for words in ("unit", "status", "nginx"), ("unit", "ls"), ("audit", "verify"):

@@ -12,6 +12,7 @@
 #include "feature/job_spec.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/broadcast.hpp"
+#include "model/absent_machines.hpp"
 #include "service_layer/lists/where.hpp"
 
 namespace p2p {
@@ -49,6 +50,9 @@ void add_new_rule_warnings(const AccessContext& node, RuleRow& row) {
   if (act && act->action == Action::runbook && !node.jobs->check_runbook(act->object, false))
     row.warnings.push_back("there is no runbook " + act->object +
                            "; the rule applies as soon as one has this name");
+  const ClusterViewPtr machines = node.peers.machines();
+  for (std::string& warning : unknown_node_warnings(row.rule.nodes, machines->members()))
+    row.warnings.push_back(std::move(warning));
   add_secret_warning(node, row);
 }
 

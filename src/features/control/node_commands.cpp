@@ -1,5 +1,6 @@
 #include "control/node_commands.hpp"
 
+#include "model/absent_machines.hpp"
 #include "service_layer/dry_run.hpp"
 #include "state/node_id.hpp"
 
@@ -87,8 +88,9 @@ void NodeCommands::drain_with_forecast(const ClusterMember& member, const NodeCo
     const Disruption change{.drained = {id}};
     Array losses;
     for (const ServiceLoss& loss : losses_of(now, change)) losses.push_back(loss.to_value());
-    auto respond = [warnings = availability_warnings(now, change),
-                    done = std::move(done)](Result<Value> result) mutable {
+    std::vector<std::string> found = availability_warnings(now, change);
+    if (row.is_off()) found.push_back(off_machine_text(id, row.status) + ", so it cannot be drained");
+    auto respond = [warnings = std::move(found), done = std::move(done)](Result<Value> result) mutable {
       if (result && !warnings.empty()) result->set("warnings", Array(warnings.begin(), warnings.end()));
       done(std::move(result));
     };

@@ -6,6 +6,7 @@
 
 #include "config/dial_out.hpp"
 #include "fleet/hub_loss.hpp"
+#include "model/absent_machines.hpp"
 #include "pki/certificate.hpp"
 #include "pki/cluster_ca.hpp"
 #include "pki/serial_number.hpp"
@@ -74,7 +75,7 @@ Result<void> check_hub_candidate(const ClusterView& view, const std::string& id)
     return fail(Errc::conflict, id + " dials out itself; choose a node that the others can reach");
   if (!member->is_living())
     return fail(Errc::node_unreachable,
-                fmt::format("{} is {}; start it first", id, status_name(member->status)));
+                off_machine_text(id, status_name(member->status)) + "; start it first");
   for (const ClusterMember& needed :
        view.members())  // a coordinator of an earlier release would drop the list of hubs
     if ((needed.id == id || (needed.role() == "coordinator" && !needed.is_dropped)) && !needed.knows_hubs())

@@ -5,6 +5,7 @@
 
 #include "base/json.hpp"
 #include "base/secret_mask.hpp"
+#include "model/absent_machines.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_request.hpp"
 
@@ -116,6 +117,8 @@ std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable&
   if (!unread.empty())
     warnings.push_back("no running service in --for reads " + names_text(unread) +
                        ", so no copy tries the value");
+  for (std::string& warning : unknown_node_warnings(changed.front().selection.nodes, cluster.machines))
+    warnings.push_back(std::move(warning));
   if (!selects_any) warnings.emplace_back("no machine matches the selectors at present");
   for (const auto& [finding, ids] : machines) warnings.push_back(finding + " on " + names_text(ids));
   return warnings;

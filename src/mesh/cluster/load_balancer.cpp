@@ -8,6 +8,7 @@
 #include <p2p/detail/nearest.hpp>
 
 #include "base/backoff.hpp"
+#include "model/absent_machines.hpp"
 #include "model/maintenance.hpp"
 #include "model/may_have_run.hpp"
 #include "model/record_methods.hpp"
@@ -53,8 +54,7 @@ std::string text_of(const Target& target) {
 }
 
 Error dead_node_error(const ClusterMember& member) {
-  return {Errc::node_unreachable,
-          member.id + (member.status == MemberStatus::left ? " has left" : " is dead"),
+  return {Errc::node_unreachable, off_machine_text(member.id, status_name(member.status)),
           Value{{"reason", "dead"}, {"sent", false}, {"node_id", member.id}}};
 }
 
@@ -71,7 +71,9 @@ Error no_candidate_error(const Target& target, const std::string& path,
   std::size_t listed = 0;
   for (const auto& [node, reason] : reasons)
     if (reason != "no_such_method" && listed++ < 3)
-      all += (all.empty() ? "" : ", ") + node + (reason == "left" ? " has " : " is ") + std::string(reason);
+      all += (all.empty() ? "" : ", ") + (reason == "left" || reason == "dead"
+                                              ? off_machine_text(node, reason)
+                                              : node + " is " + std::string(reason));
   if (listed == 0) return {Errc::method_not_found, "no node " + text_of(target) + " offers " + path};
   const Errc code = have("draining")   ? Errc::draining
                     : have("degraded") ? Errc::unavailable

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json.hpp"
+#include "model/absent_machines.hpp"
 #include "model/error_table.hpp"
 #include "net/http_client_connection.hpp"
 #include "net/server_clock.hpp"
@@ -131,9 +132,8 @@ void PeerHttpClient::start(PeerHttpRequest request, ResponseCallback done) {
   if (member == nullptr)
     return fail_later(std::move(done), Error(Errc::node_not_found, "no node " + request.node));
   if (is_down(member))
-    return fail_later(
-        std::move(done),
-        Error(Errc::node_unreachable, request.node + " is " + std::string(status_name(member->status))));
+    return fail_later(std::move(done), Error(Errc::node_unreachable,
+                                             off_machine_text(request.node, status_name(member->status))));
   if (member->tag("inst").empty())  // a Serf agent: it would read HTTP as unencrypted gossip
     return fail_later(std::move(done),
                       Error(Errc::node_unreachable,

@@ -5,6 +5,7 @@
 #include <map>
 #include <random>
 
+#include "model/absent_machines.hpp"
 #include "model/admin_methods.hpp"
 #include "model/failure_rule.hpp"
 
@@ -19,7 +20,7 @@ bool is_expected(const NodeRow& row, const BroadcastOptions& options) {
 
 FanOutRow off_row(const NodeRow& node, std::size_t index) {
   const std::string& id = node.id;
-  std::string text = id + (node.status == "left" ? " has left" : " is dead");
+  std::string text = off_machine_text(id, node.status);
   if (!node.last_seen.empty()) text += "; last seen " + node.last_seen;
   Error why(Errc::node_unreachable, std::move(text),
             Value{{"reason", "dead"}, {"sent", false}, {"node_id", id}});

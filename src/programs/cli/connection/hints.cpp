@@ -50,7 +50,14 @@ Error with_similar_names(const ListLayout& layout, const Value& rows, const std:
 
 Error with_node_hint(P2PClient& client, const std::string& name, Error error) {
   if (error.code() != Errc::node_not_found) return error;
-  return with_similar_names(node_list, rows_of(client, node_list, "/cluster/nodes"), "node", name, error);
+  return as_unknown_node(client, name, std::move(error));
+}
+
+Error as_unknown_node(P2PClient& client, const std::string& name, Error error) {
+  const Value rows = rows_of(client, node_list, "/cluster/nodes");
+  const auto has_name = [&](const Value& row) { return row["node_id"] == Value(name); };
+  if (std::ranges::any_of(rows.as_array(), has_name)) return error;
+  return with_similar_names(node_list, rows, "node", name, error);
 }
 
 std::vector<std::string> named_nodes(const Invocation& args) {

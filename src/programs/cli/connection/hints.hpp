@@ -12,6 +12,8 @@ namespace p2p {
 
 /// Adds similar names as a hint when the error says that the node is unknown; otherwise returns it unchanged.
 [[nodiscard]] Error with_node_hint(P2PClient& client, const std::string& name, Error error);
+/// "no node NAME" with similar names and the code of `error`; `error` itself if the cluster has that node.
+[[nodiscard]] Error as_unknown_node(P2PClient& client, const std::string& name, Error error);
 
 /// The nodes that --node names, without globs.
 [[nodiscard]] std::vector<std::string> named_nodes(const Invocation& args);

@@ -11,6 +11,7 @@
 #include "bridge/name_ranges.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/suggestions.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
@@ -168,9 +169,8 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
     return fail(with_node_hint(session.client(), first_unknown->term,
                                Error(Errc::node_not_found, "no node " + first_unknown->term)));
   if (unknown == UnknownNodes::warn)
-    for (const NodeSelector::Unmatched& entry : unmatched)
-      if (is_unknown_name(entry))
-        cli.terminal.err("warning: there is no node " + escape_control(entry.term) + '\n');
+    for (const std::string& text : absent_node_texts(select->nodes, *rows, Absent::both))
+      cli.terminal.err("warning: " + escape_control(text) + '\n');
   std::erase_if(unmatched, is_unknown_name);
   if (matching_ids(select->resolved(*rows), *rows).empty()) return {};  // and that no node matches
   for (const NodeSelector::Unmatched& entry : unmatched)

@@ -7,6 +7,7 @@
 #include "base/interrupted.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/connection/hints.hpp"
 #include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
@@ -99,8 +100,9 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
   const auto row =
       std::ranges::find_if(rows, [&](const Value& each) { return each["node_id"] == Value(name); });
   if (row == rows.end())
-    return fail(Errc::node_not_found, "no coordinator " + name,
-                Value{{"hint", "list them: p2p_admin coordinators"}});
+    return fail(with_node_hint(session.client(), name,
+                               Error(Errc::node_not_found, name + " is not a coordinator",
+                                     Value{{"hint", "list them: p2p_admin coordinators"}})));
   const Value& quorum = (*document)["quorum"];
   const bool is_writer = (*row)["role"] == Value("writer");
   if (is_writer && quorum["state"] != Value("ok"))

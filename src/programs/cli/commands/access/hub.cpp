@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "cli/command_line/invocation.hpp"
+#include "cli/connection/hints.hpp"
 #include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
@@ -61,7 +62,10 @@ Result<int> show_hubs(const Invocation& args, CliContext& cli, NodeSession& sess
 Result<Value> post_to_hub(const Invocation& args, NodeSession& session, const std::string& action,
                           const Value& request) {
   if (const Result<Value> known = fetch_hubs(session); !known) return known;
-  return session.client().post("/admin/hubs/" + percent_encoded(args.text("NODE")) + action, request);
+  const std::string name = args.text("NODE");
+  Result<Value> response = session.client().post("/admin/hubs/" + percent_encoded(name) + action, request);
+  if (response || response.error().code() != Errc::not_found) return response;
+  return fail(as_unknown_node(session.client(), name, response.error()));
 }
 
 void warn_of_moved_hub(CliContext& cli, const Value& added) {

@@ -7,6 +7,7 @@
 
 #include "base/json.hpp"
 #include "base/log.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "model/error_table.hpp"
 #include "service_layer/status/problem_texts.hpp"
@@ -91,8 +92,8 @@ std::vector<std::size_t> BroadcastResults::mark_unfinished(std::string_view outc
 
 std::string BroadcastResults::row_text(std::size_t at, const TableStyle& style) const {
   const Value& row = rows_[at];
-  return line_text(cell_text(row["node_id"]), cell_text(row["outcome"]), time_text(row),
-                   shown_result(at, style), style);
+  return line_text(cell_text(row["node_id"]), shown_outcome(row), time_text(row), shown_result(at, style),
+                   style);
 }
 
 /// Cut to the width of the terminal.
@@ -119,7 +120,7 @@ std::string BroadcastResults::count_text() const {
   if (rows_.empty()) return "no node matches";
   Value rest = Value::array();
   for (const Value& row : rows_)
-    if (row["outcome"] != Value("ok")) rest.push_back(row);
+    if (row["outcome"] != Value("ok")) rest.push_back(Value{{"outcome", shown_outcome(row)}});
   const std::string others = tally(rest, "outcome");
   if (summary_["dry_run"] == Value(true)) return "dry run, nothing was called: " + others;
   return fmt::format("{} of {} ok{}{}", ok_, rows_.size(), others.empty() ? "" : ", ", others);
@@ -160,7 +161,7 @@ std::string BroadcastResults::final_text(const TableStyle& style, std::size_t ro
     const bool is_planned = summary_["dry_run"] == Value(true);  // their names are what the user wants
     std::vector<std::string> names;
     for (const std::size_t at : places) names.push_back(cell_text(rows_[at]["node_id"]));
-    text += line_text(quantity(places.size(), "node"), cell_text(rows_[places.front()]["outcome"]), "",
+    text += line_text(quantity(places.size(), "node"), shown_outcome(rows_[places.front()]), "",
                       result.second.substr(result.second.find('\n') + 1), style) +
             "\n  " +
             names_text(names, is_planned ? all_names
@@ -176,7 +177,7 @@ std::string BroadcastResults::final_text(const TableStyle& style, std::size_t ro
 
 /// "timeout\nno response in 30 s": outcome and result as far as they are the same for several nodes.
 std::string BroadcastResults::result_of_any_node(std::size_t at, const TableStyle& style) const {
-  const std::string node = cell_text(rows_[at]["node_id"]), outcome = cell_text(rows_[at]["outcome"]);
+  const std::string node = cell_text(rows_[at]["node_id"]), outcome = shown_outcome(rows_[at]);
   std::string text = shown_result(at, style);
   if (outcome != "ok" && text.starts_with(node + ' ')) text = "the node" + text.substr(node.size());
   return outcome + '\n' + text;

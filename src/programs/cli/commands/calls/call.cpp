@@ -162,7 +162,7 @@ Result<int> call(const Invocation& args, CliContext& cli) {
   Result<Value> parameters = call_parameters(args, [&] { return known; });
   if (!parameters) return fail(parameters.error());
   call.params = *std::move(parameters);
-  Result<CallTarget> target = resolve_target(args, client);
+  Result<CallTarget> target = resolve_target(args, cli, client);
   if (!target) return fail(target.error());
   if (target->nothing_matched) {
     cli.terminal.note("no node matches\n");

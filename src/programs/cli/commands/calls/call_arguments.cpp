@@ -5,10 +5,13 @@
 #include "cli/command_line/command.hpp"
 #include "cli/commands/calls/parameters.hpp"
 #include "cli/commands/calls/unnamed_parameters.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
+#include "fleet/broadcast.hpp"
+#include "model/absent_machines.hpp"
 #include "model/method_path.hpp"
 #include "state/ownership.hpp"
 
@@ -42,6 +45,22 @@ Result<void> check_option_names(const Command& command, const std::vector<std::s
                                        shell_quote(parts->text)}});
   }
   return {};
+}
+
+/// The code is node_not_found in every case, because scripts rely on its exit status.
+Error why_not_callable(P2PClient& client, const std::string& name) {
+  const Result<Value> named = client.get(QueryBuilder("/cluster/nodes").add("node", name).text());
+  if (!named || (*named)["nodes"].size() != 1)
+    return with_node_hint(client, name, Error(Errc::node_not_found, "no node " + name));
+  const Value& row = (*named)["nodes"][0];
+  const std::string id = cell_text(row["node_id"]), status = cell_text(row["status"]);
+  if (is_off(row))
+    return {Errc::node_not_found, off_machine_text(id, status),
+            Value{{"reason", "dead"},
+                  {"node_id", id},
+                  {"hint", "start its node, or see when it was last seen: p2p_admin nodes " + id}}};
+  return {Errc::node_not_found, id + " is " + status + ", and the selectors leave it out",
+          Value{{"hint", "to call it anyway, replace them with --target " + id}}};
 }
 
 }  // namespace
@@ -78,7 +97,7 @@ Result<Value> call_parameters(const Invocation& args, const MethodInfoFetcher& f
   return read_parameters(*named, schema, read_file);
 }
 
-Result<CallTarget> resolve_target(const Invocation& args, P2PClient& client) {
+Result<CallTarget> resolve_target(const Invocation& args, CliContext& cli, P2PClient& client) {
   QueryBuilder query("/cluster/nodes");
   const bool selected = add_selectors(args, query);
   if (args.has("target") && selected)
@@ -89,13 +108,12 @@ Result<CallTarget> resolve_target(const Invocation& args, P2PClient& client) {
   const Result<Value> document = client.get(query.text());
   if (!document) return fail(document.error());
   const Value& nodes = (*document)["nodes"];
+  const std::vector<std::string>& names = args.all("node");
+  if (nodes.size() == 0 && names.size() == 1 && !is_glob(names.front()))
+    return fail(why_not_callable(client, names.front()));
+  if (names.size() > 1) warn_of_absent_nodes(cli, client, names, Absent::both);
   if (nodes.size() == 1) return CallTarget{cell_text(nodes[0]["node_id"])};
-  if (nodes.size() == 0) {
-    const std::vector<std::string>& names = args.all("node");
-    if (names.size() == 1 && !is_glob(names.front()))
-      return fail(with_node_hint(client, names.front(), Error(Errc::node_not_found, "")));
-    return CallTarget{"", true};
-  }
+  if (nodes.size() == 0) return CallTarget{"", true};
   std::string listed, any;
   if (query.text() == "/cluster/nodes?role=" + args.text("role") + "&status=alive")
     any = ", or let the cluster choose one: --target " + args.text("role");

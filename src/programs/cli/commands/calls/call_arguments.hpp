@@ -3,6 +3,7 @@
 
 #include <functional>
 
+#include "cli/cli_context.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "client/p2p_client.hpp"
 
@@ -46,7 +47,7 @@ struct CallTarget {
 };
 
 /// Exactly one alive node must match the selectors. When several match: invalid_params with their names;
-/// node_not_found when an exact name is unknown.
-[[nodiscard]] Result<CallTarget> resolve_target(const Invocation& args, P2PClient& client);
+/// node_not_found when an exact name is unknown, or its machine is off.
+[[nodiscard]] Result<CallTarget> resolve_target(const Invocation& args, CliContext& cli, P2PClient& client);
 
 }  // namespace p2p

@@ -1,6 +1,8 @@
 // explain: shows which node a call would run on now, and why not on the others.
+#include "bridge/target.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/call_arguments.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/errors.hpp"
@@ -30,6 +32,7 @@ constexpr ListLayout explain_list{"nodes", "explain", explain_columns, &explain_
 std::string reason_text(const Value& reason) {
   if (reason == Value("kind")) return "no: does not match the target";
   if (reason == Value("no_such_method")) return "no: does not have the method";
+  if (reason == Value("dead")) return "no: the machine is off";
   if (reason == Value("breaker")) return "no: recent calls to it failed";
   return "no: " + cell_text(reason);
 }
@@ -55,7 +58,7 @@ Result<int> explain(const Invocation& args, CliContext& cli, NodeSession& sessio
   const std::string method = args.text("METHOD");
   const Result<MethodPath> path = MethodPath::parse(method);
   if (!path) return fail(path.error());
-  const Result<CallTarget> target = resolve_target(args, client);
+  const Result<CallTarget> target = resolve_target(args, cli, client);
   if (!target) return fail(target.error());
   if (target->nothing_matched) {
     cli.terminal.note("no node matches\n");
@@ -65,6 +68,9 @@ Result<int> explain(const Invocation& args, CliContext& cli, NodeSession& sessio
   if (!target->text.empty()) query.add("target", target->text);
   const Result<Value> document = client.get(query.text());
   if (!document) return fail(with_method_hint(client, method, document.error()));
+  if (const Result<Target> named = Target::parse(target->text);
+      named && named->kind == Target::Kind::node && (*document)["chosen"].is_null())
+    warn_of_absent_nodes(cli, client, {std::string(named->name)}, Absent::unknown);
   if (cli.output == OutputFormat::json || cli.output == OutputFormat::yaml)
     print_document(cli.terminal, cli.output, *document);
   else

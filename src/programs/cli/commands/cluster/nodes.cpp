@@ -5,6 +5,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/deploy/deployment_marks.hpp"
 #include "cli/commands/services/service_copies.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/output/column_order.hpp"
 #include "cli/output/details.hpp"
@@ -113,6 +114,8 @@ Result<int> show_filtered_list(const Invocation& args, CliContext& cli, NodeSess
   const ColumnOrder order(layout, args.text("sort"));
   const std::string node_order = order.has_titles() ? order.members() : args.text("sort");
   if (args.has("sort") && (!order.has_titles() || !node_order.empty())) query.add("sort", node_order);
+  warn_of_absent_nodes(cli, session.client(), args.all("node"),
+                       &layout == &service_list ? Absent::both : Absent::unknown);
   return show_or_watch(args, cli, session, layout, [&] {
     Result<Value> rows = fetch_list(session.client(), query, layout);
     if (rows && &layout == &service_totals_list()) {

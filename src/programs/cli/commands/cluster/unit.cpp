@@ -13,6 +13,7 @@
 #include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/commands/jobs/unit_job.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/csv.hpp"
@@ -279,7 +280,7 @@ std::size_t note_failures(CliContext& cli, const Value& document) {
   for (const Value& row : document["results"].as_array()) {
     if (row["success"] == Value(true)) continue;
     ++failed;
-    cli.terminal.err(fmt::format("{}: {}: {}\n", cell_text(row["node_id"]), cell_text(row["outcome"]),
+    cli.terminal.err(fmt::format("{}: {}: {}\n", cell_text(row["node_id"]), shown_outcome(row),
                                  cell_text(row["error"]["message"])));
   }
   return failed;

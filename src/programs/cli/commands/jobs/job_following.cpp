@@ -7,6 +7,7 @@
 #include "base/json.hpp"
 #include "base/random.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "client/response_error.hpp"
@@ -371,7 +372,7 @@ void warn_of_incomplete_job_list(CliContext& cli, const Value& document) {
   std::vector<std::string> silent;
   for (const Value& node : document["nodes"].as_array())
     if (node["outcome"] != Value("ok"))
-      silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), cell_text(node["outcome"])));
+      silent.push_back(fmt::format("{} ({})", cell_text(node["node_id"]), absence_word(node)));
   if (!silent.empty())
     cli.terminal.err(
         fmt::format("the list is incomplete: the jobs stored on {} could not be fetched; check those nodes "

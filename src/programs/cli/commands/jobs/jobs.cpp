@@ -13,6 +13,7 @@
 #include "cli/commands/jobs/job_summary.hpp"
 #include "cli/commands/jobs/patch.hpp"
 #include "cli/commands/jobs/run.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
@@ -180,6 +181,7 @@ Result<int> list_jobs(const Invocation& args, CliContext& cli) {
       document.error().message().starts_with("unknown"))
     document.error().with("hint", "the node runs an earlier release, which lacks this filter; upgrade it");
   if (!document) return fail(document.error());
+  warn_of_absent_nodes(cli, (*session)->client(), args.all("node"), Absent::unknown);
   print_list(cli, job_list,
              is_machine_readable(cli.output) ? *document : jobs_for_table(*document, cli.output));
   note_missing_jobs(cli, *document);

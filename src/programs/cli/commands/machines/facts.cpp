@@ -13,6 +13,7 @@
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "facts/fact_query.hpp"
+#include "fleet/broadcast.hpp"
 
 namespace p2p {
 namespace {
@@ -110,6 +111,9 @@ bool warn_about_machines(const Invocation& args, CliContext& cli, const FactQuer
     } else if (args.has("count") &&
                (machine["status"] == Value("dead") || machine["status"] == Value("left"))) {
       warnings.add(machine, "off, so --count uses the last known facts");
+    } else if (is_off(machine) && !args.has("refresh") &&
+               std::ranges::count(args.all("node"), cell_text(machine["node_id"])) > 0) {
+      warnings.add(machine, "off, so these are its last known facts");
     }
     if (machine["errors"].is_object())
       for (const auto& [group, reason] : machine["errors"].as_object())

@@ -3,6 +3,7 @@
 
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/vars/var_input.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/dry_run.hpp"
 #include "cli/output/formats.hpp"
@@ -91,6 +92,7 @@ Result<int> send_notify_request(const Invocation& args, CliContext& cli, const s
   const auto opened = NodeSession::open(args, cli);
   if (!opened) return fail(opened.error());
   NodeSession& session = **opened;
+  warn_of_absent_nodes(cli, session.client(), args.values_of("node"), Absent::unknown);
   const auto send = [&](const std::string& target) {
     return body.is_null() ? session.client().remove(target) : session.client().post(target, body);
   };

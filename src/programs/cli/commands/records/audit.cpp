@@ -11,6 +11,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/broadcast.hpp"
 #include "cli/commands/records/audit_lines.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/dry_run.hpp"
@@ -40,7 +41,7 @@ bool note_missing(CliContext& cli, const Value& nodes) {
     if (node["outcome"] == Value("ok")) continue;
     complete = false;
     cli.terminal.err(
-        fmt::format("{}: {}{}\n", cell_text(node["node_id"]), cell_text(node["outcome"]),
+        fmt::format("{}: {}{}\n", cell_text(node["node_id"]), shown_outcome(node),
                     node["error"].is_object() ? ": " + cell_text(node["error"]["message"]) : ""));
   }
   return complete;

@@ -177,7 +177,7 @@ void report_silent_nodes(const Invocation& args, CliContext& cli, NodeLogs& logs
                      (message == "-" ? outcome : message) + '\n');
     logs.is_complete = false;
   }
-  if (!dead.empty()) cli.terminal.err("not included: " + dead + ": dead\n");
+  if (!dead.empty()) cli.terminal.err("not included: " + dead + ": off\n");
 }
 
 /// The newest `wanted` lines of the chosen nodes, oldest first.

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/log_lines.hpp"
 
@@ -200,7 +201,7 @@ std::string unreported_nodes_text(const Value& accounts) {
   std::map<std::string, std::vector<std::string>> silent, warned;
   for (const Value& account : listed_items(accounts)) {
     if (account["outcome"] != Value("ok"))
-      silent[cell_text(account["outcome"])].push_back(cell_text(account["node_id"]));
+      silent[absence_word(account)].push_back(cell_text(account["node_id"]));
     if (!account["warning"].is_null())
       warned[cell_text(account["warning"])].push_back(cell_text(account["node_id"]));
   }

@@ -8,6 +8,7 @@
 #include "cli/commands/vars/env_file.hpp"
 #include "cli/commands/vars/var_input.hpp"
 #include "cli/commands/vars/var_output.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
@@ -95,6 +96,7 @@ Result<int> show_vars(const Invocation& args, CliContext& cli, NodeSession& sess
   if (args.has("for")) query.add("service", args.text("for"));
   const Result<Value> document = fetch_list(session.client(), query, var_list);
   if (!document) return fail(document.error());
+  warn_of_absent_nodes(cli, session.client(), args.all("node"), Absent::off);
   print_vars(cli, *document, args.has("node"));
   return 0;
 }
