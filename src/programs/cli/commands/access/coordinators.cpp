@@ -64,8 +64,11 @@ Result<Value> fetch_coordinators(NodeSession& session) {
 Result<int> show_coordinators(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = fetch_coordinators(session);
   if (!document) return fail(document.error());
-  if (const auto named = args.values_of("NODE"); !named.empty())
-    return show_row(cli, coordinator_list, *document, "coordinator", named.front());
+  if (const auto named = args.values_of("NODE"); !named.empty()) {
+    Result<int> shown = show_row(cli, coordinator_list, *document, "coordinator", named.front());
+    if (!shown) return fail(as_unknown_node(session.client(), named.front(), shown.error()));
+    return shown;
+  }
   print_list(cli, coordinator_list, *document);
   const Array& rows = (*document)["coordinators"].as_array();
   if (const Value& quorum = (*document)["quorum"]; !quorum.is_null())

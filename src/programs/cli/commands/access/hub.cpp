@@ -53,8 +53,11 @@ Result<Value> fetch_hubs(NodeSession& session) {
 Result<int> show_hubs(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = fetch_hubs(session);
   if (!document) return fail(document.error());
-  if (const auto named = args.values_of("NODE"); !named.empty())
-    return show_row(cli, hub_list, *document, "hub", named.front());
+  if (const auto named = args.values_of("NODE"); !named.empty()) {
+    Result<int> shown = show_row(cli, hub_list, *document, "hub", named.front());
+    if (!shown) return fail(as_unknown_node(session.client(), named.front(), shown.error()));
+    return shown;
+  }
   print_list(cli, hub_list, *document);
   return std::ranges::all_of((*document)["hubs"].as_array(), &is_running_hub) ? 0 : exit_partial;
 }
