@@ -215,7 +215,7 @@ class Hints(Tasks):
             self.assertEqual(self.cli("run", "--yes", "--", command).err.count("add --as root"), count)
 
     def test_an_obvious_reboot_causes_a_warning(self):
-        self.assertIn("p2p_admin reboot drains", self.works("run", "--dry-run", "--", "systemctl reboot").err)
+        self.assertIn("`p2p_admin reboot` drains", self.works("run", "--dry-run", "--", "systemctl reboot").err)
 
     def test_reboot_shows_its_plan_with_the_jobs_own_node_last(self):
         """Only as a dry run: these nodes run on the machine of the test."""
