@@ -26,7 +26,7 @@ ChildSpec ssh_with(const std::vector<std::string>& arguments) {
 }  // namespace
 
 // A connection that the user has open is still shared. None of ours becomes a master, since it would end under the others.
-// The log level keeps the reason of a failure in the output.
+// The log level keeps the reason of a failure in the output. Unlike with scp, forwardings stay: one may lead to a package mirror.
 SshProgram::SshProgram(const Clock& clock)
     : clock_(clock),
       options_{"-T",
@@ -35,7 +35,7 @@ SshProgram::SshProgram(const Clock& clock)
                "-oServerAliveInterval=15",
                "-oForwardX11=no",
                "-oPermitLocalCommand=no",
-               "-oClearAllForwardings=yes",
+               "-oExitOnForwardFailure=no",
                "-oControlMaster=no",
                "-oLogLevel=INFO"} {
   // Of OpenSSH 7.6 and 8.7. Earlier ones refuse them, and -oIgnoreUnknown would displace the user's own list.
