@@ -1,4 +1,4 @@
-// Reads a .env file, in the forms that docs/guide/variables.md lists. Any part of a faulty line may be a secret, so errors
+// Reads a .env file, in the forms that docs/reference/variables.md lists. Any part of a faulty line may be a secret, so errors
 // give only its number.
 #pragma once
 
