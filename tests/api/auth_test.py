@@ -64,6 +64,7 @@ ROUTES = [
     ("POST", "/cluster/config", "admin"),
     ("GET", "/peer/config", "node"),
     ("POST", "/peer/config/change", "node"),
+    ("POST", "/peer/config/preview", "node"),
     ("POST", "/peer/config/probe", "node"),
     ("POST", "/peer/jobs/permission", "node"),
     ("POST", "/peer/jobs/restart-check", "node"),

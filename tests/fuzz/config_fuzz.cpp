@@ -9,6 +9,7 @@
 #include "base/toml.hpp"
 #include "cli/settings/config_reader.hpp"
 #include "config/config_text.hpp"
+#include "config/shown_values.hpp"
 
 namespace {
 
@@ -45,6 +46,9 @@ void try_file(std::string_view text) {
 void try_text(std::string_view text) {
   for (const ConfigKey& key : config_keys()) {
     Config config;
+    if (const Result<Value> stored = stored_setting_of(key, std::string(text));
+        stored && *stored != Value(text))
+      must(stored->is_null() || value_of_text(key, stored->as_string()).has_value());
     const Result<Value> value = value_of_text(key, text);
     if (value && key.read(key, config, *value)) reads_as_the_same(key, config);
   }

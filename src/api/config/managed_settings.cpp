@@ -31,6 +31,15 @@ bool is_managed(const Config& config, std::string_view key) {
   return origin_of(config, *find_config_key(key)).ends_with(managed_origin);
 }
 
+ManagedSettings::Texts ManagedSettings::values_with(const Value& changes) const {
+  Texts next = values;
+  for (const auto& [key, value] : changes.as_object()) {
+    next.erase(key);
+    if (!value.is_null()) next.emplace(key, value.as_string());
+  }
+  return next;
+}
+
 ManagedSettings ManagedSettings::undone(const std::string& why) const {
   std::vector<std::string> keys;
   for (const auto& [key, value] : values)

@@ -26,6 +26,8 @@ struct ManagedSettings {
   bool is_alone = false;    ///< at the time of the change, the node had no cluster to lose
 
   [[nodiscard]] bool is_on_trial() const { return values != proven; }
+  /// `values` after `changes` that `check_setting_changes` has accepted.
+  [[nodiscard]] Texts values_with(const Value& changes) const;
   /// Back to the proven values.
   [[nodiscard]] ManagedSettings undone(const std::string& why) const;
   [[nodiscard]] std::string text() const;

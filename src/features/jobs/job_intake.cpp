@@ -12,6 +12,7 @@
 #include "jobs/job_vars.hpp"
 #include "jobs/restart_rule.hpp"
 #include "jobs/service_plan.hpp"
+#include "jobs/settings_preview.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -243,10 +244,24 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
   void finish_dry_run(JobRecord& job) {
     remarks_.secrets = forecast_job_vars(jobs_.calls(), job);
+    if (const auto* const settings = std::get_if<ConfigJob>(&spec_.work))
+      return forecast_settings(job, *settings);
     if (!parts_.ask_permission) return finish_forecast(job, {});
     parts_.ask_permission(job, then([this, job](const std::vector<FanOutRow>& answers) {
                             finish_forecast(job, job_obstacles(answers));
                           }));
+  }
+
+  void forecast_settings(const JobRecord& job, const ConfigJob& settings) {
+    std::vector<std::string> nodes;
+    for (const JobNode& node : job.nodes)
+      if (!node.has_ended()) nodes.push_back(node.id);
+    preview_settings(jobs_.calls().loop, parts_.peers, std::move(nodes), settings.changes,
+                     then([this, job](SettingsPreview preview) {
+                       remarks_.changes = std::move(preview.changes);
+                       std::ranges::move(preview.warnings, std::back_inserter(warnings_));
+                       finish_forecast(job, {});
+                     }));
   }
 
   void finish_forecast(JobRecord job, const JobObstacles& obstacles) {

@@ -113,6 +113,7 @@ constexpr std::array job_remark_fields{
         .omit_empty(),
     field<&JobRemarks::unchecked>("unchecked", "In a dry run: the machines for which that is not known")
         .omit_empty(),
+    field<&JobRemarks::changes>("changes").schema("Differences").omit_empty(),
     field<&JobRemarks::warnings>("warnings", "Only in a plan and in the response to the start").omit_empty(),
     field<&JobRemarks::left_unknown>(
         "left_unknown",

@@ -85,6 +85,7 @@ struct JobRemarks {
   bool is_repeated = false;
   std::optional<std::vector<std::string>> cancelled_jobs{}, secrets{}, warnings{}, left_unknown{};
   std::optional<std::vector<JobObstacle>> denied{}, unchecked{};
+  std::optional<Value> changes{};
 
   /// `response` may be another node's.
   void add_to(Value& response) const;

@@ -11,6 +11,7 @@
 #include "config/config_text.hpp"
 #include "config/live_config.hpp"
 #include "jobs/job_request.hpp"
+#include "jobs/settings_preview.hpp"
 
 namespace p2p {
 namespace {
@@ -34,6 +35,7 @@ class NodeSettings final : public Feature {
  public:
   NodeSettings(NodeContext& node, ManagedStore* store) : node_(node), store_(store) {
     node.peers.handle(change_settings_route, std::bind_front(&NodeSettings::on_order, this));
+    node.peers.handle(preview_settings_route, std::bind_front(&NodeSettings::on_preview, this));
     node.peers.handle(settings_probe_route, [&node](const PeerCall& call, NodeDone reply) {
       if (call.body["instance"].is_null()) return reply(Value::object());
       const ClusterViewPtr view = node.peers.members();  // an earlier start may have had a better address
@@ -103,6 +105,15 @@ class NodeSettings final : public Feature {
     node_.audit.run_recorded(*std::move(event), begin, std::move(respond));
   }
 
+  void on_preview(const PeerCall& call, NodeDone reply) {
+    const Value& changes = call.body["config"];
+    if (auto valid = admit(changes); !valid)
+      return reply(Value::object().set("error", valid.error().message()));
+    run_on_pool(
+        node_.loop, alive_, [store = *store_, changes] { return preview_own_settings(store, changes); },
+        [reply = std::move(reply)](Value preview) mutable { reply(std::move(preview)); });
+  }
+
   [[nodiscard]] Result<void> admit(const Value& changes) const {
     if (store_ == nullptr || reply_) return fail(Errc::overloaded, "the node is still trying other settings");
     if (auto valid = check_setting_changes(changes); !valid) return valid;
@@ -119,10 +130,8 @@ class NodeSettings final : public Feature {
   }
 
   void validate(const ManagedSettings& before) {
-    ManagedSettings next{.values = before.values, .proven = before.proven};
+    ManagedSettings next{.values = before.values_with(changes_), .proven = before.proven};
     next.is_alone = node_.peers.live_others().empty();
-    for (const auto& [key, value] : changes_.as_object())
-      value.is_null() ? void(next.values.erase(key)) : void(next.values[key] = value.as_string());
     off_loop(std::bind_front(store_->check, next.values), [this, before, next](const Result<Config>& config) {
       Value lines = Value::array();
       for (const Member& change : changes_.as_object()) lines.push_back(effect_of(change, *config, before));

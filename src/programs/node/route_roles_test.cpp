@@ -156,6 +156,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/cluster/config", "----y-"},
     {"GET", "/peer/config", "-----y"},
     {"POST", "/peer/config/change", "-----y"},
+    {"POST", "/peer/config/preview", "-----y"},
     {"POST", "/peer/config/probe", "-----y"},
     {"POST", "/peer/jobs/permission", "-----y"},
     {"POST", "/peer/jobs/restart-check", "-----y"},

@@ -1,4 +1,5 @@
 // The kind of job that changes settings of nodes, with one request to each. node_settings.hpp has the machine's side.
+#include "config/shown_values.hpp"
 #include "jobs/job_kind.hpp"
 #include "jobs/node_settings.hpp"
 
@@ -75,7 +76,9 @@ class ConfigJobKind final : public JobKind {
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {
-    spec.work = ConfigJob{body["config"]};
+    Result<Value> changes = stored_settings_of(body["config"]);
+    if (!changes) return fail(changes.error());
+    spec.work = ConfigJob{*std::move(changes)};
     return {};
   }
   [[nodiscard]] Result<void> complete(JobSpec& spec) const override {

@@ -12,6 +12,7 @@
 #include "cli/commands/jobs/job_text.hpp"
 #include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/dry_run.hpp"
 
 namespace p2p {
 namespace {
@@ -181,7 +182,7 @@ std::string job_plan_text(const Value& plan) {
                  max_shown_line) +
           '\n';
   return text + batch_lines(plan) + obstacle_lines(plan) + job_failure_lines(plan) +
-         awaited_machines_text(plan);
+         awaited_machines_text(plan) + differences_text(plan);
 }
 
 }  // namespace p2p

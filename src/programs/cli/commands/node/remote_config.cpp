@@ -30,11 +30,26 @@ std::string comparison_text(const Array& rows, bool shows_origin) {
   return different.empty() ? equal : equal + (equal.empty() ? "" : "\n") + "# differences\n" + different;
 }
 
+/// `config show` prints KEY = VALUE, which arrives as one word or as three.
+std::vector<std::string> setting_words(const std::vector<std::string>& given) {
+  std::vector<std::string> words;
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    std::string& word = words.emplace_back(given[i]);
+    if (const std::size_t at = word.find(" = "); at != word.npos && at < word.find('=')) {
+      word.replace(at, 3, "=");
+    } else if (i + 2 < given.size() && given[i + 1] == "=") {
+      word += '=' + given[i + 2];
+      i += 2;
+    }
+  }
+  return words;
+}
+
 Result<int> change_config(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string verb = "config " + std::string(args.command->name);
   const bool is_set = args.command->name == "set";
   Value changes = Value::object();
-  for (const std::string& word : args.all(is_set ? "KEY=VALUE" : "KEY")) {
+  for (const std::string& word : setting_words(args.all(is_set ? "KEY=VALUE" : "KEY"))) {
     const std::string key = word.substr(0, word.find('='));
     if (word.contains('=') != is_set)
       return fail(Errc::invalid_params, verb + (is_set ? ": expected KEY=VALUE, such as log.level=debug"
@@ -90,14 +105,13 @@ Command config_change_command(bool is_set) {
       .name = is_set ? "set" : "unset",
       .purpose = is_set ? "change settings of running nodes" : "remove values that `config set` has stored",
       .run = &connected<change_config, false>,
-      .arguments =
-          {{.name = is_set ? "KEY=VALUE" : "KEY",
-            .purpose = is_set
-                           ? "settings with their values; a list is comma-separated, and replaces the old one"
-                           : "the settings",
-            .required = true,
-            .takes_rest = true,
-            .value_kind = ValueKind::setting}},
+      .arguments = {{.name = is_set ? "KEY=VALUE" : "KEY",
+                     .purpose = is_set ? "settings with their values, also as `config show` prints them; a "
+                                         "list is comma-separated, and replaces the old one"
+                                       : "the settings",
+                     .required = true,
+                     .takes_rest = true,
+                     .value_kind = ValueKind::setting}},
       .options = {{"--batch", "N|N%", "change this many nodes at a time; implies --max-failures 0", "16"},
                   {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
                   {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
