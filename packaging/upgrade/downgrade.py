@@ -18,7 +18,7 @@ NODE_SETTINGS = {"services.health_interval": (1, 3), "services.retry_failed": (1
                  "endpoints.write": (1, 4), "endpoints.dir": (1, 4), "endpoints.expect": (1, 4)}
 SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 3), "events": (1, 3), "health": (1, 3),
                     "health.warm_up": (1, 4), "limits.tasks": (1, 4), 'isolation = "account"': (1, 4),
-                    'isolation = "auto"': (1, 4), "nodejs": (1, 4)}
+                    'isolation = "auto"': (1, 4), "nodejs": (1, 4), "vars.*.type": (1, 4)}
 CRON_NAMES = {name: number for names, first in (("jan feb mar apr may jun jul aug sep oct nov dec", 1),
                                                 ("sun mon tue wed thu fri sat", 0))
               for number, name in enumerate(names.split(), first)}
@@ -43,8 +43,10 @@ def _document(path: Path) -> Any:
 
 
 def _service_settings(text: str) -> set[str]:
-    """The keys, and `isolation` also with its value. Top-level keys come first in a file."""
+    """The keys, `isolation` also with its value, and `vars.*.type`. Top-level keys come first in a file."""
     keys = keys_in(text)
+    if any(re.fullmatch(r"vars\..+\.type", key) for key in keys):
+        keys.add("vars.*.type")
     if "isolation" in keys and (found := re.search(r"""(?m)^\ufeff?\s*["']?isolation["']?\s*=\s*["']+\s*(\w+)""", text)):
         keys.add(f'isolation = "{found[1]}"')
     return keys
@@ -163,6 +165,9 @@ class Downgrade:
             "ignores the problems that these services have raised":
                 [row["service"] for path in self.state.glob("nodes/*/raised-problems.json")
                  for row in _document(path).get("problems", [])],
+            "ignores --reload of the running change of these variables":
+                [row["name"] for change in self._rows("vars.json", "changes") if change.get("phase") != "ended"
+                 for row in change.get("vars", []) if row.get("reload")],
             "ignores --replace-unhealthy of these deployments": list(_document(self.state / "deployment-options.json")),
             "ignores --format and --skip-watched of these receivers":
                 [row["name"] for row in self._rows("notify.json", "extended_receivers")],

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "hosting/service_toml.hpp"
+#include "hosting/vars_toml.hpp"
 
 namespace {
 
@@ -62,6 +63,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   must(settings->role >= Role::viewer && settings->role <= Role::admin);
   for (const auto& [name, words] : settings->methods) check(words);
   check(settings->build);
+  must(untyped_var_warnings(*settings).size() + settings->var_types.size() <= settings->vars.size());
   if (const auto& program = settings->process.program) check(*program);
   return 0;
 }

@@ -56,6 +56,14 @@ class Downgrades(unittest.TestCase):
             self.assertEqual(len(self.machine("1.3.0", {"service.toml": text}).obstacles()), obstacles, text)
             self.assertEqual(self.machine("1.4.0", {"service.toml": text}).obstacles(), [])
 
+    def test_a_typed_variable_forbids_the_rollback_and_a_running_reload_is_named(self):
+        for text, obstacles in (("vars = { a = { name = 'A', type = 'boolean' } }", 1), ("vars.type = 'TYPE'", 0),
+                                ("[vars.a]\nname = 'A'\ntype = 'number'", 1)):
+            self.assertEqual(len(self.machine("1.3.0", {"service.toml": text}).obstacles()), obstacles, text)
+        for phase, losses in (("trying", 1), ("ended", 0)):
+            table = '{"changes": [{"phase": "%s", "vars": [{"name": "A", "reload": true}]}]}' % phase
+            self.assertEqual(len(self.machine("1.3.0", {"vars.json": table}).losses()), losses)
+
     def test_a_program_forbids_the_rollback_to_a_package_without_programs(self):
         old = self.machine("1.4.0", {"service.toml": "[program]\nrun = ['a']"})
         self.assertIn("cannot run the program", old.obstacles()[0])

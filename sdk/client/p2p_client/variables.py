@@ -89,28 +89,30 @@ async def _follow(session: Session, change: Document) -> VarChange:
 
 
 async def _change(session: Session, entries: Document, node: Selector | None, label: Selector | None, batch: int | str | None,
-                  healthy_for: float | None, force: bool, dry_run: bool) -> VarChange:
+                  healthy_for: float | None, force: bool, dry_run: bool, reload: bool) -> VarChange:
     if not dry_run:
         session.check_unprotected("a change of variables")
     body = without_none(**entries, **Selection(without_none(node=node, label=label)).select(), batch=amount("batch", batch),
-                        healthy_for_ms=0 if healthy_for == 0 else milliseconds(healthy_for), force=force, dry_run=dry_run)
+                        healthy_for_ms=0 if healthy_for == 0 else milliseconds(healthy_for), force=force, dry_run=dry_run,
+                        reload=reload or None)
     return await _follow(session, await session.post("/vars", body, is_idempotent=dry_run))
 
 
 async def set_vars(session: Session, /, values: Mapping[str, str], *, secret: bool = True, node: Selector | None = None,
                    label: Selector | None = None, services: str | Iterable[str] | None = None, batch: int | str | None = None,
-                   healthy_for: float | None = None, force: bool = False, dry_run: bool = False) -> VarChange:
+                   healthy_for: float | None = None, force: bool = False, dry_run: bool = False,
+                   reload: bool = False) -> VarChange:
     """Sets the values as one change, and waits for its end. `services` is --for. An interrupt leaves the change running."""
     entries = {"set": [{"name": name, "value": value, "secret": secret} for name, value in values.items()],
                "for": None if services is None else _list(services)}
-    return await _change(session, entries, node, label, batch, healthy_for, force, dry_run)
+    return await _change(session, entries, node, label, batch, healthy_for, force, dry_run, reload)
 
 
 async def remove_vars(session: Session, /, names: str | Iterable[str], *, node: Selector | None = None,
                       label: Selector | None = None, batch: int | str | None = None, healthy_for: float | None = None,
-                      force: bool = False, dry_run: bool = False) -> VarChange:
+                      force: bool = False, dry_run: bool = False, reload: bool = False) -> VarChange:
     """Removes the entries that were set with exactly these selectors."""
-    return await _change(session, {"remove": _list(names)}, node, label, batch, healthy_for, force, dry_run)
+    return await _change(session, {"remove": _list(names)}, node, label, batch, healthy_for, force, dry_run, reload)
 
 
 async def cancel_var_change(session: Session, /) -> VarChange:

@@ -122,6 +122,10 @@ TEST_F(ClusterKit, variables_are_added_to_the_config_and_a_missing_one_is_named)
   const std::string folder = tally.service().data_dir();
   std::ofstream(folder + "/service.toml") << "vars.host = 'DB_HOST'\nconfig.tax = 20\n";
   EXPECT_EQ(config_with_vars({{"DB_HOST", "db"}}, folder).to_json(), R"({"tax":20,"host":"db"})");
+  std::ofstream(folder + "/service.toml", std::ios::app)
+      << "vars.purge = { name = 'PURGE', type = 'boolean' }\n";
+  EXPECT_EQ(config_with_vars({{"DB_HOST", "db"}, {"PURGE", "No"}}, folder)["purge"], Value(false));
+  EXPECT_THROW((void)config_with_vars({{"DB_HOST", "db"}, {"PURGE", "maybe"}}, folder), ServiceFailure);
   const auto start = [&] { ServiceHarness({.folder = folder}, service_class<Tally>).start(); };
   EXPECT_THAT(start, testing::ThrowsMessage<ServiceFailure>(testing::HasSubstr("DB_HOST")));
 }

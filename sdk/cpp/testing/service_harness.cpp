@@ -8,6 +8,7 @@
 #include <p2p/testing_vars.hpp>
 
 #include "base/toml.hpp"
+#include "model/var_type.hpp"
 #include "simulated_node.hpp"
 
 namespace p2p {
@@ -42,6 +43,23 @@ Value table_in(const fs::path& folder, const std::string& name) {
   if (!found->is_table) throw ServiceFailure(file + ": " + name + " must be a table");
   refuse_unsupported(*found, file + ": " + name);
   return found->to_value();
+}
+
+/// `declared`: the name of the variable, or a table with its name and type.
+Value value_of_var(const std::string& where, const Value& declared,
+                   const std::map<std::string, std::string>& vars) {
+  const Value& name = declared.is_object() ? declared["name"] : declared;
+  const Value type_name = declared.is_object() ? declared["type"] : Value("string");
+  const auto type = var_type_named(type_name.is_string() ? type_name.as_string() : "");
+  if (!type) throw ServiceFailure(where + ".type must be string, boolean, integer or number");
+  if (!name.is_string() || !vars.contains(name.as_string()))
+    throw ServiceFailure(
+        where + " needs a variable; include <p2p/testing_vars.hpp>, and pass .config = config_with_vars({{" +
+        name.to_json() + ", \"...\"}})");
+  if (std::optional<Value> value = typed_var_value(*type, vars.at(name.as_string())))
+    return *std::move(value);
+  throw ServiceFailure(where + ": the variable " + name.as_string() + " is not " +
+                       std::string(var_type_rule(*type)));
 }
 
 void parse_defaults(MethodInfo& method) {
@@ -82,14 +100,8 @@ void harness_step(SimulatedNode& node, const std::function<void()>& work) {
 Value config_with_vars(const std::map<std::string, std::string>& vars, const std::string& folder) {
   Value config = table_in(folder, "config");
   const Value names = table_in(folder, "vars");
-  for (const auto& [key, name] : names.as_object()) {
-    if (!name.is_string() || !vars.contains(name.as_string()))
-      throw ServiceFailure(folder + "/service.toml: vars." + key +
-                           " needs a variable; include <p2p/testing_vars.hpp>, "
-                           "and pass .config = config_with_vars({{" +
-                           name.to_json() + ", \"...\"}})");
-    config.set(key, vars.at(name.as_string()));
-  }
+  for (const auto& [key, declared] : names.as_object())
+    config.set(key, value_of_var(folder + "/service.toml: vars." + key, declared, vars));
   return config;
 }
 

@@ -46,7 +46,8 @@ class Declaration {
     /** `service` of `hello`. */
     get document() {
         const methods = [...this.methods].map(([name, { options }]) => ({ name, ...options }));
-        return { name: this.name, hand_over: this.#defines('hand_over'), ...this.kind.info, methods };
+        const hooks = { hand_over: this.#defines('hand_over'), config_changed: this.#defines('config_changed') };
+        return { name: this.name, ...hooks, ...this.kind.info, methods };
     }
     /** Fails if the object has gained a built-in method that the node does not know, and so would never call. */
     check_instance(service) {

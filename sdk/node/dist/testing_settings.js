@@ -5,6 +5,7 @@ exports.Settings = void 0;
 const node_fs_1 = require("node:fs");
 const node_path_1 = require("node:path");
 const testing_toml_1 = require("./testing_toml");
+const testing_vars_1 = require("./testing_vars");
 const values_1 = require("./values");
 class Settings {
     #file;
@@ -18,11 +19,8 @@ class Settings {
         const config = { ...(given ?? this.#table('config')) };
         if (given && !vars)
             return config;
-        for (const [key, name] of Object.entries(this.#table('vars'))) {
-            config[key] = vars?.[String(name)];
-            if (typeof config[key] !== 'string')
-                throw new TypeError(`${this.#file}: vars.${key} needs a text; pass vars: { ${name}: '...' }`);
-        }
+        for (const [key, declared] of Object.entries(this.#table('vars')))
+            config[key] = (0, testing_vars_1.value_of_var)(`${this.#file}: vars.${key}`, declared, vars ?? {});
         return config;
     }
     /** "reset" goes to all handlers of the node's own events, whose names have a colon. */

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { read_toml, type Table } from './testing_toml';
+import { value_of_var } from './testing_vars';
 import { is_object } from './values';
 
 export class Settings {
@@ -17,11 +18,8 @@ export class Settings {
   config(given: Table | undefined, vars: Record<string, string> | undefined): Table {
     const config = { ...(given ?? this.#table('config')) };
     if (given && !vars) return config;
-    for (const [key, name] of Object.entries(this.#table('vars'))) {
-      config[key] = vars?.[String(name)];
-      if (typeof config[key] !== 'string')
-        throw new TypeError(`${this.#file}: vars.${key} needs a text; pass vars: { ${name}: '...' }`);
-    }
+    for (const [key, declared] of Object.entries(this.#table('vars')))
+      config[key] = value_of_var(`${this.#file}: vars.${key}`, declared, vars ?? {});
     return config;
   }
 

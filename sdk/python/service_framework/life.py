@@ -98,10 +98,10 @@ class Life:
         return await result if inspect.isawaitable(result) else result
 
 
-def has_hand_over(service: BaseService) -> bool:
-    """Whether the service overrides hand_over()."""
-    method = _hook(service, "hand_over", ())
-    return method is not None and getattr(method, "__func__", None) is not BaseService.hand_over
+def overrides(service: BaseService, step: str) -> bool:
+    """Whether the service has its own hand_over() or config_changed()."""
+    method = _hook(service, step, ())
+    return method is not None and getattr(method, "__func__", None) is not getattr(BaseService, step)
 
 
 def _hook(service: BaseService, step: str, arguments: tuple[Any, ...]) -> Callable[..., Any] | None:

@@ -24,7 +24,7 @@ from .facts import Facts, info_of, name_of
 from .hints import signature
 from .legacy import is_legacy, set_legacy
 from .legacy_advice import is_first_mention, missing_shared, warn_once
-from .life import has_hand_over
+from .life import overrides
 from .method import Method
 from .nearest import did_you_mean
 from .proxy import SimpleLocalProxy
@@ -126,6 +126,8 @@ def describe(service: BaseService, methods: dict[str, Method]) -> dict[str, Any]
     shown = to_send({name: getattr(info, name) for name in members}, "info")
     declared = [one.description for one in methods.values()]
     described: dict[str, Any] = {"name": name_of(service), **shown, "methods": declared}
-    if has_hand_over(service):
+    if not overrides(service, "config_changed"):
+        described["config_changed"] = False
+    if overrides(service, "hand_over"):
         described["hand_over"] = True
     return {**described, "folder_name": True} if is_legacy() else described

@@ -15,6 +15,7 @@ from typing import Any, Mapping
 
 from . import legacy, source
 from .base_service import BaseService
+from .testing_vars import value_of_var
 
 _set_aside: dict[pathlib.Path, dict[str, types.ModuleType]] = {}  # by service: modules whose names another one needs
 
@@ -55,13 +56,10 @@ def _free_names_for(folder: pathlib.Path) -> None:
                 _set_aside.setdefault(other, {})[each] = sys.modules.pop(each)
 
 
-def config_from_vars(folder: pathlib.Path, values: Mapping[str, str]) -> dict[str, str]:
+def config_from_vars(folder: pathlib.Path, values: Mapping[str, str]) -> dict[str, Any]:
     """What `vars` of the folder's service.toml adds to the configuration."""
-    names = table_in(folder, "vars")
-    for key, name in names.items():
-        if not isinstance(values.get(str(name)), str):
-            raise ValueError(f'{folder / "service.toml"}: vars.{key} needs a text; pass vars={{"{name}": "..."}}')
-    return {key: values[name] for key, name in names.items()}
+    return {key: value_of_var(f'{folder / "service.toml"}: vars.{key}', declared, values)
+            for key, declared in table_in(folder, "vars").items()}
 
 
 def table_in(folder: pathlib.Path, name: str) -> dict[str, Any]:

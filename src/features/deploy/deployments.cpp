@@ -18,6 +18,7 @@
 #include "deploy/new_settings.hpp"
 #include "deploy/program_plan.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/vars_toml.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
@@ -526,6 +527,16 @@ Result<void> Deployments::check_canaries_survive(const FleetNodes& nodes) const 
                   .with("hint", "restart all nodes of this machine with the new release of p2p_admin"));
 }
 
+static Deployments::Done with_more_warnings(std::vector<std::string> more, Deployments::Done done) {
+  return [more = std::move(more), done = std::move(done)](Result<DeploymentPage> page) mutable {
+    if (page && !more.empty()) {
+      if (!page->warnings) page->warnings.emplace();
+      std::ranges::move(more, std::back_inserter(*page->warnings));
+    }
+    done(std::move(page));
+  };
+}
+
 void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   if (auto readable = table_.snapshot().check_readable(wanted.service); !readable)
@@ -554,7 +565,8 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
             request.settings.insert(request.settings.end(), found->keys.begin(), found->keys.end());
             request.program = found->program;
           }
-          plan_and_start(request, by, std::move(respond));
+          auto warnings = found ? found->warnings : untyped_var_warnings_of(request.service_toml);
+          plan_and_start(request, by, with_more_warnings(std::move(warnings), std::move(respond)));
         });
   };
   if (wanted.is_dry_run) return start({});

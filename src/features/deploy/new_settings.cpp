@@ -8,19 +8,20 @@
 #include "archive/package.hpp"
 #include "base/toml.hpp"
 #include "hosting/service_toml.hpp"
+#include "hosting/vars_toml.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
 
-/// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key.
+/// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key, and * is any key.
 constexpr std::pair<std::string_view, int> new_setting_keys[] = {
     {"interchangeable", 9}, {"health", 9},
     {"vars", 10},           {"events", 10},
     {"exclusive", 10},      {"health.warm_up", 11},
     {"limits.tasks", 12},   {"isolation=account", 12},
     {"isolation=auto", 12}, {"program", programs_level},
-    {"nodejs", 15}};
+    {"nodejs", 15},         {"vars.*.type", 15}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
   if (const std::size_t equals = key.find('='); equals != std::string_view::npos) {
@@ -28,8 +29,15 @@ bool has_setting(const TomlNode& table, std::string_view key) {
     return given != nullptr && given->value == Value(key.substr(equals + 1));
   }
   const std::size_t dot = key.find('.');
-  const TomlNode* const first = table.find(key.substr(0, dot));
-  return first != nullptr && (dot == std::string_view::npos || first->find(key.substr(dot + 1)) != nullptr);
+  const std::string_view first = key.substr(0, dot);
+  return std::ranges::any_of(table.members, [&](const TomlNode& member) {
+    return (first == "*" || member.key == first) &&
+           (dot == std::string_view::npos || has_setting(member, key.substr(dot + 1)));
+  });
+}
+
+std::string packaged_service_toml(const ArchiveFile& archive) {
+  return read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or("");
 }
 
 }  // namespace
@@ -46,15 +54,17 @@ std::vector<std::string> new_settings_of(std::string_view service_toml) {
 }
 
 std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
-  std::vector<std::string> used = new_settings_of(
-      read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or(""));
+  std::vector<std::string> used = new_settings_of(packaged_service_toml(archive));
   if (is_large_package(archive).value_or(false)) used.emplace_back(large_package_setting);
   return used;
 }
 
 std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive) {
-  return ProgramFacts::of(
-      read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or(""));
+  return ProgramFacts::of(packaged_service_toml(archive));
+}
+
+std::vector<std::string> settings_warnings_in(const ArchiveFile& archive) {
+  return untyped_var_warnings_of(packaged_service_toml(archive));
 }
 
 std::vector<std::string> later_settings(const std::vector<std::string>& keys) {

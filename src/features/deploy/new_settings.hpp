@@ -26,6 +26,8 @@ inline constexpr std::string_view large_package_setting = "large_package";
 [[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
 [[nodiscard]] std::vector<std::string> new_settings_of(std::string_view service_toml);
 [[nodiscard]] std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive);
+/// About settings that every node accepts, but that hardly do what was meant.
+[[nodiscard]] std::vector<std::string> settings_warnings_in(const ArchiveFile& archive);
 
 /// Those that came after `new_settings_level`. A coordinator that is too old for one ignores it, so the client checks them too.
 [[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);

@@ -23,6 +23,7 @@ class PackageCopies {
   struct Settings {
     std::vector<std::string> keys;  ///< see new_settings_in
     std::optional<ProgramFacts> program;
+    std::vector<std::string> warnings;
   };
 
   /// Registers its route.

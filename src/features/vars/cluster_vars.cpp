@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "fleet/table_preview.hpp"
 #include "model/value_text.hpp"
 #include "model/var_name.hpp"
 #include "vars/cluster_files.hpp"
+#include "vars/var_differences.hpp"
 
 namespace p2p {
 namespace {
@@ -200,23 +202,42 @@ void ClusterVars::list(const std::string& machine, const std::string& service, L
       });
 }
 
-void ClusterVars::change(const VarRequest& request, const CallerPtr& by, Shown done) {
+/// An earlier release would report the values as applied without a reload. Any coordinator may become the writer.
+Result<void> ClusterVars::check_reload_known(const Selection& selection) const {
+  constexpr int var_reload_level = 15;
+  const ClusterViewPtr view = node_.peers.machines();
+  std::vector<std::string> older;
+  for (const ClusterMember& member : view->members())
+    if (member.is_node() && !member.is_self && member.is_living() && member.level() < var_reload_level &&
+        (!node_.leadership.is_networked() || selection.selects({member.id, member.labels}) ||
+         std::ranges::count(node_.leadership.coordinators(), member.id) > 0))
+      older.push_back(member.id);
+  if (older.empty()) return {};
+  return fail(Error(Errc::conflict, "reload (--reload): p2p_admin on " + names_text(older) +
+                                        " is too old for it; nothing was changed")
+                  .with("hint", "upgrade those nodes, or omit --reload and reload the service afterwards"));
+}
+
+void ClusterVars::change(const VarRequest& request, const CallerPtr& by, const Preview& preview, Shown done) {
   if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
+  if (auto known = request.reloads ? check_reload_known(request.selection) : Result<void>(); !known)
+    return done(fail(known.error()));
   std::vector<std::string> ids;
   for (const RuleMachine& machine : machines())
     if (!machine.is_older && request.selection.selects(machine)) ids.push_back(machine.id);
   ask(std::move(ids), Value::object(),
-      [this, request, by, done = std::move(done)](VarReports reports) mutable {
+      [this, request, by, preview, done = std::move(done)](VarReports reports) mutable {
         if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
         const auto now = std::chrono::floor<std::chrono::milliseconds>(node_.clock.wall()).time_since_epoch();
         start(request,
               {machines(), std::move(reports), now.count(), by->subject,
                by->credential ? by->credential->to_value() : Value()},
-              std::move(done));
+              preview, std::move(done));
       });
 }
 
-void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cluster, Shown done) {
+void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cluster, const Preview& preview,
+                        Shown done) {
   if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
   const auto page = std::make_shared<VarChangePage>();
   const auto edit = [&](VarTable& table) -> Result<void> {
@@ -226,10 +247,14 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
     page->change.is_only_planned = request.is_dry_run;
     return {};
   };
-  if (request.is_dry_run) {
+  if (preview) {
     VarTable copy = table_.snapshot();
-    const Result<void> planned = edit(copy);
-    return done(planned ? Result<VarChangePage>(*page) : fail(planned.error()));
+    if (const Result<void> planned = edit(copy); !planned) return done(fail(planned.error()));
+    if (copy.running() != nullptr && copy.running()->phase == VarChange::Phase::trying) copy.decide({});
+    for (const VarEntry& entry : request.entries)
+      add_var_differences(*preview, find_var(table_.snapshot().entries, entry),
+                          find_var(copy.entries, entry));
+    return done(*page);
   }
   const std::uint64_t before = table_.snapshot().version;
   table_.propose(edit, [this, page, done = std::move(done)](const Result<Confirmations>& copies) mutable {
@@ -253,8 +278,8 @@ void ClusterVars::show(const std::string& id, Shown done) {
   });
 }
 
-void ClusterVars::cancel(const std::string& id, const std::string& user, Shown done) {
-  const Result<void> saved = table_.commit([&](VarTable& table) -> Result<void> {
+void ClusterVars::cancel(const std::string& id, const std::string& user, const Preview& preview, Shown done) {
+  const auto edit = [&](VarTable& table) -> Result<void> {
     const VarChange* const change = table.running();
     if (change == nullptr || std::to_string(change->id) != id || change->phase != VarChange::Phase::trying)
       return fail(Errc::conflict,
@@ -262,7 +287,16 @@ void ClusterVars::cancel(const std::string& id, const std::string& user, Shown d
                       " is not being tried, so it cannot be cancelled; set the earlier value instead");
     table.decide("cancelled by " + user);
     return {};
-  });
+  };
+  if (preview) {
+    Result<VarTable> next = preview_edit(table_, var_table_spec, edit, true);
+    if (!next) return done(fail(next.error()));
+    for (const VarEntry& tried : table_.snapshot().changes.back().entries)
+      add_var_differences(*preview, &tried, find_var(next->entries, tried));
+    next->changes.back().is_only_planned = true;
+    return done(VarChangePage{.change = next->changes.back()});
+  }
+  const Result<void> saved = table_.commit(edit);
   saved ? show(id, std::move(done)) : done(fail(saved.error()));
 }
 

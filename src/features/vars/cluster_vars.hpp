@@ -8,6 +8,7 @@
 
 #include "feature/variables.hpp"
 #include "fleet/coordinator_table.hpp"
+#include "model/differences.hpp"
 #include "vars/machine_vars.hpp"
 #include "vars/var_listing.hpp"
 #include "vars/var_request.hpp"
@@ -29,9 +30,9 @@ class ClusterVars final : public Variables {
   using Listed = std::move_only_function<void(const Result<VarListing>&)>;
   using Shown = std::move_only_function<void(const Result<VarChangePage>&)>;
   void list(const std::string& machine, const std::string& service, Listed done);
-  void change(const VarRequest& request, const CallerPtr& by, Shown done);
+  void change(const VarRequest& request, const CallerPtr& by, const Preview& preview, Shown done);
   void show(const std::string& id, Shown done);
-  void cancel(const std::string& id, const std::string& user, Shown done);
+  void cancel(const std::string& id, const std::string& user, const Preview& preview, Shown done);
 
   [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name) override;
   [[nodiscard]] std::size_t count_missing(const std::string& machine,
@@ -48,7 +49,9 @@ class ClusterVars final : public Variables {
                              const VarEntries& own) const;
   /// Asks those of `ids` that are on.
   void ask(std::vector<std::string> ids, const Value& request, Reported done);
-  void start(const VarRequest& request, const VarRequest::Cluster& cluster, Shown done);
+  [[nodiscard]] Result<void> check_reload_known(const Selection& selection) const;
+  void start(const VarRequest& request, const VarRequest::Cluster& cluster, const Preview& preview,
+             Shown done);
   void drive();
   void advance(const VarReports& reports);
   [[nodiscard]] VarProgress progress_of(const VarReports& reports, const std::string& id) const;

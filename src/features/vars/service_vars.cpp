@@ -18,7 +18,9 @@ ServiceVars::ServiceVars(NodeContext& node) : node_(node) {
     if (settings.vars.empty() && !readers_.contains(folder)) return std::nullopt;
     Reader& reader = readers_.try_emplace(folder, Reader{.touched_by = change_}).first->second;
     reader.service = service;
-    reader.vars = settings.vars;
+    reader.offered.vars = settings.vars;
+    reader.offered.var_types = settings.var_types;
+    reader.offered.replaced_types = settings.replaced_types;
     reader.extra_time = longest_program_change(settings);
     reader.loaded_with = mark_of(folder);
     std::optional<FailureReason> missing = fill(folder, settings);
@@ -35,28 +37,44 @@ Result<const VarEntry*> ServiceVars::entry_for(const std::string& folder, const 
   return choose_var(entries_, node_.facts.node_id, name, folder);
 }
 
-/// Differs when a variable of the running or the offered version has been set.
-std::string ServiceVars::mark_of(const std::string& folder) const {
+/// The variables of the running and of the offered version.
+std::set<std::string> ServiceVars::names_of(const std::string& folder) const {
   std::set<std::string> names;
-  for (const auto& [key, name] : readers_.at(folder).vars) names.insert(name);
+  for (const auto& [key, name] : readers_.at(folder).offered.vars) names.insert(name);
   if (const ServiceSlot* const slot = node_.services.find_folder(folder);
       slot != nullptr && slot->running != nullptr)
     for (const auto& [key, name] : slot->running->settings().vars) names.insert(name);
+  return names;
+}
+
+/// Differs when one of them has been set.
+std::string ServiceVars::mark_of(const std::string& folder) const {
   std::string mark;
-  for (const std::string& name : names) {
+  for (const std::string& name : names_of(folder)) {
     const auto entry = entry_for(folder, name);
     mark += entry ? fmt::format("{} {}\n", (*entry)->key(), (*entry)->stamp) : entry.error().message();
   }
   return mark;
 }
 
+Result<Value> ServiceVars::value_for(const std::string& folder, const ServiceSettings& settings,
+                                     const std::string& key) const {
+  const auto entry = entry_for(folder, settings.vars.at(key));
+  if (!entry) return fail(entry.error());
+  const VarType type = settings.var_types.contains(key) ? settings.var_types.at(key) : VarType::string;
+  if (std::optional<Value> value = typed_var_value(type, (*entry)->value)) return *std::move(value);
+  return fail(Errc::invalid_params,
+              fmt::format("the variable {} is not {}, which vars.{} requires; set another value",
+                          (*entry)->name, var_type_rule(type), key));
+}
+
 std::optional<FailureReason> ServiceVars::fill(const std::string& folder, ServiceSettings& settings) const {
   std::string missing;
   for (const auto& [key, name] : settings.vars) {
-    if (const auto entry = entry_for(folder, name))
-      settings.config.set(key, (*entry)->value);
+    if (const Result<Value> value = value_for(folder, settings, key))
+      settings.config.set(key, *value);
     else
-      missing += missing.empty() ? entry.error().message() : "; it also needs " + name;
+      missing += missing.empty() ? value.error().message() : "; it also needs " + name;
   }
   if (missing.empty()) return std::nullopt;
   return FailureReason{"vars", missing, settings.file, 0, 0, {}};
@@ -73,7 +91,7 @@ void ServiceVars::hide_secrets(const std::string& folder, const ServiceSettings&
 void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
   std::map<std::string, std::string> marks;
   for (const auto& [folder, reader] : readers_) marks[folder] = mark_of(folder);
-  entries_ = std::move(entries);
+  const VarEntries before = std::exchange(entries_, std::move(entries));
   if (std::exchange(change_, change) != change) stopped_.clear();
   is_trial_ = is_trial;
   for (auto& [folder, reader] : readers_) {
@@ -86,6 +104,9 @@ void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
                              : node_.health.health_of(slot->service) <= Health::healthy &&
                                    !node_.health.is_warming_up(slot->service);
     reader.is_on_trial = is_trial;
+    if (reader.reload == VarReload::failed && !reader.had_failed_update)
+      node_.services.forget_failed_update(folder);
+    reader.reload = next_var_reload(reader.reload, names_of(folder), before, entries_);
   }
   update();
 }
@@ -109,7 +130,28 @@ void ServiceVars::update() {
     if (!node_.is_stopping && !is_busy(folder)) update(*node_.services.find_folder(folder), reader);
 }
 
+/// A program gets every new value by a new start, and so does a service that is not running.
+bool ServiceVars::follow_reload(const ServiceSlot& slot, Reader& reader) {
+  if (slot.running == nullptr || slot.running->settings().process.program) reader.reload = VarReload::none;
+  if (reader.reload == VarReload::none) return false;
+  if (reader.reload == VarReload::due) {
+    if (ServiceSettings wanted = slot.running->settings(); fill(slot.folder, wanted)) return false;
+    reader.reload = VarReload::running;
+    reader.had_failed_update = slot.update_reason.has_value();
+    reader.refusal = "it has not been reloaded yet";
+    node_.log.info("Vars", "{}: reloading with changed variables", slot.service);
+    node_.services.request_reload(slot.folder);
+    return true;
+  }
+  if (!slot.is_idle()) return true;
+  reader.reload = slot.update_reason ? VarReload::failed : VarReload::none;
+  if (slot.update_reason)
+    reader.refusal = "its reload failed: " + first_line(node_.log.masked(slot.update_reason->message));
+  return slot.update_reason.has_value();
+}
+
 void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
+  if (follow_reload(slot, reader)) return;
   const std::string mark = mark_of(slot.folder);
   if ((slot.running == nullptr || reader.lacks_value || !slot.is_idle()) &&
       std::exchange(reader.loaded_with, mark) != mark)
@@ -117,9 +159,9 @@ void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
   if (slot.running == nullptr) return;
   const ServiceSettings& running = slot.running->settings();
   for (const auto& [key, name] : running.vars)
-    if (const auto entry = entry_for(slot.folder, name);
-        entry && running.config[key] == Value((*entry)->value))
-      reader.versions[key] = (*entry)->version;
+    if (const Result<Value> value = value_for(slot.folder, running, key);
+        value && running.config[key] == *value)
+      reader.versions[key] = (*entry_for(slot.folder, name))->version;
   ServiceSettings wanted = running;
   if (const auto missing = fill(slot.folder, wanted); missing || wanted.config == running.config) {
     reader.refusal = missing ? missing->message : "";
@@ -144,16 +186,22 @@ std::vector<VarReport::Use> ServiceVars::uses() const {
   for (const auto& [folder, reader] : readers_) {
     const ServiceSlot* const slot = node_.services.find_folder(folder);
     const bool runs = slot != nullptr && slot->running != nullptr;
-    for (const auto& [key, name] : runs ? slot->running->settings().vars : reader.vars) {
+    const ServiceSettings& settings = runs ? slot->running->settings() : reader.offered;
+    for (const auto& [key, name] : settings.vars) {
       const auto entry = entry_for(folder, name);
+      const Result<Value> value = value_for(folder, settings, key);
       VarReport::Use& use =
           all.emplace_back(entry && !(*entry)->is_for(reader.service) ? folder : reader.service, name);
       if (runs && reader.versions.contains(key)) use.version = reader.versions.at(key);
-      if (!entry)
-        use.problem = entry.error().message();
+      if (settings.var_types.contains(key)) use.type = var_type_name(settings.var_types.at(key));
+      if (settings.replaced_types.contains(key))
+        use.replaces = var_type_name(settings.replaced_types.at(key));
+      use.is_untried = runs && !slot->running->instance().has_config_changed();
+      if (!value)
+        use.problem = value.error().message();
       else if (!runs)
         use.problem = "it is not running";
-      else if (slot->running->settings().config[key] == Value((*entry)->value))
+      else if (settings.config[key] == *value)
         use.version = (*entry)->version;
       else if (!is_busy(folder))
         use.problem = reader.refusal;
@@ -162,10 +210,21 @@ std::vector<VarReport::Use> ServiceVars::uses() const {
   return all;
 }
 
+/// A service that does not run, or whose new version waits for the value, rejects one of the wrong type too.
+Result<void> ServiceVars::check_changed_types(const std::string& folder) const {
+  const ServiceSettings& settings = readers_.at(folder).offered;
+  for (const auto& [key, name] : settings.vars)
+    if (const auto entry = entry_for(folder, name); entry && (*entry)->version == change_)
+      if (const Result<Value> value = value_for(folder, settings, key); !value) return fail(value.error());
+  return {};
+}
+
 /// `done` gets a remark or null, or an error if the service counts against the change.
 void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   const Reader& reader = readers_.at(folder);
   const ServiceSlot& slot = *node_.services.find_folder(folder);
+  if (const Result<void> fits = check_changed_types(folder); !fits)
+    return done(fail(Errc::conflict, folder + ": " + fits.error().message()));
   if (slot.running != nullptr && !reader.refusal.empty())
     return done(fail(Errc::conflict, folder + ": " + reader.refusal));
   if (slot.running == nullptr && !slot.is_idle())

@@ -10,6 +10,7 @@
 
 #include "feature/feature.hpp"
 #include "framework/service_registry.hpp"
+#include "vars/var_reload.hpp"
 #include "vars/var_report.hpp"
 
 namespace p2p {
@@ -29,21 +30,30 @@ class ServiceVars {
  private:
   struct Reader {
     std::string service{};
-    std::map<std::string, std::string> vars{};       // of the version that was offered last
+    ServiceSettings offered{};  // only what the version that was offered last says about variables
     std::map<std::string, std::int64_t> versions{};  // in use, by key of `config`
     std::string loaded_with{}, tried{};  // the `mark_of` its last load, and of its last config_changed()
     std::string refusal{};               // why it runs with other values than the current ones
     std::int64_t touched_by = 0;         // a change
     Instant touched_at{};
     std::chrono::milliseconds extra_time{};  // as in VarProgress
+    VarReload reload = VarReload::none;
+    bool had_failed_update = false;  // before that reload
     bool was_working = true, lacks_value = false, is_on_trial = false;
   };
 
   [[nodiscard]] Result<const VarEntry*> entry_for(const std::string& folder, const std::string& name) const;
+  [[nodiscard]] std::set<std::string> names_of(const std::string& folder) const;
   [[nodiscard]] std::string mark_of(const std::string& folder) const;
+  /// What the service gets for this key of `vars`. invalid_params if the value does not fit its type.
+  [[nodiscard]] Result<Value> value_for(const std::string& folder, const ServiceSettings& settings,
+                                        const std::string& key) const;
   [[nodiscard]] std::optional<FailureReason> fill(const std::string& folder, ServiceSettings& settings) const;
   void hide_secrets(const std::string& folder, const ServiceSettings& settings) const;
   void update(const ServiceSlot& slot, Reader& reader);
+  /// Returns whether a reload decides about the values, so that config_changed() must not get them.
+  [[nodiscard]] bool follow_reload(const ServiceSlot& slot, Reader& reader);
+  [[nodiscard]] Result<void> check_changed_types(const std::string& folder) const;
   [[nodiscard]] bool is_busy(const std::string& folder) const;
   void judge_one(const std::string& folder, NodeDone done);
 

@@ -37,7 +37,8 @@ constexpr std::array var_entry_fields{
     field<&VarEntry::set_by>("set_by").required(),
     computed<&var_set_at>("set_at"),
     field<&VarEntry::stamp>("stamp").required().range(0, latest_var_stamp).only_in_storage(),
-    field<&VarEntry::is_withheld>("withheld").required().only_in_storage()};
+    field<&VarEntry::is_withheld>("withheld").required().only_in_storage(),
+    field<&VarEntry::reloads>("reload").omit_empty().only_in_storage()};
 
 constexpr std::array var_reader_fields{field<&VarRow::Reader::service>("service"),
                                        field<&VarRow::Reader::applies>("applies"),

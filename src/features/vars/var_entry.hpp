@@ -26,6 +26,7 @@ struct VarEntry {
   std::int64_t stamp = 0;
   std::string set_by{};
   bool is_withheld = false;  ///< a machine has it without its value, which no service there reads
+  bool reloads = false;      ///< its services take it by a reload, not by config_changed()
   UnknownMembers unknown{};
 
   /// Identifies the entry: "DB_HOST --label env=prod".

@@ -4,10 +4,8 @@
 #include <fmt/format.h>
 
 #include "base/json.hpp"
-#include "base/secret_mask.hpp"
-#include "model/absent_machines.hpp"
-#include "model/value_text.hpp"
 #include "vars/var_request.hpp"
+#include "vars/var_warnings.hpp"
 
 namespace p2p {
 namespace {
@@ -53,75 +51,6 @@ Result<void> check_var_services(const VarEntry& entry, const VarEntry& old) {
                                               "name, add {1} to --for to share the new value, or add --force",
                                               entry.key(), service));
   return {};
-}
-
-/// A machine without a report is asked again before the change is accepted.
-bool may_read_vars(const std::string& machine, const VarEntries& entries, const VarReports& reports) {
-  const auto found = reports.find(machine);
-  return found != reports.end() && found->second && found->second->may_read(entries);
-}
-
-bool is_var_in_use(const VarEntry& entry, const VarReports& reports) {
-  return std::ranges::any_of(reports, [&](const auto& report) {
-    return report.second && std::ranges::any_of(report.second->uses, [&](const VarReport::Use& use) {
-             return use.name == entry.name && entry.is_for(use.service);
-           });
-  });
-}
-
-bool is_like_common_word(std::string_view value) {
-  constexpr std::size_t longest_word = 10;
-  return value.size() >= SecretMask::min_size && value.size() <= longest_word &&
-         (value.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == value.npos ||
-          value.find_first_not_of("0123456789") == value.npos);
-}
-
-std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable& after,
-                                      const VarRequest::Cluster& cluster) {
-  std::map<std::string, std::vector<std::string>> machines;  // by finding
-  bool selects_any = false;
-  for (const RuleMachine& machine : cluster.machines) {
-    if (!changed.front().selection.selects(machine)) continue;
-    selects_any = true;
-    if (machine.is_older) machines["an earlier release cannot use variables"].push_back(machine.id);
-    const VarEntries own = after.entries_on(machine);
-    for (const VarEntry& entry : changed) {
-      const auto chosen =
-          choose_var(own, machine.id, entry.name, entry.services.empty() ? "" : entry.services.front());
-      if (!chosen && chosen.error().code() == Errc::conflict)
-        machines[entry.name + " is ambiguous"].push_back(machine.id);
-      if (!chosen && entry.is_removed && may_read_vars(machine.id, {entry}, cluster.reports))
-        machines["a service still needs " + entry.name].push_back(machine.id);
-      if (chosen && !entry.is_removed && (*chosen)->version != entry.version)
-        machines[(*chosen)->key() + " takes precedence"].push_back(machine.id);
-      if (!entry.is_removed && entry.services.empty() && may_read_vars(machine.id, {entry}, cluster.reports))
-        machines["without --for, this " + entry.name + " does not reach the services"].push_back(machine.id);
-    }
-  }
-  std::vector<std::string> warnings;
-  for (const VarEntry& entry : changed)
-    if (entry.is_secret && !entry.is_removed && !SecretMask().add(entry.value))
-      warnings.push_back(fmt::format(
-          "{} or one of its lines is too short to mask (under {} bytes), so output and logs may show it",
-          entry.name, SecretMask::min_size));
-  std::vector<std::string> words, unread;
-  for (const VarEntry& entry : changed) {
-    if (entry.is_secret && is_like_common_word(entry.value)) words.push_back(entry.name);
-    if (!entry.is_removed && !entry.services.empty() && !is_var_in_use(entry, cluster.reports))
-      unread.push_back(entry.name);
-  }
-  if (!words.empty())
-    warnings.push_back(names_text(words) +
-                       ": a short word or number is masked wherever it occurs in logs; use --plain for "
-                       "values that are not secret");
-  if (!unread.empty())
-    warnings.push_back("no running service in --for reads " + names_text(unread) +
-                       ", so no copy tries the value");
-  for (std::string& warning : unknown_node_warnings(changed.front().selection.nodes, cluster.machines))
-    warnings.push_back(std::move(warning));
-  if (!selects_any) warnings.emplace_back("no machine matches the selectors at present");
-  for (const auto& [finding, ids] : machines) warnings.push_back(finding + " on " + names_text(ids));
-  return warnings;
 }
 
 /// Removes the skipped row that `entry` replaces, and returns whether there was one. With `by_name`, a removal takes all those of

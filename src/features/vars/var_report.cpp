@@ -12,10 +12,18 @@ bool VarReport::may_read(const VarEntries& entries) const {
          });
 }
 
+bool may_read_vars(const std::string& machine, const VarEntries& entries, const VarReports& reports) {
+  const auto found = reports.find(machine);
+  return found != reports.end() && found->second && found->second->may_read(entries);
+}
+
 constexpr std::array reported_var_use_fields{field<&VarReport::Use::service>("service").required(),
                                              field<&VarReport::Use::name>("name").required(),
                                              field<&VarReport::Use::version>("version").required(),
-                                             field<&VarReport::Use::problem>("problem").required()};
+                                             field<&VarReport::Use::problem>("problem").required(),
+                                             field<&VarReport::Use::type>("type").omit_empty(),
+                                             field<&VarReport::Use::replaces>("replaces").omit_empty(),
+                                             field<&VarReport::Use::is_untried>("untried").omit_empty()};
 constinit const DocumentType VarReport::Use::document = document_type<Use>(reported_var_use_fields);
 
 constexpr std::array var_report_fields{field<&VarReport::table_version>("version").required(),

@@ -15,6 +15,9 @@ struct VarReport {
     std::string service{}, name{};
     std::int64_t version = 0;  ///< with which the service runs; 0: none
     std::string problem{};     ///< why that is not the current one
+    std::string type{};        ///< that the service declares
+    std::string replaces{};    ///< without one: the type of the boolean or number in its `[config]`
+    bool is_untried = false;   ///< the service runs, and has no config_changed()
     static const DocumentType document;
   };
 
@@ -34,5 +37,9 @@ struct VarReport {
   static const DocumentType document;
 };
 using VarReports = std::map<std::string, Result<VarReport>>;  ///< by machine
+
+/// False for a machine without a report, which is asked again before the change is accepted.
+[[nodiscard]] bool may_read_vars(const std::string& machine, const VarEntries& entries,
+                                 const VarReports& reports);
 
 }  // namespace p2p

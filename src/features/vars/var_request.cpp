@@ -38,6 +38,8 @@ constexpr std::array var_request_fields{
     field<&VarRequest::healthy_for>("healthy_for_ms", "How long a batch must stay healthy; 5000 if omitted")
         .range(0s, 1h),
     field<&VarRequest::is_forced>("force", "Changes all machines at once, and is not undone"),
+    field<&VarRequest::reloads>("reload", "Reloads the services, so that their start tries the values")
+        .omit_empty(),
     field<&VarRequest::is_dry_run>("dry_run")};
 
 std::unexpected<Error> invalid_var(std::string message) {
@@ -87,6 +89,7 @@ Result<void> VarRequest::validate() {
     entries.push_back({each.name, selection, readers, each.value, each.is_secret});
   for (const std::string& name : remove)
     entries.push_back({.name = name, .selection = selection, .services = readers, .is_removed = true});
+  for (VarEntry& entry : entries) entry.reloads = reloads;
   return check_var_entries(entries);
 }
 

@@ -23,7 +23,7 @@ struct VarRequest {
   static constexpr Batch batch_for_null{.number = 64};
   std::optional<Batch> batch = Batch{.number = 25, .percent = true};
   std::chrono::milliseconds healthy_for{5'000};
-  bool is_forced = false, is_dry_run = false;
+  bool is_forced = false, is_dry_run = false, reloads = false;
   VarEntries entries{};  ///< `validate` makes at least one
 
   [[nodiscard]] Result<void> validate();

@@ -1,5 +1,5 @@
 // The routes of /vars. None returns a secret, and the audit log gets only names, selectors and versions.
-#include "service_layer/change_route.hpp"
+#include "service_layer/dry_run.hpp"
 #include "vars/cluster_vars.hpp"
 
 namespace p2p {
@@ -10,11 +10,12 @@ constexpr RoutePolicy manage_vars{.min_role = Role::admin, .scope = "admin:servi
 constexpr std::size_t max_change_id = 32;  // bytes
 
 template <class In>
-ClusterVars::Shown var_change_responder(const RouteChange<In, VarChangePage>& change) {
-  return [change](const Result<VarChangePage>& page) {
+ClusterVars::Shown var_change_responder(const RouteChange<In, VarChangePage>& change,
+                                        const Preview& preview) {
+  return [change, preview](const Result<VarChangePage>& page) {
     if (page && page->change.status() == "running")
       change.call().event.outcome = "started";  // var.end has the rest
-    change.done(page);
+    finishing(change, preview)(page);
   };
 }
 
@@ -30,7 +31,8 @@ Result<void> audit_var_removal(const VarRequest& request, ChangeCall& call) {
 }
 
 void change_vars(ClusterVars* vars, const RouteChange<VarRequest, VarChangePage>& change) {
-  vars->change(change.body(), change.call().request.caller, var_change_responder(change));
+  const Preview preview = preview_of(change.call());
+  vars->change(change.body(), change.call().request.caller, preview, var_change_responder(change, preview));
 }
 
 void show_var_change(ClusterVars& vars, ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -44,7 +46,9 @@ Result<void> audit_var_version(const NoBody& /*body*/, ChangeCall& call) {
 }
 
 void cancel_var_change(ClusterVars* vars, const RouteChange<NoBody, VarChangePage>& change) {
-  vars->cancel(change.name().substr(0, max_change_id), change.user(), var_change_responder(change));
+  const Preview preview = preview_of(change.call());
+  vars->cancel(change.name().substr(0, max_change_id), change.user(), preview,
+               var_change_responder(change, preview));
 }
 
 }  // namespace
@@ -67,7 +71,7 @@ std::vector<Route> var_routes(ClusterVars& vars) {
        .doc = {.id = "getVariableChange", .tag = "Administration", .summary = "Get the progress of a change of variables",
                .response_type = &VarChangePage::document, .errors = {Errc::not_found}}},
       change_route<NoBody, VarChangePage>(
-        {.verb = "DELETE", .pattern = "/vars/changes/{change_id}", .policy = manage_vars, .needs_writer = true,
+        {.verb = "DELETE", .pattern = "/vars/changes/{change_id}", .policy = manage_vars, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "cancelVariableChange", .tag = "Administration", .summary = "Undo a change that is still being tried",
                  .errors = {Errc::conflict}}},
         "var.cancel", std::bind_front(&cancel_var_change, &vars), &audit_var_version),

@@ -80,6 +80,9 @@ class ServiceInstance {
   /// Whether it has declared a hand_over() whose result is available only after it has stopped.
   [[nodiscard]] virtual bool hands_over_at_stop() const { return false; }
 
+  /// False if it is known to have no config_changed(), so that it cannot refuse a new `config`.
+  [[nodiscard]] virtual bool has_config_changed() const { return true; }
+
   /// Whether `recreate` uses the code that was loaded, even if the folder has changed since.
   [[nodiscard]] virtual bool has_loaded_code() const { return true; }
 

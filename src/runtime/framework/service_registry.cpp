@@ -262,6 +262,12 @@ void ServiceRegistry::change_config(const std::string& folder, Value config,
   });
 }
 
+void ServiceRegistry::forget_failed_update(const std::string& folder) {
+  Slot& at = slot(folder);
+  at.update_reason.reset();
+  notify_changed(at);
+}
+
 // ---------------------------------------------------------------- removed and disabled services
 
 void ServiceRegistry::remove(const std::string& folder) {

@@ -99,6 +99,9 @@ class ServiceRegistry {
   void change_config(const std::string& folder, Value config,
                      std::function<void(const FailureReason&)> on_refusal);
 
+  /// The last reload has failed for a reason that is gone, and was not in the folder: its failure is no longer reported.
+  void forget_failed_update(const std::string& folder);
+
   /// Stops the service and starts it again with a new object of the same code; calls wait meanwhile. A script is
   /// loaded again instead. False when it is not running or is being reloaded.
   [[nodiscard]] bool restart(const std::string& folder);

@@ -15,6 +15,7 @@
 #include <p2p/value.hpp>
 
 #include "framework/program_settings.hpp"
+#include "model/var_type.hpp"
 #include "registry/method_override.hpp"
 
 namespace p2p {
@@ -94,7 +95,10 @@ struct ServiceSettings {
   ProcessSettings process;
   MethodOverrides methods;
   Value config = Value::object();
-  std::map<std::string, std::string> vars;    ///< by key of `config`: the variable that gives its value
+  std::map<std::string, std::string> vars;   ///< by key of `config`: the variable that gives its value
+  std::map<std::string, VarType> var_types;  ///< by key of `vars`: those that are declared
+  /// By key of `vars` without a type: that of the boolean or number in the file's `config`, which text replaces.
+  std::map<std::string, VarType> replaced_types;
   std::map<std::string, std::string> events;  ///< by event: the method that handles it
 
   std::string file;  ///< "my_service/service.toml", for messages; empty: there is none

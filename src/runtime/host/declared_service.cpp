@@ -178,6 +178,7 @@ Result<DeclaredService> parse_declared_service(const Value& service) {
   declared.name = reader.text("name");
   declared.folder_name = reader.flag("folder_name");
   declared.hand_over = reader.flag("hand_over");
+  declared.config_changed = reader.flag("config_changed", true);
   declared.info.description = reader.text("description");
   declared.info.version = reader.text("version", "1.0.0");
   declared.info.domain = reader.text("domain", "default");

@@ -14,9 +14,10 @@
 namespace p2p {
 
 struct DeclaredService {
-  std::string name;          ///< empty: the name of the folder
-  bool folder_name = false;  ///< it can be called by the name of its folder, too
-  bool hand_over = false;    ///< it returns state from `shutdown`
+  std::string name;            ///< empty: the name of the folder
+  bool folder_name = false;    ///< it can be called by the name of its folder, too
+  bool hand_over = false;      ///< it returns state from `shutdown`
+  bool config_changed = true;  ///< false: it has no such function
   ServiceInfo info;
   std::vector<MethodInfo> methods;  ///< without `code`
 };

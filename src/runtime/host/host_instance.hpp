@@ -49,6 +49,7 @@ class HostInstance final : public ServiceInstance {
   void hold_timers(bool held) override { host_->hold_timers(held); }
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }
   [[nodiscard]] bool hands_over_at_stop() const override { return declared_.hand_over; }
+  [[nodiscard]] bool has_config_changed() const override { return declared_.config_changed; }
   [[nodiscard]] bool has_loaded_code() const override {
     if (program_ != nullptr) return launcher_ != nullptr;
     return language_ == "cpp" || !confinement().account.empty();

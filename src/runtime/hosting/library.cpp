@@ -9,6 +9,7 @@
 #include <dlfcn.h>
 #include <elf.h>
 
+#include "framework/overridden_hooks.hpp"
 #include "hosting/shared_object.hpp"
 
 namespace p2p {
@@ -56,6 +57,7 @@ class LibraryInstance final : public ServiceInstance {
   [[nodiscard]] std::string_view isolation() const override { return "in_process"; }
   [[nodiscard]] const std::string& content_hash() const override { return hash_; }
   [[nodiscard]] BaseService& object() override { return *object_; }
+  [[nodiscard]] bool has_config_changed() const override { return overrides_config_changed(*object_); }
 
   /// Loads the same file again, so that static variables are initialized again too.
   Recreated recreate() override {

@@ -25,6 +25,7 @@
 #include "hosting/misplaced_settings.hpp"
 #include "hosting/new_service.hpp"
 #include "hosting/service_toml.hpp"
+#include "hosting/vars_toml.hpp"
 #include "net/signals.hpp"
 
 namespace p2p {
@@ -90,6 +91,7 @@ class Linter {
   void check_program() {
     if (!read_settings()) return;
     for (const std::string& text : misplaced_settings(settings_)) warn(text, shown(settings_.file));
+    for (const std::string& text : untyped_var_warnings(settings_)) warn(text, shown(settings_.file));
     for (const MisnamedFile& file : misnamed_files(listing_.files, !listing_.is_program))
       warn(file.text(), shown(name_ + '/' + file.name));
     const HostingResult<Kind> kind = program_kind();

@@ -12,8 +12,8 @@
 #include "hosting/folder_check.hpp"
 #include "hosting/impl/program_toml.hpp"
 #include "hosting/impl/toml_reader.hpp"
+#include "hosting/vars_toml.hpp"
 #include "model/event_name.hpp"
-#include "model/var_name.hpp"
 
 namespace p2p {
 namespace {
@@ -160,17 +160,6 @@ constexpr Key<ServiceSettings::Build> build_keys[] = {
 
 // ---------------------------------------------------------------- the rest
 
-void config_vars(TomlReader& reader, const Node& node, const std::string& path, ServiceSettings& into) {
-  if (!node.is_table) return reader.expected(node, path, "a table");
-  for (const TomlNode& member : node.members) {
-    const std::string& name = into.vars[member.key] = reader.word(member, path + '.' + member.key);
-    if (!is_var_name(name))
-      reader.add_error(
-          member.value_position,
-          path + '.' + member.key + ": expected the name of a variable: " + std::string(var_name_rule));
-  }
-}
-
 void subscribed_events(TomlReader& reader, const Node& node, const std::string& path, ServiceSettings& into) {
   if (!node.is_table || node.members.size() > max_subscriptions)
     return reader.expected(node, path, "a table of at most 100 events");
@@ -315,7 +304,7 @@ constexpr Key<ServiceSettings> keys[] = {
     {"env", [](auto& r, auto& n, auto& p, auto& s) { s.process.env = variables(r, n, p); }},
     {"methods", &methods},
     {"events", &subscribed_events},
-    {"vars", &config_vars},
+    {"vars", [](auto&, auto&, auto&, auto&) {}},  // read_service_vars needs the whole file
     {"config", [](auto& r, auto& n, auto& p, auto& s) { s.config = r.document(n, p); }},
 };
 
@@ -339,6 +328,7 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
   settings.hash = hex(as_text(digest));
   TomlReader reader(file);
   reader.table(*parsed, "", keys, settings);
+  read_service_vars(reader, *parsed, settings);
   if (!reader.reason()) check_nodejs_keys(reader, *parsed);
   if (!reader.reason()) complete_program(reader, *parsed, settings);
   if (!reader.reason()) check_account_keys(reader, *parsed, settings);

@@ -16,6 +16,7 @@
 #include "hosting/misnamed_files.hpp"
 #include "hosting/misplaced_settings.hpp"
 #include "hosting/services_folder.hpp"
+#include "hosting/vars_toml.hpp"
 
 namespace p2p {
 namespace {
@@ -255,8 +256,8 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
   at->lacks_header = false;
   if (!result.code.empty()) at->main_files = main_files(at->listed_files, result.settings);
   if (result.settings.hash != at->settings)
-    for (const std::string& text : misplaced_settings(result.settings))
-      log_.warn("Hosting", "{}: {}", name, text);
+    for (const auto& warnings : {misplaced_settings(result.settings), untyped_var_warnings(result.settings)})
+      for (const std::string& text : warnings) log_.warn("Hosting", "{}: {}", name, text);
   switch (result.outcome) {
     case Outcome::disabled:
       stop_service(*at, "disabled by `enabled = false` in its service.toml");

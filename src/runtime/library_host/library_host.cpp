@@ -108,6 +108,7 @@ int LibraryHost::run(const std::string& library, const std::string& folder, cons
 /// Timeouts and concurrency limits are cleared here, because the node enforces them.
 Value LibraryHost::hello_params(const std::string& token) {
   Value service = declaration_document(instance_->object());
+  service.set("config_changed", instance_->has_config_changed());
   for (MethodInfo& method : instance_->object().declared_methods())
     method.options.timeout_ns = method.options.max_concurrency = 0;
   return Value{{"protocol", 1},     {"token", token}, {"pid", ::getpid()},

@@ -340,6 +340,15 @@ void warn_of_missing_code(CliContext& cli, const std::filesystem::path& folder, 
   }
 }
 
+/// The plan is made before the upload, so the node has these warnings only for a package that it knows.
+void add_package_warnings(const LocalPackage& package, Value& plan) {
+  std::vector<std::string> all = listed_names(plan["warnings"]);
+  for (const std::string& warning : settings_warnings_in(package.archive))
+    if (std::string shown = cell_text(Value(warning)); std::ranges::count(all, shown) == 0)
+      all.push_back(std::move(shown));
+  if (!all.empty()) plan.set("warnings", Array(all.begin(), all.end()));
+}
+
 Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
                            const LocalPackage& package, Value body) {
   P2PClient& client = session.client();
@@ -349,6 +358,7 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
     return fail(checked.error());
   Result<Value> plan = fetch_plan(args, cli, client, body);
   if (!plan) return fail(plan.error());
+  add_package_warnings(package, *plan);
   show_contents(args, cli, package, *plan);
   DeploymentLines lines = show_plan(args, cli, *plan);
   if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))

@@ -12,6 +12,7 @@
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/dry_run.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -77,6 +78,7 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
   if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
   if (args.has("healthy-for")) body->set("healthy_for_ms", healthy_for->count());
   body->set("force", args.has("force")).set("dry_run", args.has("dry-run"));
+  if (args.has("reload")) body->set("reload", true);
   const auto opened = NodeSession::open(args, cli);
   if (!opened) return fail(opened.error());
   NodeSession& session = **opened;
@@ -85,8 +87,26 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
       return fail(agreed.error());
   if (!session.deadline()) session.client().set_timeout(session.timeout());
   const Result<Value> change = session.client().post("/vars", *body);
+  if (!change &&
+      change.error().message().starts_with("reload: unknown field"))  // earlier releases have no code for it
+    return fail(
+        Errc::conflict,
+        "--reload: the node or the writer runs an earlier release, which lacks it; nothing was changed",
+        Value{{"hint", "upgrade the coordinators, or omit --reload and reload the service afterwards"}});
   if (!change) return fail(change.error());
   return follow_var_change(cli, session, *change, args.has("dry-run") ? "planned" : "done");
+}
+
+/// A variable that a service needs is known even without an entry.
+Result<Value> only_var_named(Value document, const std::string& name) {
+  for (const char* member : {"vars", "uses"}) {
+    Array rows = document[member].is_array() ? document[member].as_array() : Array();
+    std::erase_if(rows, [&name](const Value& row) { return row["name"] != Value(name); });
+    document.set(member, std::move(rows));
+  }
+  if (document["vars"].size() + document["uses"].size() > 0) return document;
+  return fail(Errc::not_found, "no variable " + cell_text(Value(name)) + " is listed",
+              Value{{"hint", "p2p_admin var ls"}});
 }
 
 Result<int> show_vars(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -94,7 +114,10 @@ Result<int> show_vars(const Invocation& args, CliContext& cli, NodeSession& sess
   QueryBuilder query("/vars");
   if (args.has("node")) query.add("node", args.text("node"));
   if (args.has("for")) query.add("service", args.text("for"));
-  const Result<Value> document = fetch_list(session.client(), query, var_list);
+  if (args.has("NAME") && !is_var_name(args.text("NAME")))
+    return fail(Errc::invalid_params, fmt::format("var ls: expected a name of {}", var_name_rule));
+  Result<Value> document = fetch_list(session.client(), query, var_list);
+  if (document && args.has("NAME")) document = only_var_named(*std::move(document), args.text("NAME"));
   if (!document) return fail(document.error());
   warn_of_absent_nodes(cli, session.client(), args.all("node"), Absent::off);
   print_vars(cli, *document, args.has("node"));
@@ -102,14 +125,16 @@ Result<int> show_vars(const Invocation& args, CliContext& cli, NodeSession& sess
 }
 
 Result<int> cancel_vars(const Invocation& args, CliContext& cli, NodeSession& session) {
-  if (auto agreed = confirm(args, cli, session, "var cancel"); !agreed) return fail(agreed.error());
+  if (!args.has("dry-run"))
+    if (auto agreed = confirm(args, cli, session, "var cancel"); !agreed) return fail(agreed.error());
   const Result<Value> document = session.client().get("/vars");
   if (!document) return fail(document.error());
   const Value& latest = (*document)["change"];
   if (latest["status"] != Value("running"))
     return fail(Errc::conflict, "no change of variables is running; to go back, set the earlier value");
-  const Result<Value> change =
-      session.client().remove("/vars/changes/" + percent_encoded(cell_text(latest["change_id"])));
+  const std::string path = "/vars/changes/" + percent_encoded(cell_text(latest["change_id"]));
+  if (args.has("dry-run")) return report_dry_run(cli, session.client().remove(dry_run_target(path)));
+  const Result<Value> change = session.client().remove(path);
   return change ? follow_var_change(cli, session, *change, "undone") : fail(change.error());
 }
 
@@ -125,7 +150,8 @@ Command var_change_command(Command command) {
        {"--batch", "N|N%", "how many machines try the change at a time", "25%"},
        {"--healthy-for", "DUR", "how long each batch must stay healthy", "5s"},
        {"--force", {}, "change all machines at once, and never undo it"},
-       {"--dry-run", {}, "check the change and show its machines, but change nothing"}});
+       {"--reload", {}, "reload the services, so that their start tries the change"},
+       {"--dry-run", {}, "show the machines and the old and new values, but change nothing"}});
   return command;
 }
 
@@ -148,6 +174,7 @@ Command var_command() {
                                    ValueKind::variable}},
                     .options = value_options,
                     .examples = {"p2p_admin var set DB_HOST=db-1 --label env=prod --for shop",
+                                 "p2p_admin var set DB_HOST=db-2 --label env=prod --reload",
                                  "p2p_admin var set DB_PASSWORD --label env=prod --for shop"},
                     .description =
                         "For a secret, it prompts or reads standard input. Services receive the change in "
@@ -168,15 +195,17 @@ Command var_command() {
       .name = "ls",
       .purpose = "list variables, and services that have not applied theirs",
       .run = &connected<show_vars>,
+      .arguments = {{"NAME", "list only this variable", false, false, ValueKind::variable}},
       .options =
           {{"--node", "NAME", "explain which entries and versions this machine uses", {}, ValueKind::node},
            {"--for", "SERVICE", "list only the variables of this service", {}, ValueKind::service}},
       .option_sets = request_options,
-      .examples = {"p2p_admin var ls --node web-3"},
+      .examples = {"p2p_admin var ls --node web-3", "p2p_admin var ls DB_HOST"},
       .prints_list = true};
   const Command cancel{.name = "cancel",
                        .purpose = "undo the change that is being tried",
                        .run = &connected<cancel_vars>,
+                       .options = {dry_run_option},
                        .option_sets = request_options | confirmation_options,
                        .examples = {"p2p_admin var cancel"}};
   return {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 
 namespace p2p {
@@ -152,7 +153,7 @@ Result<int> follow_var_change(CliContext& cli, NodeSession& session, Value chang
   if (cli.output == OutputFormat::name)
     print_list(cli, var_list, change);
   else if (!is_machine_readable(cli.output))
-    cli.terminal.out(var_change_line(change));
+    cli.terminal.out(differences_text(change) + var_change_line(change));
   else if (cli.output != OutputFormat::ndjson)
     print_document(cli.terminal, cli.output, change.set("warnings", warnings));
   const bool is_wanted = cell_text(change["status"]) == wanted;

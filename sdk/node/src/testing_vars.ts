@@ -1,0 +1,33 @@
+// Converts the text of a variable to its declared type for the test kit, by the same rules as a node.
+import { is_object } from './values';
+
+const RULES = new Map<unknown, string>([
+  ['string', 'text'],
+  ['boolean', 'a boolean (true, false, yes, no, on, off, 1 or 0)'],
+  ['integer', 'an integer (such as 42 or -7, without leading zeros, below 2^53)'],
+  ['number', 'a number (such as 42, -0.5 or 1e6)'],
+]);
+const NUMBER = /^-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d{1,2})?$/;
+const MOST_CHARACTERS = 64;
+
+/** `declared` is the name of the variable, or a table with its name and type. */
+export function value_of_var(where: string, declared: unknown, values: Record<string, string>): unknown {
+  const { name, type } = is_object(declared) ? declared : { name: declared, type: 'string' };
+  if (!RULES.has(type)) throw new TypeError(`${where}.type must be string, boolean, integer or number`);
+  const text = values[String(name)];
+  if (typeof text !== 'string') throw new TypeError(`${where} needs a text; pass vars: { ${name}: '...' }`);
+  const value = type === 'string' ? text : converted(type, text.replace(/^[ \t\r\n]+|[ \t\r\n]+$/g, ''));
+  if (value === undefined) throw new TypeError(`${where}: the variable ${name} is not ${RULES.get(type)}`);
+  return value;
+}
+
+function converted(type: unknown, text: string): boolean | number | undefined {
+  if (type === 'boolean') {
+    if (/^(true|yes|on|1)$/i.test(text)) return true;
+    return /^(false|no|off|0)$/i.test(text) ? false : undefined;
+  }
+  const parts = text.length <= MOST_CHARACTERS ? NUMBER.exec(text) : null;
+  if (!parts) return undefined;
+  if (!parts[1] && !parts[2] && Number.isSafeInteger(Number(text))) return Number(text) + 0; // never -0
+  return type === 'number' ? Number(text) : undefined;
+}

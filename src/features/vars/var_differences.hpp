@@ -1,0 +1,14 @@
+// The old and new values that a dry run of a change of variables shows. It does not even tell whether two secrets are equal.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include "model/differences.hpp"
+#include "vars/var_entry.hpp"
+
+namespace p2p {
+
+/// Null, or a removed entry, stands for none.
+void add_var_differences(Differences& differences, const VarEntry* before, const VarEntry* after);
+
+}  // namespace p2p

@@ -1,0 +1,72 @@
+#include "vars/var_warnings.hpp"
+
+#include <gmock/gmock.h>
+
+#include "framework/overridden_hooks.hpp"
+#include "hosting/service_toml.hpp"
+#include "hosting/vars_toml.hpp"
+#include "vars/var_reload.hpp"
+
+namespace p2p {
+namespace {
+
+std::vector<std::string> warnings_of_secret(const std::string& value) {
+  const VarEntry entry{.name = "KEY", .selection = {.nodes = {"*"}}, .value = value, .is_secret = true};
+  return var_warnings({entry}, {}, {.machines = {{"web-1", {}}}});
+}
+
+TEST(VarWarnings, blanks_at_the_ends_of_a_secret_are_named_but_the_end_of_a_file_of_lines_is_not) {
+  for (const char* value :
+       {"Hunter-42 ", "Hunter-42\t", "Hunter-42\n", "Hunter-42\n\n", "Hunter-42\r", " Hunter-42",
+        "Hunter-42\u00A0", "Hunter-42\nHunter-43\n\n", "Hunter-42\nHunter-43 \n"})
+    EXPECT_THAT(warnings_of_secret(value),
+                ::testing::ElementsAre(::testing::AllOf(::testing::HasSubstr("part of the secret"),
+                                                        ::testing::Not(::testing::HasSubstr("Hunter")))))
+        << value;
+  for (const char* value : {"Hunter 42", "Hunter-42\nHunter-43\n", "Hunter-42\r\nHunter-43\r\n"})
+    EXPECT_THAT(warnings_of_secret(value), ::testing::IsEmpty()) << value;
+}
+
+TEST(VarWarnings, only_text_without_a_type_in_place_of_a_boolean_or_number_is_named) {
+  EXPECT_THAT(untyped_var_warnings_of(
+                  "config = { a = false, b = 1.5, c = 'text', d = 1, e = 1 }\n"
+                  "[vars]\na = 'A'\nb = 'B'\nc = 'C'\nd = { name = 'D', type = 'string' }\nf = 'F'"),
+              ::testing::ElementsAre(::testing::HasSubstr(R"("A", type = "boolean")"),
+                                     ::testing::HasSubstr(R"("B", type = "number")")));
+  for (const std::string var :
+       {"{ name = 'A' }", "{ type = 'boolean' }", "{ name = 'A', type = 'bool' }",
+        "{ name = 'A-B', type = 'string' }", "{ name = 'A', type = 'string', default = 'a' }"})
+    EXPECT_FALSE(read_service_toml("shop", "vars.a = " + var)) << var;
+}
+
+TEST(VarWarnings, a_service_in_cpp_is_known_to_have_or_lack_config_changed) {
+  struct Starting : BaseService {
+    Task<> initialize() override { co_return; }
+    Task<> cleanup() override { co_return; }
+    Task<Value> get_service_info() override { co_return Value(); }
+  };
+  struct Changing : BaseService {
+    Task<> config_changed() override { co_return; }
+  };
+  struct Inheriting : Changing {};
+  EXPECT_FALSE(overrides_config_changed(Starting()));
+  EXPECT_TRUE(overrides_config_changed(Changing()));
+  EXPECT_TRUE(overrides_config_changed(Inheriting()));
+}
+
+TEST(VarReloads, a_service_is_reloaded_for_the_change_and_for_its_undoing_only_if_it_took_the_value) {
+  using enum VarReload;
+  const VarEntries first{{.name = "KEY", .stamp = 1}},
+      reloading{{.name = "KEY", .stamp = 2, .reloads = true}}, later{{.name = "KEY", .stamp = 3}};
+  EXPECT_EQ(next_var_reload(none, {"KEY"}, first, reloading), due);
+  EXPECT_EQ(next_var_reload(none, {"OTHER"}, first, reloading), none);
+  EXPECT_EQ(next_var_reload(none, {"KEY"}, reloading, first), due);
+  EXPECT_EQ(next_var_reload(running, {"KEY"}, reloading, first), due);
+  EXPECT_EQ(next_var_reload(failed, {"KEY"}, reloading, first), none);
+  EXPECT_EQ(next_var_reload(due, {"KEY"}, reloading, first), none);
+  EXPECT_EQ(next_var_reload(none, {"KEY"}, reloading, later), none);
+  EXPECT_EQ(next_var_reload(none, {"KEY"}, later, reloading), none);
+}
+
+}  // namespace
+}  // namespace p2p
