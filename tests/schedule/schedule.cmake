@@ -12,7 +12,7 @@ endfunction()
 
 takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
 takes(20 api.map api.moving_service network.service_impact simulation.services)
-takes(10 host.node_sdk_conformance host.node_sdk_process)
+takes(10 cli.config_shown cli.hints cli.var_types host.node_sdk_conformance host.node_sdk_process)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
   api.exclusive network.dial_out_trust)
 takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial demo
@@ -70,6 +70,7 @@ slow(25 network.large_packages)
 slow(10 api.isolated_calls network.isolated_calls)
 slow(10 network.connections api.host_hostile network.python_failover)
 slow(30 cli.python_deploy network.python_discovery)
+slow(25 network.absent_machines network.dry_run)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
 set_tests_properties(network.quorum network.failover network.store_flood PROPERTIES PROCESSORS 2)
@@ -79,7 +80,7 @@ takes(400 machines.ansible machines.availability machines.availability_fixed)
 takes(200 machines.going_back machines.quorum machines.reboot machines.ssh_setup machines.units machines.upgrade)
 takes(120 machines.prometheus)
 takes(170 machines.programs)
-takes(60 machines.program_guide machines.program_files)
+takes(60 machines.ssh_habits machines.patch_lists machines.program_guide machines.program_files)
 takes(30 machines.store_upgrade machines.endpoints)
 takes(110 machines.accounts_services)
 takes(90 machines.healing machines.program_endings)
