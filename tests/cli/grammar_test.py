@@ -120,6 +120,10 @@ class Grammar(CliCase):
         self.assertEqual(self.works("help", "nodes", "rm").out, self.works("forget", "--help").out)
         self.block(self.cli("deploy", "show", "shop"), 5, "no deployment shop", "p2p_admin deploy ls")
 
+    def test_an_alias_reads_a_piped_token_once(self):
+        token = self.works("token", "issue", "-q").out
+        self.assertEqual(self.works("nodes", "ls", "--token-file", "-", "-o", "name", stdin=token).lines, [self.node.id])
+
     def test_node_names_the_machine_of_health_bench_and_trace(self):
         node = ("--node", self.node.id)
         self.assertEqual(self.works("bench", "system.ping", "-n", "3", *node, "-o", "json").json["calls"], 3)

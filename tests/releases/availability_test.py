@@ -52,14 +52,30 @@ class OldWorker(Cluster, NetworkCase):
 class OldWriter(Cluster, NetworkCase):
     coordinator_program, other_program = OLD, NEW
 
-    def test_a_request_with_keep_available_is_not_passed_to_a_writer_that_would_ignore_it(self):
+    def test_keep_available_and_dry_runs_are_not_passed_to_a_writer_that_would_ignore_them(self):
         for machine in (self.laptop, self.extra):
             token = self.hub.run("token", "join", "--coordinator", "-q").strip()
             machine.start("coordinator", "--coord", self.hub.at, "--join-token", token)
         until(lambda: self.extra.ran("label", "db", "env=prod", "--yes").returncode == 0, self.extra.text, 90)
         refused = self.extra.run("label", "db", "env=lab", "--yes", "--keep-available", code=1)
         self.assertIn("the writer hub runs an earlier release", refused)
+        self.refuses_dry_runs()
         self.assertEqual(rows(self.hub)["db"]["labels"], {"env": "prod"})
+
+    def refuses_dry_runs(self):
+        """The old release is the writer behind a new coordinator, and then the connected node."""
+        self.hub.run("user", "add", "bob")
+        self.hub.run("runbook", "set", "kept", "--", "true")
+
+        def state():
+            return [self.hub.run(noun, "ls", "-o", "name") for noun in ("user", "token", "runbook")]
+
+        before = state()
+        self.hub.program = NEW  # only its command line
+        for machine in self.extra, self.hub:
+            for change in "user add eve", "user rm bob", "label db env=lab", "token join", "keys rotate jwt", "runbook rm kept":
+                self.assertIn("nothing was changed", machine.run(*change.split(), "--dry-run", code=1), change)
+        self.assertEqual(state(), before)
 
 
 class Receivers(Cluster, NetworkCase):

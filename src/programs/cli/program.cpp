@@ -15,6 +15,7 @@
 #include "cli/commands/services/develop.hpp"
 #include "cli/commands/upgrade/upgrade_machine.hpp"
 #include "cli/connection/named_objects.hpp"
+#include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/tasks.hpp"
 
@@ -71,9 +72,20 @@ void note_unused_options(const Invocation& args, CliContext& cli) {
           fmt::format("--{} has no effect with the command {}\n", key, full_name(*args.command)));
 }
 
+/// The look-up and the command each connect, and a pipe can be read only once.
+void read_token_once(ParsedCommandLine& line, Invocation& literal) {
+  const std::vector<std::string> file = literal.values_of("token-file");
+  if (file.empty() || !literal.values_of("token").empty()) return;
+  const Result<Secret> token = read_token_file(file.back());
+  if (!token) return;  // reported when the command connects
+  for (Invocation* args : {&line.invocation, &literal})
+    args->set_values("token", {std::string(token->reveal())});
+}
+
 /// An object that is named like the verb of an alias keeps the meaning that the line has without the alias.
 void prefer_existing_object(ParsedCommandLine& line, CliContext& cli) {
   if (!line.literal) return;
+  read_token_once(line, *line.literal);
   const Result<bool> exists = names_existing_object(*line.literal, cli);
   if (!exists) {
     line.error = exists.error();

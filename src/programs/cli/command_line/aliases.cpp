@@ -64,14 +64,17 @@ bool selects_nodes(const Invocation& args) {
   });
 }
 
-/// `label rm NODE KEY...` becomes `label NODE KEY-...`. With a selector, all words are keys.
+/// `label rm NODE KEY,...` becomes `label NODE KEY- ...`. With a selector, NODE may be omitted. A name and a key look alike,
+/// so there is one word for each.
 Result<void> mark_removed_labels(Invocation& args) {
   std::vector<std::string> words = args.all("WORD");
-  const std::size_t first_key = selects_nodes(args) ? 0 : 1;
-  if (words.size() <= first_key || std::ranges::any_of(words, is_label_change))
-    return fail(Errc::invalid_params, "label rm: expected a node, and then keys without values",
-                Value{{"hint", "for example: p2p_admin label rm web-1,web-2 env team"}});
-  for (std::string& key : std::span(words).subspan(first_key)) key += '-';
+  const bool is_complete = words.size() == 2 || (words.size() == 1 && selects_nodes(args));
+  const std::string keys = is_complete ? words.back() : std::string();
+  if (keys.empty() || std::ranges::any_of(words, is_label_change))
+    return fail(Errc::invalid_params, "label rm: expected nodes and keys, each as one list with commas",
+                Value{{"hint", "for example: p2p_admin label rm web-1,web-2 env,team"}});
+  words.pop_back();
+  for (const std::string_view key : split_text(keys, ',')) words.push_back(std::string(key) + '-');
   args.set_values("WORD", std::move(words));
   return {};
 }

@@ -51,9 +51,11 @@ TEST(Aliases, leave_the_choice_open_while_the_verb_could_be_a_name) {
 
 TEST(Aliases, do_only_what_their_verb_says) {
   EXPECT_EQ(meaning_of("label ls web-1 env=prod"), "label ls: takes only names of nodes");
-  EXPECT_EQ(meaning_of("label rm web-1 env team"), "label web-1 env- team-");
+  EXPECT_EQ(meaning_of("label rm web-1 env,team"), "label web-1 env- team-");
   EXPECT_EQ(meaning_of("label rm --node web-1 env"), "label env-");
-  EXPECT_EQ(meaning_of("label rm web-1"), "label rm: expected a node, and then keys without values");
+  EXPECT_EQ(meaning_of("label rm web-1 env --role worker"), "label web-1 env-");
+  for (const char* line : {"label rm web-1", "label rm web-1 web-2 env", "label rm web-1 env=prod"})
+    EXPECT_EQ(meaning_of(line), "label rm: expected nodes and keys, each as one list with commas");
   EXPECT_EQ(meaning_of("user show"), "user show: NAME is missing");
 }
 
