@@ -25,7 +25,8 @@ from idle_channels import IDLE_SECONDS, IdleChannels, Key
 class Layout(unittest.TestCase):
     def test_the_sdk_has_no_symbolic_links(self):
         """From a git URL, ansible-galaxy installs them as links, which then lead nowhere. Git for Windows makes them files."""
-        self.assertEqual([path for path in COLLECTION.parent.rglob("*") if path.is_symlink()], [])
+        links = [path for path in COLLECTION.parent.rglob("*") if path.is_symlink()]
+        self.assertEqual([path for path in links if "node_modules" not in path.parts], [])  # those are not in git
 
     def test_it_has_the_version_of_the_program(self):
         version = re.search(r"project\(p2p_admin VERSION (\S+)", (COLLECTION / "../../CMakeLists.txt").read_text())[1]
