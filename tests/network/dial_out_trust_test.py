@@ -169,7 +169,7 @@ class Expired(HubCase):
         net["edge1"].start("worker")
         net.wait_via("edge1", "dmz1")
         self.assertIn("certificate: renewed", net["edge1"].text())
-        self.assertTrue(net.answers(net["edge1"], "dmz1"))
+        until(lambda: net.answers(net["edge1"], "dmz1"), net["edge1"].text)  # it may not have heard of the hub's methods yet
 
 
 if __name__ == "__main__":
