@@ -60,7 +60,10 @@ class Run(BaseService):
             if node not in watched or self.good_checks[node] >= self.config["stable_checks"]:
                 await cluster.store_delete(self, node)
             elif incident.reported != (node in failures):
-                await cluster.store_put(self, node, dataclasses.replace(incident, reported=node in failures))
+                incident.reported = node in failures
+                if not incident.reported:  # the old cause no longer applies
+                    incident.last_result = "it responded again after the last one, but not for long"
+                await cluster.store_put(self, node, incident)
 
     async def responds(self, machine: cluster.Machine, after: float = 0) -> bool:
         await asyncio.sleep(after)

@@ -61,6 +61,8 @@ class Healer(unittest.TestCase):
         self.down.clear()
         self.healer.advance(5)
         self.assertEqual(self.healer.problems, {})
+        self.crash("web-1")
+        self.assertIn("responded again", self.healer.problems["web-1"])
 
     def test_a_successful_job_without_effect_is_reported_also_by_a_successor(self) -> None:
         self.fleet.grant(RUNBOOK)
