@@ -18,8 +18,10 @@ constexpr const char* node_action(NodeCommand act) {
 Result<Value> with_drain_preview(NodeCommand command, Result<Value> row) {
   if (!row) return row;
   Differences differences;
-  differences.add("machine " + (*row)["node_id"].get<std::string>(), "drained",
-                  (*row)["state"] == Value("draining"), command == NodeCommand::drain);
+  const bool is_off = (*row)["status"] == Value("dead") || (*row)["status"] == Value("left");
+  if (!is_off)
+    differences.add("machine " + (*row)["node_id"].get<std::string>(), "drained",
+                    (*row)["state"] == Value("draining"), command == NodeCommand::drain);
   differences.report_in(*row);
   return row;
 }
