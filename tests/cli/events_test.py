@@ -95,7 +95,7 @@ class Events(CliCase):
         self.assertEqual(done.code, 2, done)
         self.assertIn("this version does not support the topic audit", done.err)
         self.block(self.cli("events", "-o", "name"), 2, "events cannot be printed with -o name",
-                   "use -o table, json, yaml or ndjson")
+                   "use -o table, json, yaml, ndjson or csv")
         self.assertEqual(self.cli("events", "--since", "soon").code, 2)
         self.assertEqual(self.cli("events", "--timeout", "300ms").code, 6)
 

@@ -12,6 +12,7 @@
 #include "cli/command_line/corrected_line.hpp"
 #include "cli/command_line/node_argument.hpp"
 #include "cli/command_line/suggestions.hpp"
+#include "cli/command_line/switch_value.hpp"
 #include "cli/command_line/unquoted_command.hpp"
 #include "cli/output/cells.hpp"
 
@@ -167,7 +168,12 @@ Result<void> CommandLineParser::collect_values(Invocation& args, const CommandAp
     const std::string key(option->key());
     if (key == "help") args.help = true;
     if (option->is_flag()) {
-      args.set_values(key, {"true"});
+      // CLI11 reads "--force=" as "--force".
+      const bool is_empty = std::ranges::count(typed_, "--" + key + '=') > 0;
+      const Result<bool> is_on =
+          key == "dry-run" ? true : switch_value(key, is_empty ? "" : made->results().back());
+      if (!is_on) return fail(is_on.error());
+      args.set_values(key, *is_on ? std::vector<std::string>{"true"} : std::vector<std::string>());
       continue;
     }
     std::vector<std::string> values = option->repeatable ? args.values_of(key) : std::vector<std::string>();
@@ -208,7 +214,7 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
   const bool takes_parameters = at.command != nullptr && !at.command->arguments.empty() &&
                                 at.command->arguments.back().value_kind == ValueKind::parameter;
   const bool can_be_parameter =
-      word.starts_with("--") && (word.contains('=') || !name.substr(2).contains('-'));
+      word.starts_with("--") && name != "--node" && (word.contains('=') || !name.substr(2).contains('-'));
   if (takes_parameters && name.starts_with("--all") && close_words(name, known).empty()) {
     hint = "to call a method on all nodes, use p2p_admin broadcast";
   } else if (name == "--param" && at.command == find_command("run")) {
@@ -327,6 +333,12 @@ ParsedCommandLine CommandLineParser::parse(std::vector<std::string> words) {
   for (const CommandApp* level : path)
     if (auto collected = collect_values(args, *level); !collected && !result.error)
       result.error = collected.error();
+  // Earlier releases made a dry run whatever the value was, so no value may turn that line into a change.
+  for (const std::string_view word : typed_)
+    if (word.starts_with("--dry-run=") && !args.values_of("dry-run").empty() &&
+        !switch_value("dry-run", word.substr(word.find('=') + 1)).value_or(false))
+      result.warning =
+          "warning: --dry-run ignores its value, so this is a dry run; omit it to make the change\n";
   std::vector<std::string> extras = app_.remaining(true);
   // CLI11 reads what follows `--` as arguments, but lists the dashes as unused. A list of arguments would swallow a
   // later --dry-run, so there they remain an error.

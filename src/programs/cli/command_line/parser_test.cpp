@@ -162,6 +162,19 @@ TEST(Parser, the_verbs_of_other_tools_are_understood_for_lists_only) {
   EXPECT_EQ(refused({"service", "list"}), "unknown command service list | p2p_admin services");
 }
 
+TEST(Parser, a_switch_follows_its_value_but_a_dry_run_stays_one) {
+  for (const std::string off : {"false", "No", "0"})
+    EXPECT_FALSE(taken({"user", "rm", "a", "--yes=" + off}).has("yes"));
+  for (const std::string on : {"true", "YES", "2"})
+    EXPECT_TRUE(taken({"user", "rm", "a", "--yes=" + on}).has("yes"));
+  EXPECT_FALSE(taken({"-y", "user", "rm", "a", "--yes=false"}).has("yes"));
+  for (const char* unclear : {"--yes=maybe", "--yes="})
+    EXPECT_TRUE(refused({"user", "rm", "a", unclear}).starts_with("--yes: expected true or false"));
+  const ParsedCommandLine line = parse_command_line({"user", "rm", "a", "--dry-run=false"});
+  EXPECT_TRUE(line.invocation.has("dry-run"));
+  EXPECT_TRUE(line.warning.contains("this is a dry run"));
+}
+
 TEST(Parser, parameters_of_a_method_are_never_read_as_options) {
   const Invocation args = taken({"call", "system.ping", "key=-1", "text=--foo", "a:=[1,2]", "-d", "-"});
   EXPECT_EQ(args.text("METHOD"), "system.ping");
