@@ -21,8 +21,8 @@
 
   // A browser ignores `download` on a link to another origin, as the page's own files are. The node then has to say it.
   addEventListener("click", (event) => {
-    const link = event.composedPath().find((element) => element.matches?.("a[download]"));
-    if (link?.protocol === location.protocol && link.host === location.host)
+    const link = event.composedPath?.().find((element) => element.matches?.("a[download]"));
+    if (link && link.protocol === location.protocol && link.host === location.host)
       link.search = `download=${encodeURIComponent(link.download)}`;
   }, true);
 
