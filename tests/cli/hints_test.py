@@ -12,7 +12,8 @@ SOURCES = pathlib.Path(__file__).parents[2] / "src"
 TOKEN = re.compile(r'''//[^\n]*|'(?:\\.|[^'\\\n])'|R"(\w*)\((?s:.*?)\)\1"|(?P<text>(?:"(?:\\.|[^"\\\n])*"\s*)+)''')
 # A command follows the start of a text or a punctuation mark, or one of these words. Elsewhere, p2p_admin is a name.
 COMMAND = re.compile(r"(?:^|[`(|]|[:;,] +|\n *|\b(?:with|run|see|use|or|and|then|try|sudo) )p2p_admin ([a-z-].*)")
-END = re.compile(r"`|[;,:] |[;,:.]$|\. | [(|<>&#]|\)|  | ---| (?:or|and|to|on|for|if|in|as|then|first|lists|shows|says|there|again)\b")
+END = re.compile(r"`|[;,:] |[;,:.]$|\. | [(|<>&#]|\)|  | ---|"
+                 r" (?:or|and|to|on|for|if|in|as|then|first|lists|shows|says|there|again)\b")
 PLACEHOLDER = re.compile(r"\{[^}]*\}|\.\.\.")
 # The word after p2p_admin in sentences about the program, and in the prefixes of signed texts.
 PROSE = {"is", "was", "has", "does", "cannot", "of", "on", "and", "runs", "node", "process", "release", "from", "that", "in",

@@ -88,7 +88,8 @@ CASES = [
     Case("config set", "log.level=debug --node {} --yes", 7, 5),
     Case("config unset", "log.level --node {} --yes", 7, 5),
 ]
-EXCEPTIONS = {"upgrade": "it needs a package; it selects machines with the same code as `upgrade finish`"}
+EXCEPTIONS = {"upgrade": "it needs a package; it selects machines with the same code as `upgrade finish`",
+              "setup worker": "its hosts are not nodes yet, and --replace is for a machine that is off"}
 
 
 def names_a_machine(command):

@@ -455,9 +455,9 @@ ParsedCommandLine parse_without_aliases(const std::vector<std::string>& typed) {
 
 }  // namespace
 
-ParsedCommandLine parse_command_line(const std::vector<std::string>& typed) {
-  ParsedCommandLine literal = parse_without_aliases(typed);
-  const std::optional<AliasedLine> line = replace_alias(typed);
+ParsedCommandLine parse_command_line(const std::vector<std::string>& words) {
+  ParsedCommandLine literal = parse_without_aliases(words);
+  const std::optional<AliasedLine> line = replace_alias(words);
   if (!line) return literal;
   ParsedCommandLine result = parse_without_aliases(line->words);
   if (result.invocation.help) return result;

@@ -167,7 +167,7 @@ Result<Value> read_remote_setup(const ChildResult& ssh, const RemoteOrder& order
   const std::size_t mark = ssh.output.rfind(setup_result_mark);
   if (ssh.ok() && !ssh.cancelled && !ssh.timed_out && mark != std::string::npos) {
     const std::string_view rest = std::string_view(ssh.output).substr(mark + setup_result_mark.size());
-    const Value result = json::parse(rest.substr(0, rest.find('\n'))).value_or(Value());
+    Value result = json::parse(rest.substr(0, rest.find('\n'))).value_or(Value());
     if (!string_or_empty(result["node_id"]).empty() || (order.is_dry_run && result["hostname"].is_string()))
       return result;
   }
