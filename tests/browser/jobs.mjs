@@ -160,7 +160,7 @@ test('a runbook has a form, and its schedule can be paused', async () => {
   const params = [{ name: 'table', pattern: '[a-z_]+', default: 'orders' }];
   await api(page, 'POST', '/runbooks', { runbooks: [{ name: 'vacuum', description: 'Vacuums <b>one</b> table', job, params, schedule: { cron: '0 12 29 2 *', zone: 'Europe/Berlin' } }] });
   await page.go('runbooks');
-  await row(page, '<b>one</b>').getByText(/Feb|Mar/).waitFor();
+  await row(page, '<b>one</b>').getByText(/(Feb|Mar) \d{4}/).waitFor();
   await checkLook(page, 'runbooks', { axe: false });
   await page.getByRole('link', { name: 'vacuum' }).click();
   await page.getByLabel('must match').fill('a; id');
