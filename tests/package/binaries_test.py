@@ -54,8 +54,9 @@ class Binaries(unittest.TestCase):
         for program in TREE / "p2p_admin", self.prefix / "bin/p2p_admin":
             run(program, "--version", cwd=folder)
 
-    def test_the_program_starts_without_sqlite_libarchive_and_libcurl_and_what_they_need(self):
-        self.assertNotRegex(run("ldd", self.prefix / "bin/p2p_admin"), "libsqlite|libarchive|libcurl|libxml2|libicu")
+    def test_the_program_starts_without_sqlite_libarchive_libcurl_and_libcjose_and_what_they_need(self):
+        self.assertNotRegex(run("ldd", self.prefix / "bin/p2p_admin"),
+                            "libsqlite|libarchive|libcurl|libcjose|libjansson|libxml2|libicu")
 
     def test_no_function_is_empty(self):
         """The linker may keep its unwind entry instead of the next function's, in which an exception then ends the node."""

@@ -1,1 +1,10 @@
 p2p_folder(access)
+if(P2P_PORTABLE)   # other builds load it on first use
+  target_link_libraries(p2p_access PRIVATE cjose::cjose)
+else()
+  find_path(CJOSE_INCLUDE_DIR cjose/jws.h REQUIRED)
+  target_include_directories(p2p_access SYSTEM PRIVATE ${CJOSE_INCLUDE_DIR})
+endif()
+if(BUILD_TESTING)
+  target_link_libraries(p2p_access_test PRIVATE OpenSSL::Crypto)
+endif()
