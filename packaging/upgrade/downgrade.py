@@ -22,6 +22,7 @@ SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 
 CRON_NAMES = {name: number for names, first in (("jan feb mar apr may jun jul aug sep oct nov dec", 1),
                                                 ("sun mon tue wed thu fri sat", 0))
               for number, name in enumerate(names.split(), first)}
+TEAM_RULE = re.compile(r"(until:\d+:)?(audit|rights|mute)")
 MAX_NAMES = 10  # in one line
 
 
@@ -85,13 +86,15 @@ class Downgrade:
 
     def losses(self) -> list[str]:
         found = list(self._refused_services(running=False))
-        for release, uses in (((1, 3), self._uses_of_1_3), ((1, 4), self._uses_of_1_4)):
+        # Early builds of 1.4.0 read state format 5, but know nothing of teams.
+        for is_lacking, uses in ((self._is_before((1, 3)), self._uses_of_1_3), (self._is_before((1, 4)), self._uses_of_1_4),
+                                 ("# knows teams" not in self.state_check, self._uses_of_teams)):
             try:
-                if self._is_before(release):
+                if is_lacking:
                     found += [f"{self.version} {effect}: {_listed(names)}" for effect, names in uses().items() if names]
             except Failure as failure:  # it may be the reason for the rollback
                 found.append(f"{self.version} may ignore more than is listed, because {failure}")
-        return found
+        return list(dict.fromkeys(found))
 
     def _is_before(self, release: tuple[int, int]) -> bool:
         return tuple(map(int, re.findall(r"\d+", self.version.rpartition(":")[2]))) < release
@@ -181,4 +184,17 @@ class Downgrade:
             "may find the patterns of these runbooks too large, because of a count such as \\pL{1,64}":
                 [runbook["name"] for runbook in self._runbooks()
                  if any(re.search(r"(?s)\\[pP].*\{\d", param["pattern"]) for param in runbook.get("params", []))],
+        }
+
+    def _uses_of_teams(self) -> dict[str, list[str]]:
+        users = self._rows("access.json", "users")
+        return {
+            "ignores single sign-on with this provider":
+                [row["issuer"] for row in _document(self.state / "sso.json").get("providers", {}).values()],
+            "cannot log in these users of single sign-on": [user["name"] for user in users if user.get("sso")],
+            "ignores these groups and their rules": [group["name"] for group in self._rows("access.json", "groups")],
+            "ignores the rules for audit, rights and mute of these users":
+                [user["name"] for user in users if any(TEAM_RULE.fullmatch(rule["action"]) for rule in user.get("rules", []))],
+            "may give these users their former roles if a coordinator is restored from a backup":
+                [user["name"] for user in users if user.get("role_change")],
         }

@@ -93,6 +93,21 @@ class Downgrades(unittest.TestCase):
             self.assertEqual((len(machine.obstacles()), len(machine.losses())), (obstacles, 1), option)
             self.assertEqual(self.machine("1.4.0", files).obstacles(), [])
 
+    def test_teams_are_named_also_for_an_early_build_of_1_4_that_reads_the_state(self):
+        users = [{"name": "alice", "sso": {"role": "none"}}, {"name": "bob", "role_change": {"writer": "w", "version": 2}},
+                 {"name": "ci", "rules": [{"action": "unit:audit"}]},
+                 *({"name": f"user{number}", "rules": [{"action": action}]}
+                   for number, action in enumerate(("audit", "rights", "until:9:mute")))]
+        files = {"access.json": json.dumps({"table": json.dumps({"users": users, "groups": [{"name": "group:ops"}]})}),
+                 "sso.json": '{"providers": {"default": {"issuer": "https://id.example.com", "client_secret": "hunter2"}}}'}
+        for version in "1.3.0", "1.4.0+20270101120000.643db69":
+            old = self.machine(version, files)
+            self.assertEqual([loss.partition(": ")[2] for loss in old.losses()],
+                             ["https://id.example.com", "alice", "group:ops", "user0, user1, user2", "bob"])
+            self.assertEqual(old.obstacles(), [])
+        state_check = (ROOT / "packaging/preinst.in").read_text()
+        self.assertEqual(Downgrade("1.4.0", state_check, old.state, old.settings, old.services).losses(), [])
+
     def test_a_damaged_table_is_named_and_does_not_forbid_the_rollback(self):
         machine = self.machine("1.3.0", {"runbooks.json": "{"})
         self.assertEqual(machine.obstacles(), [])
