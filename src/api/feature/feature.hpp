@@ -25,6 +25,7 @@
 #include "feature/node_facts.hpp"
 #include "fleet/leadership.hpp"
 #include "fleet/peers.hpp"
+#include "model/left_behind.hpp"
 #include "model/problems/problem.hpp"
 #include "service_layer/api_context.hpp"
 #include "state/cluster_file.hpp"
@@ -96,6 +97,8 @@ class Feature {
   [[nodiscard]] virtual std::vector<std::string> expected_services() const { return {}; }
   /// The machines whose problems are not sent, and until when.
   [[nodiscard]] virtual std::map<std::string, WallTime> muted_machines() const { return {}; }
+  /// On the writer: what this user has set up, and what would outlast their removal.
+  [[nodiscard]] virtual std::vector<LeftBehind> left_by(const std::string& /*user*/) const { return {}; }
 
   /// The node begins to stop: end what would make it wait.
   virtual void begin_stop() {}

@@ -14,6 +14,7 @@
 #include "bridge/catalogue_view.hpp"
 #include "bridge/placement.hpp"
 #include "model/call.hpp"
+#include "model/left_behind.hpp"
 #include "service_layer/node_detail.hpp"
 
 namespace p2p {
@@ -85,6 +86,8 @@ class NodeView {
   /// What `problems_of` needs besides the nodes' reports; "expected": the folders of the deployed services; and
   /// "mutes", for `add_problem_advice`.
   [[nodiscard]] virtual Value problem_context() const = 0;
+  /// Feature::left_by of all features.
+  [[nodiscard]] virtual std::vector<LeftBehind> left_by(const std::string& /*user*/) const { return {}; }
   /// Without the calls with which nodes watch each other.
   [[nodiscard]] virtual std::uint64_t running_calls() const = 0;
 

@@ -5,7 +5,21 @@
 
 namespace p2p {
 
-enum class Action : std::uint8_t { run, shell, cp, forward, reboot, logs, unit, call, deploy, runbook };
+enum class Action : std::uint8_t {
+  run,
+  shell,
+  cp,
+  forward,
+  reboot,
+  logs,
+  unit,
+  call,
+  deploy,
+  runbook,
+  audit,
+  rights,
+  mute
+};
 
 /// A set of actions, with one bit for each.
 using Actions = std::uint16_t;

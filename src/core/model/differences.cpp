@@ -1,5 +1,6 @@
 #include "model/differences.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -62,5 +63,11 @@ void Differences::compare_members(std::string_view object, const std::string& pr
 }
 
 void Differences::report_in(Value& response) const { response.set("dry_run", true).set("changes", rows_); }
+
+void Differences::record_in(Value& params) const {
+  if (rows_.empty()) return;
+  const auto kept = static_cast<std::ptrdiff_t>(std::min(rows_.size(), max_recorded));
+  params.set("changes", Array(rows_.begin(), rows_.begin() + kept)).set("change_count", rows_.size());
+}
 
 }  // namespace p2p

@@ -1,4 +1,4 @@
-// Differences: what a change would do, as the member `changes` of a dry run's response reports it.
+// Differences: what a change does, as the member `changes` of a dry run's response or of an audit record reports it.
 //
 //   differences.compare("hub dmz1", old_row, new_row);         // null for a row that does not exist
 //   differences.add("service shop on web-1", "state", "running", "disabled");
@@ -21,6 +21,7 @@ class Differences {
   /// What happens to the object as a whole.
   enum class Action : std::uint8_t { add, change, remove };
   static constexpr std::string_view masked = "(secret)";
+  static constexpr std::size_t max_recorded = 100;
 
   /// `object` is a noun and a name: "user eve". Null stands for a member that is not set. Equal values add nothing.
   void add(std::string_view object, std::string_view member, Value before, Value after,
@@ -35,6 +36,9 @@ class Differences {
   [[nodiscard]] bool empty() const noexcept { return rows_.empty(); }
   /// Sets the members `dry_run` and `changes`.
   void report_in(Value& response) const;
+  /// For the audit record of a change that was made. Unless there is no difference, it sets the members `change_count` and
+  /// `changes`, which has the first `max_recorded`.
+  void record_in(Value& params) const;
 
  private:
   void compare_members(std::string_view object, const std::string& prefix, const Value& before,

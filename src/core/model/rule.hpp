@@ -53,6 +53,7 @@ struct Rule {
   WallTime created{};
   std::string created_by{};
   std::optional<WallTime> expires{};  ///< each node then drops it from its Rights
+  std::string group{};                ///< whose members it applies to; empty: it is a user's own. Not stored
   UnknownMembers unknown{};
 
   /// None for an action of a later release, which allows nothing here.

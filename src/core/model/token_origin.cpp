@@ -27,6 +27,9 @@ Value TokenOrigin::to_value() const {
   if (epoch) document.set("epoch", static_cast<std::int64_t>(*epoch));
   if (!ancestors.empty()) document.set("ancestors", Array(ancestors.begin(), ancestors.end()));
   if (!rules.empty()) document.set("rules", Array(rules.begin(), rules.end()));
+  if (login_ends)
+    document.set("login_ends",
+                 std::chrono::floor<std::chrono::seconds>(*login_ends).time_since_epoch().count());
   return document;
 }
 
@@ -40,6 +43,8 @@ std::optional<TokenOrigin> TokenOrigin::read(const Value& document) {
                          .id = document["id"].as_string(),
                          .issued = WallTime(std::chrono::seconds(std::min(issued.as_int(), max_seconds)))};
   if (!epoch.is_null()) credential.epoch = static_cast<std::uint64_t>(epoch.as_int());
+  if (const Value& ends = document["login_ends"]; is_count(ends))
+    credential.login_ends = WallTime(std::chrono::seconds(std::min(ends.as_int(), max_seconds)));
   if (!read_ids(document["ancestors"], max_ancestors, credential.ancestors) ||
       !read_ids(document["rules"], max_rules, credential.rules))
     return std::nullopt;

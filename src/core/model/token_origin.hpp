@@ -29,10 +29,17 @@ struct TokenOrigin {
   std::vector<std::string> ancestors{};
   /// The ids of the rules that have allowed the work. It ends when one of them is removed.
   std::vector<std::string> rules{};
+  /// When the single sign-on ends with which the token was obtained. Shells and other channels end then; jobs do not.
+  std::optional<WallTime> login_ends{};
 
   [[nodiscard]] Value to_value() const;
   /// Nothing unless `document` is a valid result of `to_value`.
   [[nodiscard]] static std::optional<TokenOrigin> read(const Value& document);
 };
+
+[[nodiscard]] inline bool has_login_ended(const std::optional<TokenOrigin>& credential,
+                                          WallTime now) noexcept {
+  return credential && credential->login_ends && *credential->login_ends <= now;
+}
 
 }  // namespace p2p

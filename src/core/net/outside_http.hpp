@@ -18,6 +18,15 @@
 
 namespace p2p {
 
+struct OutsideResponse {
+  static constexpr std::size_t max_body = 4096;  ///< unless the request says otherwise
+
+  int status = 0;       ///< the final one, never 1xx
+  std::string body{};   ///< what arrived of its first `max_body` bytes; it may repeat the URL
+  bool is_cut = false;  ///< the body was longer, late or malformed
+  std::optional<std::chrono::seconds> retry_after{};  ///< the header, as a number or a date; no upper limit
+};
+
 struct OutsideRequest {
   HostPort server{};
   bool is_https = false;
@@ -28,15 +37,7 @@ struct OutsideRequest {
   std::string ca{};                   ///< PEM; empty: the CAs that this machine trusts
   std::chrono::milliseconds timeout{15'000};
   bool keeps_connection = false;  ///< for the next request with this flag
-};
-
-struct OutsideResponse {
-  static constexpr std::size_t max_body = 4096;
-
-  int status = 0;       ///< the final one, never 1xx
-  std::string body{};   ///< what arrived of its first `max_body` bytes; it may repeat the URL
-  bool is_cut = false;  ///< the body was longer, late or malformed
-  std::optional<std::chrono::seconds> retry_after{};  ///< the header, as a number or a date; no upper limit
+  std::size_t max_body = OutsideResponse::max_body;
 };
 
 class OutsideHttp {

@@ -57,7 +57,7 @@ inline constexpr std::string_view format_permit_file = "format-4.allowed";
 inline constexpr std::string_view databases_permit_file = "format-5.allowed";
 /// Whether this machine has that file, or that format. `check_format_5` answers for the cluster.
 [[nodiscard]] bool permits_databases(const StateDir& state);
-/// Raises the format to 5 for good. Call it, on any thread, before saving a converted store or a short lease.
+/// Raises the format to 5 for good. Call it, on any thread, before saving a converted store, a short lease or single sign-on.
 [[nodiscard]] Result<void> raise_format_for_databases(const StateDir& state);
 
 /// The files that hold `keys`, for StateDir::write_together. invalid_params when `load_cluster_keys` would not

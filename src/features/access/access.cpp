@@ -6,6 +6,7 @@
 
 #include "access/rule_texts.hpp"
 #include "access/token_keys.hpp"
+#include "access/user_texts.hpp"
 #include "net/host_port.hpp"
 
 namespace p2p {
@@ -70,6 +71,7 @@ void AccessFeature::tick() {
     control_->drop_expired();
   }
   expire_rules();
+  sso_->tick();
   rotation_->tick();
   renewal_->tick();
   sync_->tick();
@@ -249,12 +251,20 @@ void AccessFeature::add_metrics(MetricsText& text) const {
   coordinators_->add_metrics(text);
 }
 
+std::vector<LeftBehind> AccessFeature::left_by(const std::string& user) const {
+  if (!store_) return {};
+  std::vector<LeftBehind> all = access_left_by(*store_->table(), user, node_.clock.wall());
+  std::ranges::move(sso_->left_by(user), std::back_inserter(all));
+  return all;
+}
+
 std::vector<FeatureProblem> AccessFeature::problems() const {
   std::vector<FeatureProblem> all;
   if (!tls_) return all;
   append_problems(all, inventory_->problems());
   append_problems(all, sync_->problems());
   append_problems(all, rotation_->problems());
+  append_problems(all, sso_->problems());
   append_problems(all, coordinators_->problems());
   if (certificate_files_) append_problems(all, certificate_files_->problems());
   if (const std::string warning = coordinators_->recovery_warning(); !warning.empty())

@@ -20,6 +20,8 @@
 #include "access/cluster_search.hpp"
 #include "access/coordinators.hpp"
 #include "access/peer_identity.hpp"
+#include "access/sso/single_sign_on.hpp"
+#include "access/sso/sso_logins.hpp"
 #include "feature/machine_inventory.hpp"
 #include "model/rights.hpp"
 #include "state/cluster_keys.hpp"
@@ -79,6 +81,7 @@ class AccessFeature final : public Feature, public MachineInventory {
   void config_changed() override;
   void add_metrics(MetricsText& text) const override;
   [[nodiscard]] std::vector<FeatureProblem> problems() const override;
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override;
   void begin_stop() override;
   void finish(Job done) override;
 
@@ -133,6 +136,8 @@ class AccessFeature final : public Feature, public MachineInventory {
   std::optional<CertificateRenewal> renewal_;
   std::optional<ClusterSearch> search_;  // only on a worker that takes part in gossip
   std::optional<CertificateFiles> certificate_files_;
+  std::optional<SingleSignOn> sso_;  // also in local mode, where it only has routes
+  std::optional<SsoLogins> sso_logins_;
   Instant drop_expired_at_{}, prune_rules_at_{};
   std::vector<std::string> expired_rules_;  // in the table, but not in force
   struct SharedMachines {
@@ -146,8 +151,10 @@ class AccessFeature final : public Feature, public MachineInventory {
 // The pointers are null in local mode, and `enrolment` also on a worker.
 [[nodiscard]] std::vector<Route> token_routes(AccessControl* access);
 [[nodiscard]] std::vector<Route> session_routes(AccessControl* access);
-[[nodiscard]] std::vector<Route> access_routes(const AccessContext& node, const AccessFeature& access,
-                                               AccessControl* control);
+[[nodiscard]] std::vector<Route> access_routes(const AccessContext& node, AccessControl* control);
+[[nodiscard]] std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& access,
+                                             AccessControl* control);
+[[nodiscard]] std::vector<Route> sso_routes(AccessControl* control, SingleSignOn& sso, SsoLogins& logins);
 [[nodiscard]] std::vector<Route> removal_routes(const AccessContext& node, AccessControl* control);
 void add_enrolment_routes(AccessContext& node, Enrolment* enrolment, InventorySync* inventory);
 /// The error of a request about users in local mode.

@@ -18,6 +18,7 @@
 #include "access/access_sync.hpp"
 #include "access/documents/rules.hpp"
 #include "access/enrolment.hpp"
+#include "access/sso/sso_table.hpp"
 #include "access/used_tokens.hpp"
 #include "base/clock.hpp"
 #include "base/random.hpp"
@@ -29,6 +30,17 @@ class AccessControl {
  public:
   using Done = AccessDone<AccessChange>;
   using Confirmed = AccessDone<Confirmations>;
+
+  /// What it needs of SingleSignOn. The defaults stand for a cluster that has none.
+  struct Sso {
+    std::function<Result<std::vector<SsoLogin>>(const std::string& user)> logins_of = [](const std::string&) {
+      return std::vector<SsoLogin>();
+    };
+    std::function<bool()> has_provider = [] { return false; };
+    std::function<Result<void>()> permit = [] {
+      return Result<void>();
+    };  ///< whether all coordinators support it
+  };
 
   struct Parts {
     ReplicatedTable<AccessStore>& table;
@@ -48,6 +60,7 @@ class AccessControl {
     std::function<Result<void>(const std::string& node_id)> check_removal = [](const std::string&) {
       return Result<void>();
     };
+    Sso sso{};
   };
 
   explicit AccessControl(Parts parts) : parts_(std::move(parts)) {}
@@ -57,11 +70,17 @@ class AccessControl {
   /// The user who has sent it, or unauthenticated with the reason.
   [[nodiscard]] Result<CallerPtr> authenticate(std::string_view credential);
 
-  [[nodiscard]] UserList users() const;
+  /// The logins that are valid now. A worker does not know those of SSO users.
+  [[nodiscard]] std::vector<DeviceRow> devices_of(const User& user) const;
+  /// All that a client needs to use the cluster.
+  [[nodiscard]] GrantedLogin granted_login(const std::string& user, Role role) const;
   /// Exchanges a claim token for a login: adds the public key of the user's machine.
   void claim(const LoginRequest& request, AccessDone<GrantedLogin> done);
   /// The claim token that this may issue ends when the token of `by` is revoked.
   void add_user(const UserRequest& request, const Caller& by, AccessDone<UserCredential> done,
+                const Preview& preview = {});
+  /// Of a user or group. `also_last_admin`: as for `remove_user`.
+  void set_user(const std::string& name, const UserUpdate& update, bool also_last_admin, Done done,
                 const Preview& preview = {});
   /// The last administrator only if `also_last_admin`: then only the coordinator's own machine has access.
   void remove_user(std::string_view name, bool also_last_admin, Done done, const Preview& preview = {});
@@ -72,7 +91,10 @@ class AccessControl {
   [[nodiscard]] Result<RuleRow> find_rule(const std::string& id) const;
   /// Also ends the work that the rule has allowed.
   void remove_rule(const std::string& id, AccessDone<RuleChange> done, const Preview& preview = {});
-  /// Ends tokens before they expire.
+  /// A change that may end credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
+  /// with the confirmations, `ended_tokens` and the other consequences. Only on the writer.
+  void revoke(const AccessStore::Edit& edit, AccessChange result, Done done, const Preview& preview = {});
+  /// Ends tokens before they expire, or removes an API key or a device.
   void revoke_tokens(const RevocationRequest& request, Done done, const Preview& preview = {});
   /// Ends a node's certificate, and changes the gossip key that it knows.
   void remove_node(const std::string& node_id, Done done, const Preview& preview = {});
@@ -117,17 +139,22 @@ class AccessControl {
   void log_in(const LoginRequest& request, AccessDone<GrantedLogin> done);
   /// The id of an API key, join or claim token that is longer than `part`; empty: none.
   [[nodiscard]] std::string id_that_begins_with(std::string_view part) const;
-  void change(const AccessStore::Edit& edit, Confirmed done, const Preview& preview = {});
+  /// Empty, or one warning that a coordinator would not keep a change of roles or devices in a merge.
+  [[nodiscard]] std::vector<std::string> earlier_coordinator_warnings() const;
+  [[nodiscard]] std::string owner_of_device(const std::string& id) const;
+  [[nodiscard]] Result<std::vector<SsoLogin>> sso_logins_of(const User& user) const;
+  /// `made` gets the differences of a real change, for its audit record.
+  void change(const AccessStore::Edit& edit, Confirmed done, const Preview& preview = {},
+              const std::shared_ptr<Differences>& made = {});
   [[nodiscard]] Result<void> preview_change(const AccessStore::Edit& edit, Differences& differences) const;
   [[nodiscard]] Result<UserCredential> preview_user(const UserRequest& request, Role role, const Caller& by,
                                                     const Preview& preview);
-  /// A change that ends credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
-  /// with the confirmations and `ended_tokens`.
-  void revoke(const AccessStore::Edit& edit, AccessChange result, Done done, const Preview& preview = {});
   void rotate_token_key(Done done, const Preview& preview);
   static void make_signing_key(AccessTable& table, const std::string& key, WallTime now);
   void add_credential(const UserRequest& request, Role role, const Caller& by,
-                      AccessDone<UserCredential> done);
+                      const std::shared_ptr<Differences>& differences, AccessDone<UserCredential> done);
+  void add_sso_user(const UserRequest& request, Role role, const Caller& by, AccessDone<UserCredential> done,
+                    const Preview& preview);
 
   Parts parts_;
   UsedTokens used_assertions_{std::chrono::minutes(3)};

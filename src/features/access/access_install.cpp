@@ -75,9 +75,12 @@ Result<std::unique_ptr<AccessFeature>> AccessFeature::install(AccessContext& nod
 
 void AccessFeature::add_routes() {
   AccessControl* const control = control_ ? &*control_ : nullptr;
+  sso_.emplace(node_, control, enrolment());
+  sso_logins_.emplace(node_, control, *sso_);
   for (const auto& routes :
-       {token_routes(control), session_routes(control), access_routes(node_, *this, control),
-        rule_routes(node_, control), removal_routes(node_, control)})
+       {token_routes(control), session_routes(control), user_routes(node_, *this, control),
+        access_routes(node_, control), sso_routes(control, *sso_, *sso_logins_), rule_routes(node_, control),
+        removal_routes(node_, control)})
     node_.add_routes(routes);
   add_enrolment_routes(node_, enrolment(), inventory_ ? &*inventory_ : nullptr);
   add_coordinator_routes(node_, coordinators_ ? &*coordinators_ : nullptr);
@@ -296,7 +299,10 @@ void AccessFeature::make_control() {
             const bool is_listed = machine != nullptr && machine->state != Machine::State::removed;
             return is_listed ? inventory_->drop(id, Machine::State::removed) : Result<void>();
           },
-      .check_removal = [this](const std::string& id) { return coordinators_->check_removal(id); }});
+      .check_removal = [this](const std::string& id) { return coordinators_->check_removal(id); },
+      .sso = {.logins_of = [this](const std::string& user) { return sso_->logins_of(user); },
+              .has_provider = [this] { return sso_->provider().has_value(); },
+              .permit = [this] { return sso_->permit(); }}});
   coordinators_.emplace(Coordinators::Parts{node_, *tls_, *store_, sync_->table(), *control_, enrolment(),
                                             etcd(), hooks_.exit});
   rotation_.emplace(CaRotation::Parts{node_, *tls_, *store_, sync_->table(), *control_, *inventory_,

@@ -17,8 +17,13 @@ Value list_unless_empty(const std::vector<T>& items) {
 std::map<std::string, Value> access_objects(const AccessTable& table) {
   std::map<std::string, Value> objects;
   for (const User& user : table.users) {
-    objects["user " + user.name] = Value{{"role", role_name(user.role)},
+    objects["user " + user.name] = Value{{"role", role_name(user.effective_role())},
                                          {"logins", user.keys.empty() ? Value() : Value(user.keys.size())}};
+    if (user.sso) objects["user " + user.name].set("claim_value", user.claim_value());
+    if (user.is_sso_user())
+      objects["user " + user.name]
+          .set("own_role", role_name(user.own_role()))
+          .set("groups", list_unless_empty(user.sso->groups));
     for (const ApiKey& key : user.api_keys)
       objects["API key " + key.id] = Value{{"user", user.name}, {"expires", expiry_value(key.expires)}};
     for (const Rule& rule : user.rules)
@@ -45,6 +50,12 @@ void compare_access_objects(const AccessTable& before, const AccessTable& after,
   for (const auto& [name, versions] : both) differences.compare(name, versions.first, versions.second);
 }
 
+bool has_api_key(const AccessTable& table, const std::string& id) {
+  return std::ranges::any_of(table.users, [&id](const User& user) {
+    return std::ranges::count(user.api_keys, id, &ApiKey::id) > 0;
+  });
+}
+
 void compare_revocations(const AccessTable& before, const AccessTable& after, Differences& differences) {
   const auto revoke = [&](const std::string& object) { differences.add(object, "revoked", false, true); };
   for (const AccessTable::RevokedSubject& row : after.revoked_subjects)
@@ -53,6 +64,9 @@ void compare_revocations(const AccessTable& before, const AccessTable& after, Di
   // An edit only appends to these.
   for (std::size_t i = before.revoked_tokens.size(); i < after.revoked_tokens.size(); ++i)
     revoke("access token " + after.revoked_tokens[i].id);
+  for (std::size_t i = before.removed_api_keys.size(); i < after.removed_api_keys.size(); ++i)
+    if (const std::string& id = after.removed_api_keys[i].id; !has_api_key(before, id))
+      revoke("device " + id);
   for (const AccessTable::RemovedNode& row : after.removed_nodes)
     if (before.node_epoch(row.node_id) != after.node_epoch(row.node_id))
       revoke("certificate of " + row.node_id);
@@ -72,6 +86,11 @@ std::string current_token_key(const AccessTable& table) {
 
 }  // namespace
 
+void compare_access_tables(const AccessTable& before, const AccessTable& after, Differences& differences) {
+  compare_access_objects(before, after, differences);
+  compare_revocations(before, after, differences);
+}
+
 Result<void> preview_access_edit(const AccessTable& table, const AccessStore::Edit& edit,
                                  const Enrolment& enrolment, WallTime now, Differences& differences) {
   AccessTable before = table;
@@ -82,8 +101,7 @@ Result<void> preview_access_edit(const AccessTable& table, const AccessStore::Ed
   const Result<Secret> document = AccessStore::sign(enrolment.ca(), after);
   if (!document) return fail(document.error());
   if (document->size() > AccessTable::max_bytes) return fail(access_table_is_full());
-  compare_access_objects(before, after, differences);
-  compare_revocations(before, after, differences);
+  compare_access_tables(before, after, differences);
   compare_enrolment_tokens(after, enrolment, now, differences);
   if (current_token_key(before) != current_token_key(after))
     differences.add_secret("key jwt", "key", true, true);

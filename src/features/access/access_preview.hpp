@@ -1,4 +1,4 @@
-// The dry run of a change to the access table: its differences, in the terms of `user ls`, `allow ls` and `token ls`.
+// The differences that a change makes to the access table, for its dry run and its audit record, in the terms of `user ls`, `allow ls` and `token ls`.
 //
 // Threads: the main loop.
 #pragma once
@@ -11,6 +11,8 @@ namespace p2p {
 
 /// Stands for the random id that a token, API key or rule gets when it is made.
 inline constexpr const char* previewed_id = "(new)";
+
+void compare_access_tables(const AccessTable& before, const AccessTable& after, Differences& differences);
 
 /// Runs `edit` on a copy of `table`, and fails as AccessStore::change would.
 [[nodiscard]] Result<void> preview_access_edit(const AccessTable& table, const AccessStore::Edit& edit,

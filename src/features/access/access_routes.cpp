@@ -1,8 +1,9 @@
-// Users and who has access: logging in with a claim token, users, revoked tokens, removed nodes, new keys.
+// Who has access: revoked tokens, removed nodes, new keys.
 // Only in network mode. The response is sent when the audit record is on disk.
+#include <algorithm>
+
 #include "access/access.hpp"
 #include "access/route_checks.hpp"
-#include "feature/job_spec.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/hub_loss.hpp"
 
@@ -10,51 +11,6 @@ namespace p2p {
 namespace {
 
 using AccessRemoval = RouteChange<NoBody, AccessChange>;
-
-void claim(AccessControl* control, const RouteChange<LoginRequest, GrantedLogin>& change) {
-  control->claim(change.body(), ending(change));
-}
-
-void list_users(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  if (control == nullptr) return respond_error(api, request, exchange, no_users());
-  respond_json(api, request, exchange, to_response(control->users()));
-}
-
-void add_user(const AccessFeature& access, AccessControl* control,
-              const RouteChange<UserRequest, UserCredential>& change) {
-  const std::string address = access.browser_address(change.call().request.headers.host);
-  const Preview preview = preview_of(change.call());
-  control->add_user(
-      change.body(), *change.call().request.caller,
-      [change, address, preview](Result<UserCredential> issued) {
-        if (issued && !issued->claim.empty()) issued->browser_address = address;
-        if (issued) issued->warnings = ignored_member_warnings(change.call());
-        ending(change, preview)(std::move(issued));
-      },
-      preview);
-}
-
-void remove_user(const AccessContext& node, AccessControl* control, const AccessRemoval& change) {
-  const std::string name = change.call().event.object;
-  const auto revokes = [name](const ServiceCopies& service) {
-    return service.credential && service.credential->subject == name;
-  };
-  const Preview preview = preview_of(change.call());
-  const auto remove = [&node, control, name, change, preview](AccessControl::Done done) {
-    const bool is_local = change.call().request.http.local_peer != nullptr;
-    control->remove_user(
-        name, is_local,
-        [schedules = node.jobs->schedules_of(name),
-         done = std::move(done)](Result<AccessChange> removed) mutable {
-          if (removed) removed->schedules = std::move(schedules);
-          done(std::move(removed));
-        },
-        preview);
-  };
-  assess_change<AccessChange>(node, *node.placements,
-                              {.change = {.revokes = revokes}, .options = ImpactOptions::of(change.call())},
-                              ending(change, preview), remove);
-}
 
 /// As short as in the record of the token's issue.
 std::string audited_token_id(const std::string& id) {
@@ -69,6 +25,7 @@ void revoke_tokens(AccessControl* control, const RouteChange<RevocationRequest, 
       [change, preview](Result<AccessChange> done) {
         if (done && change.body().subject.empty())
           change.call().event.object = audited_token_id(done->revoked);
+        if (done) std::ranges::move(done->warnings, std::back_inserter(done->impact.warnings));
         ending(change, preview)(std::move(done));
       },
       preview);
@@ -116,45 +73,14 @@ Error no_users() {
           Value{{"hint", "start the coordinator with --listen 0.0.0.0"}}};
 }
 
-std::vector<Route> access_routes(const AccessContext& node, const AccessFeature& access,
-                                 AccessControl* control) {
+std::vector<Route> access_routes(const AccessContext& node, AccessControl* control) {
   // clang-format off
   return {
-      checked_first(&check_login_rate, checked_first(needs_users(control), change_route<LoginRequest, GrantedLogin>(
-        {.verb = "POST", .pattern = "/auth/claim",
-         .policy = policies::credential, .needs_writer = true,
-         .doc = {.id = "claimUser", .tag = "Access", .summary = "Log in for the first time with a claim token",
-                 .description = "`p2p_admin login` sends this request.",
-                 .errors = {Errc::unauthenticated, Errc::conflict, Errc::invalid_params, Errc::rate_limited,
-                            Errc::unavailable}}},
-        "user.login", std::bind_front(&claim, control)))),
-      {.verb = "GET", .pattern = "/admin/users", .handler = bound(&list_users, control),
-       .policy = policies::manage_access,
-       .doc = {.id = "listUsers", .tag = "Access", .summary = "Users",
-               .response_type = &UserList::document,
-               .errors = {Errc::unavailable}}},
-      checked_first(needs_users(control), change_route<UserRequest, UserCredential>(
-        {.verb = "POST", .pattern = "/admin/users",
-         .policy = policies::manage_access, .query = {"dry_run"},
-         .needs_writer = true, .accepts_idempotency_key = true,
-         .doc = {.id = "createUser", .tag = "Access", .summary = "Create a user, a claim token or an API key",
-                 .description = "The claim token or API key is shown only in this response.",
-                 .example = R"({"name": "alice", "role": "operator"})",
-                 .errors = {Errc::invalid_params, Errc::conflict, Errc::unavailable}}},
-        "user.add", std::bind_front(&add_user, std::cref(access), control))),
-      checked_first(needs_users(control), change_route<NoBody, AccessChange>(
-        {.verb = "DELETE", .pattern = "/admin/users/{name}",
-         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true,
-         .doc = {.id = "deleteUser", .tag = "Access",
-                 .summary = "Remove a user and revoke their tokens on all nodes",
-                 .parameters = {{"name", "user_name"}},
-                 .errors = {Errc::not_found, Errc::conflict, Errc::unavailable}}},
-        "user.remove", std::bind_front(&remove_user, std::cref(node), control), &prepare_removal)),
       checked_first(needs_users(control), change_route<RevocationRequest, AccessChange>(
         {.verb = "POST", .pattern = "/admin/tokens/revoke",
          .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "revokeTokens", .tag = "Access",
-                 .summary = "Revoke a token, or all tokens of a user, on all nodes",
+                 .summary = "Revoke a token, an API key, a device, or all tokens of a user, on all nodes",
                  .description = "Send exactly one of `token`, `id` and `subject` (the name of a user).",
                  .example = R"({"subject": "alice"})",
                  .errors = {Errc::invalid_params, Errc::not_found, Errc::unavailable}}},

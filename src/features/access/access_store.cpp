@@ -95,8 +95,10 @@ WriteQueue::Write AccessStore::write_of(const Copy& first) {
                      number <= others ? std::optional(copies_[number].document.clone()) : std::nullopt});
   return [&state = state_, files = std::move(files), has_series = ca_ != nullptr && first.table.has_series(),
           has_roster = ca_ != nullptr && !first.table.roster.members.empty(),
+          uses_sso = ca_ != nullptr && first.table.uses_sso(),
           uses_etcd = first.table.uses_etcd()]() -> Result<void> {
     if (auto raised = has_series ? raise_format_for_copies(state) : Result<void>(); !raised) return raised;
+    if (auto raised = uses_sso ? raise_format_for_databases(state) : Result<void>(); !raised) return raised;
     if (auto set = has_roster ? set_format_for_coordinators(state, uses_etcd) : Result<void>(); !set)
       return set;
     return state.write_together(files);

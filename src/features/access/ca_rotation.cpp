@@ -200,6 +200,8 @@ Result<CaMoveResponse> CaRotation::mark_moved(const Caller& user, const CaMoveRe
   const AccessTablePtr table = parts_.store.table();
   const std::string key = from_base64url(request.public_key).value_or("");
   const User* const owner = table->find_user_of_key(key);
+  if (user.credential && user.credential->login_ends)  // such a login expires instead of being cut off
+    return CaMoveResponse{table->authority.is_rotating()};
   if (owner == nullptr || owner->name != user.subject)
     return fail(Errc::invalid_params, "public_key: expected one of your own login keys");
   if (request.ca_key_hash != parts_.tls.newest_ca())

@@ -22,6 +22,17 @@ using AccessDone = std::move_only_function<void(Result<T>)>;
   return whole.with("partly_done", true);
 }
 
+/// For a grant that did not outlast its own confirmation, in which a restored coordinator may learn of removals.
+[[nodiscard]] inline std::unexpected<Error> removed_meanwhile(const std::string& user) {
+  return fail(
+      Errc::conflict,
+      "the user " + user +
+          " was removed, either while this request ran or before the coordinator was restored from a backup",
+      Value{{"hint",
+             "add the user again if needed; after a restore, 'p2p_admin status' shows which users were "
+             "removed"}});
+}
+
 /// Adds to the error about a full disk that nothing was changed, unless it is `partly_done`.
 template <class T>
 [[nodiscard]] Result<T> with_change_outcome(Result<T> result) {

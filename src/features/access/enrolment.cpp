@@ -519,6 +519,13 @@ Result<Secret> Enrolment::issue_claim(const std::string& user, std::chrono::seco
   return token->text();
 }
 
+std::string Enrolment::inviter_of(std::string_view id) const {
+  const EnrolmentEntry* const token = tokens_.find(id);
+  const std::optional<TokenOrigin> issuer =
+      token == nullptr ? std::nullopt : TokenOrigin::read(token->issuer);
+  return issuer ? issuer->subject : "";
+}
+
 Result<AccessTable::SpentToken> Enrolment::use_claim(
     const std::string& id, const Secret& secret,
     const std::function<Result<void>(const std::string& user)>& is_possible) {

@@ -106,6 +106,8 @@ class Enrolment {
   /// A claim token, with which `user` logs in; an empty name: the first administrator.
   [[nodiscard]] Result<Secret> issue_claim(const std::string& user, std::chrono::seconds lifetime,
                                            const Caller& by, const Preview& preview = {});
+  /// Who has requested this token; empty if the node has issued it by itself.
+  [[nodiscard]] std::string inviter_of(std::string_view id) const;
   /// Spends a claim token, unless `is_possible` fails for its user. The caller enters the result in the access table.
   [[nodiscard]] Result<AccessTable::SpentToken> use_claim(
       const std::string& id, const Secret& secret,

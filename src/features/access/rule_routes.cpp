@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <string>
 #include <utility>
+
+#include <fmt/format.h>
 
 #include "access/access.hpp"
 #include "access/route_checks.hpp"
@@ -13,6 +16,7 @@
 #include "feature/service_impact.hpp"
 #include "fleet/broadcast.hpp"
 #include "model/absent_machines.hpp"
+#include "model/value_text.hpp"
 #include "service_layer/lists/where.hpp"
 
 namespace p2p {
@@ -35,6 +39,7 @@ std::string without_single_digit_classes(std::string glob) {
 
 /// Ranges are expanded. Host names are not resolved, because a machine chooses its own.
 Result<Rule> expanded_rule(Rule rule) {
+  if (rule.kind() == Action::rights && rule.nodes.empty() && rule.labels.empty()) rule.nodes = {"*"};
   if (auto fits = rule.check_size(); !fits) return fail(fits.error());
   const NodeSelector names{.nodes = rule.nodes};
   if (auto valid = names.check(); !valid) return fail(Errc::invalid_params, valid.error().message());
@@ -69,14 +74,25 @@ void respond_rules(ApiContext& api, const Request& request, HttpExchange& exchan
   respond_text(api, request, exchange, text.append("]}"), "application/json");
 }
 
+/// With those of the user's groups.
+std::vector<Rule> rules_in_force(const AccessTable& table, const User& user) {
+  std::vector<Rule> rules;
+  for (const Rule* rule : table.rules_of(user) | std::views::take(TokenOrigin::max_rules))
+    rules.push_back(*rule);
+  return rules;
+}
+
 void list_rules(AccessControl* control, ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   if (control == nullptr) return respond_error(api, request, exchange, no_users());
+  if (auto admitted = admit_to_rights(api, request); !admitted)
+    return respond_error(api, request, exchange, admitted.error());
   const bool only_counts = query->get("counts") == "1" || query->get("counts") == "true";
   if (!query->has("user")) return respond_rules(api, request, exchange, control->table()->users, only_counts);
-  const Result<User> user = user_named(*control, query->get("user"));
+  Result<User> user = user_named(*control, query->get("user"));
   if (!user) return respond_error(api, request, exchange, user.error());
+  user->rules = {rules_in_force(*control->table(), *user)};
   respond_rules(api, request, exchange, {&*user, 1}, only_counts);
 }
 
@@ -109,6 +125,7 @@ Result<RulePlan> plan_rule(const AccessControl& control, const RuleRequest& requ
   if (!user) return fail(user.error());
   const WallTime now = call.api.clock.wall();
   rule->created = now;
+  if (user->is_group()) rule->group = user->name;
   rule->created_by = call.request.caller->subject;
   const auto same = std::ranges::find_if(user->rules, [&](const Rule& each) { return each.is_like(*rule); });
   if (same != user->rules.end()) *rule = *same;
@@ -123,16 +140,30 @@ Result<void> prepare_rule(const AccessControl* control, const RuleRequest& reque
   return plan ? Result<void>() : fail(plan.error());
 }
 
+/// Empty, or one warning about the users whom the rule takes over their limit.
+std::vector<std::string> excess_after(const AccessTable& table, const RulePlan& plan) {
+  std::vector<std::string> names;
+  for (const User& user : table.users)
+    if (user.is_sso_user() &&
+        (user.name == plan.user.name || std::ranges::count(user.sso->groups, plan.user.name) > 0) &&
+        table.rules_of(user).size() + (plan.rule.id.empty() ? 1 : 0) > TokenOrigin::max_rules)
+      names.push_back(user.name);
+  if (names.empty()) return {};
+  return {fmt::format("only the first {} rules of a user and their groups apply, and there are more for {}",
+                      TokenOrigin::max_rules, names_text(names))};
+}
+
 void add_rule(const AccessContext& node, AccessControl* control,
               const RouteChange<RuleRequest, RuleChange>& change) {
   // The table may have changed while the start was recorded.
   const Result<RulePlan> plan = plan_rule(*control, change.body(), change.call());
   if (!plan) return change.done(fail(plan.error()));
   const Preview preview = preview_of(change.call());
-  const auto done = [&node, change, preview,
+  const auto done = [&node, change, preview, excess = excess_after(*control->table(), *plan),
                      changes_expiry = plan->changes_expiry](Result<RuleChange> added) {
     if (added) {
       add_new_rule_warnings(node, added->row);
+      added->row.warnings.insert(added->row.warnings.end(), excess.begin(), excess.end());
       added->changes_expiry = changes_expiry;
       change.call().event.params = audited_rule(added->row);
     }
@@ -152,7 +183,8 @@ bool depends_on_rule(const AccessTablePtr& table, const std::string& id, const S
   const auto remains = [&](const Rule& rule) {
     return rule.id != id && std::ranges::count(used, rule.id) > 0;
   };
-  return user != nullptr && std::ranges::count(used, id) > 0 && std::ranges::none_of(user->rules, remains);
+  return user != nullptr && std::ranges::count(used, id) > 0 &&
+         std::ranges::none_of(rules_in_force(*table, *user), remains);
 }
 
 void remove_rule(const AccessContext& node, AccessControl* control,
@@ -174,18 +206,20 @@ void remove_rule(const AccessContext& node, AccessControl* control,
 // ---------------------------------------------------------------- can
 
 /// Without a name it is the caller, as far as the caller's token goes.
-Result<CallerPtr> asked_user(const AccessControl& control, const CallerPtr& caller,
+Result<CallerPtr> asked_user(const AccessControl& control, ApiContext& api, const Request& request,
                              const std::optional<std::string>& name) {
-  if (caller->role != Role::admin && name && *name != caller->subject)
-    return fail(Errc::forbidden, "asking about another user requires the admin role",
+  const CallerPtr& caller = request.caller;
+  if (!name || (caller->role != Role::admin && *name == caller->subject)) return caller;
+  if (!admit_to_rights(api, request))
+    return fail(Errc::forbidden, "asking about another user requires the admin role, or a rule for rights",
                 Value{{"reason", "role"}});
-  if (!name || caller->role != Role::admin) return caller;
-  if (auto allowed = check_access(policies::manage_access, *caller); !allowed) return fail(allowed.error());
+  if (auto allowed = check_access(policies::read_rights, *caller, policies::read_rights.rules); !allowed)
+    return fail(allowed.error());
   const Result<User> user = user_named(control, *name);
   if (!user) return fail(user.error());
   auto asked = std::make_shared<Caller>();
   asked->subject = user->name;
-  asked->role = user->role;
+  asked->role = user->effective_role();
   asked->user_id = user->id();
   return asked;
 }
@@ -218,7 +252,8 @@ Result<Role> role_for(const ApiContext& api, const WantedAction& act) {
   return fail(Errc::method_not_found, "no node offers " + act.object, Value{{"hint", "p2p_admin methods"}});
 }
 
-Result<Rights::Nodes> asked_nodes(const ApiContext& api, const NodeSelector& select) {
+Result<Rights::Nodes> asked_nodes(const ApiContext& api, Action action, const NodeSelector& select) {
+  if (action == Action::rights && select.empty()) return Rights::Nodes{api.settings.self.node_id};
   BroadcastOptions options;
   options.select = select;
   options.include_left = true;
@@ -231,14 +266,15 @@ Result<Rights::Nodes> asked_nodes(const ApiContext& api, const NodeSelector& sel
   return nodes;
 }
 
-Result<CanResponse> answer_can(const AccessControl& control, const ApiContext& api, const Request& request) {
+Result<CanResponse> answer_can(const AccessControl& control, ApiContext& api, const Request& request) {
   const Result<Value> body = read_body(api, request);
   const Result<CanRequest> asked = body ? from_request<CanRequest>(*body) : fail(body.error());
   if (!asked) return fail(asked.error());
-  const Result<CallerPtr> user = asked_user(control, request.caller, asked->user);
+  const Result<CallerPtr> user = asked_user(control, api, request, asked->user);
   const Result<WantedAction> act = user ? asked_act(*asked) : fail(user.error());
   const Result<Role> needed = act ? role_for(api, *act) : fail(act.error());
-  const Result<Rights::Nodes> nodes = needed ? asked_nodes(api, asked->select) : fail(needed.error());
+  const Result<Rights::Nodes> nodes =
+      needed ? asked_nodes(api, act->action, asked->select) : fail(needed.error());
   if (!nodes) return fail(nodes.error());
   std::vector<CanDecision> rows;
   for (const RuleMachine& machine : rule_machines(api.node.peers().machines().get(), *nodes))
@@ -261,7 +297,7 @@ std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control
   // clang-format off
   return {
       {.verb = "GET", .pattern = "/admin/rules", .handler = bound(&list_rules, control),
-       .policy = policies::manage_access, .query = {"user", "counts"},
+       .policy = policies::read_rights, .query = {"user", "counts"},
        .doc = {.id = "listRules", .tag = "Access", .summary = "List the rules of all users",
                .parameters = {{"user", "user_name"}},
                .response_type = &RuleList::document,
@@ -287,7 +323,7 @@ std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control
       {.verb = "POST", .pattern = "/auth/can", .handler = with_where(bound(&ask_can, control)), .policy = read_own,
        .reads_dry_run = true,
        .doc = {.id = "can", .tag = "Access", .summary = "Check whether a user may do an action on some machines",
-               .description = "Asking about another user requires the admin role. `select` chooses the machines, with the same selectors as in a broadcast.",
+               .description = "Asking about another user requires the admin role, or a rule for `rights`. `select` chooses the machines, with the same selectors as in a broadcast.",
                .example = R"({"user": "eve", "action": "unit:nginx", "select": {"nodes": ["db-1"]}})",
                .body_type = &CanRequest::document, .response_type = &CanResponse::document,
                .errors = {Errc::invalid_params, Errc::not_found, Errc::node_not_found, Errc::method_not_found,

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "access/access_context.hpp"
 #include "auth/unreadable_rows.hpp"
+#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -21,7 +23,8 @@ RuleMachine rule_machine_of(const ClusterMember& member) {
   int level = 1;
   std::from_chars(tag.data(), tag.data() + tag.size(), level);
   const bool is_known = !member.is_self && member.is_living();
-  return {member.id, member.labels, is_known && level < rules_level, is_known && level < runbook_rules_level};
+  return {member.id, member.labels, is_known && level < rules_level, is_known && level < runbook_rules_level,
+          is_known && level < teams_level};
 }
 
 }  // namespace
@@ -41,9 +44,9 @@ Rights::Holders rule_holders(const AccessTable& table) {
   for (const User& user : table.users) {
     // Work ends with the first rule that allows it, so that should be the one that lasts longest.
     std::multimap<WallTime, const Rule*, std::greater<>> ordered;
-    for (const Rule& rule : user.rules)
-      if (!may_revoke(table.removed_rules.skipped, "id", rule.id))
-        ordered.emplace(rule.expires.value_or(WallTime::max()), &rule);
+    for (const Rule* rule : table.rules_of(user) | std::views::take(TokenOrigin::max_rules))
+      if (!may_revoke(table.removed_rules.skipped, "id", rule->id))
+        ordered.emplace(rule->expires.value_or(WallTime::max()), rule);
     for (const auto& [end, rule] : ordered)
       holders.try_emplace(user.name, Rights::Holder{user.id()}).first->second.rules.push_back(*rule);
   }
@@ -70,10 +73,14 @@ RuleRow RuleDescriber::row(const User& user, const Rule& rule, bool only_counts)
     const RuleMachine& machine = machines_[i];
     ++count;
     if (!only_counts) selected.emplace_back(machine.id);
-    if (machine.lacks_runbooks && !rule.has_effect_on(machine)) older.push_back(machine.id);
+    if (machine.lacks_teams && !rule.has_effect_on(machine)) older.push_back(machine.id);
     if (is_root && view_.members()[i].role() == "coordinator")
       warnings.push_back("it includes the coordinator " + machine.id + ", which controls the whole cluster");
   }
+  for (std::size_t i = 0; rule.kind() == Action::mute && i < machines_.size(); ++i)
+    if (machines_[i].lacks_teams && view_.members()[i].role() == "coordinator")
+      warnings.push_back("this rule has no effect while " + machines_[i].id +
+                         " is the writer; upgrade p2p_admin there");
   if (count == 0)
     warnings.emplace_back(
         "no machine matches this rule at the moment; check its node names and labels, unless it is meant for "
@@ -81,7 +88,9 @@ RuleRow RuleDescriber::row(const User& user, const Rule& rule, bool only_counts)
   if (!older.empty())
     warnings.push_back(
         fmt::format("this rule has no effect on {} until p2p_admin is upgraded there", names_text(older)));
-  if (user.role == Role::admin) warnings.push_back(user.name + " is an administrator, and needs no rules");
+  if (user.role == Role::admin)
+    warnings.push_back(user.name + (user.is_group() ? " has the admin role" : " is an administrator") +
+                       ", and needs no rules");
   return {rule, user.name, count, std::move(warnings), std::move(selected), !only_counts};
 }
 
@@ -126,9 +135,10 @@ CanDecision describe_decision(const Rights& rights, const CallerPtr& user, const
                           role_name(user->role), act.text()));
   }
   const Rule& rule = *std::ranges::find(rules, (*admitted)->rules.back(), &Rule::id);
-  return row(true, rule.id,
-             fmt::format("rule {}: {} {}{}", rule.id, rule.action, rule.selection_text(),
-                         rule.expires ? ", until " + rfc3339(*rule.expires) : ""));
+  return row(
+      true, rule.id,
+      fmt::format("rule {}{}: {} {}{}", rule.id, rule.group.empty() ? "" : " of " + rule.group, rule.action,
+                  rule.selection_text(), rule.expires ? ", until " + rfc3339(*rule.expires) : ""));
 }
 
 }  // namespace p2p

@@ -19,6 +19,8 @@ Value session_document(const ApiContext& api, const Caller& caller) {
   Value session{{"subject", caller.subject},   {"role", role_name(caller.role)},
                 {"scopes", std::move(scopes)}, {"expires_at", rfc3339(caller.expires)},
                 {"trust", caller.amr},         {"network_mode", !api.settings.loopback}};
+  if (caller.credential && caller.credential->login_ends)
+    session.set("login_expires_at", rfc3339(*caller.credential->login_ends));
   if (const auto& addresses = api.node.leadership().addresses(); !addresses.empty())
     session.set("coordinators", Array(addresses.begin(), addresses.end()));
   return session;
@@ -40,6 +42,7 @@ void respond_new_session(ApiContext& api, const Request& request, HttpExchange& 
   caller.amr = grant.amr;
   caller.scopes = grant.scopes;
   caller.expires = token.expires;
+  caller.credential = TokenOrigin{.subject = grant.subject, .id = token.jti, .login_ends = grant.login_ends};
   respond_session(api, request, exchange, caller, token.text);
 }
 

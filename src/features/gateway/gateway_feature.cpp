@@ -56,6 +56,7 @@ class GatewayFeature final : public Feature {
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view> /*events*/) override {
     channels_.close_to_lost_nodes(*view);
   }
+  void tick() override { channels_.close_after_logins(); }
   void begin_stop() override { channels_.close_all(); }
 
  private:

@@ -172,6 +172,15 @@ void OpenChannels::close_to_lost_nodes(const ClusterView& view) {
   for (const Number number : lost) end(number, "node_unreachable");
 }
 
+void OpenChannels::close_after_logins() {
+  std::vector<Number> expired;
+  for (const auto& [number, entry] : entries_)
+    if (entry.relay && has_login_ended(entry.opening.request.caller->credential, node_.clock.wall()) &&
+        !node_.channels.find(entry.opening.kind)->outlives_login)
+      expired.push_back(number);
+  for (const Number number : expired) end(number, "login_expired");
+}
+
 void OpenChannels::close_all() {
   while (!entries_.empty())
     close(entries_.begin()->first, Error(Errc::unavailable, node_.peers.self() + " is stopping"));

@@ -44,6 +44,8 @@ class OpenChannels {
   /// A user who is not an admin sees only her own.
   [[nodiscard]] Value list(const Caller& caller) const;
   void close_to_lost_nodes(const ClusterView& view);
+  /// Call it once a second.
+  void close_after_logins();
   void close_all();
 
  private:

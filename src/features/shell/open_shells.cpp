@@ -141,11 +141,11 @@ bool OpenShells::has_ended(const std::string& id) const {
 }
 
 /// `check` repeats it until the shell has ended, so a failure needs no handling.
-void OpenShells::kill(const std::string& id) const {
+void OpenShells::kill(const std::string& id, const char* why) const {
   Result<UniqueFd> socket = try_connect_unix(path(id, ".sock"));
   if (!socket) return;
   Channel channel(*std::move(socket));
-  channel.queue(Value{{"revoked", true}});
+  channel.queue(Value{{"revoked", true}, {"why", why}});
   (void)channel.flush_some();
 }
 
@@ -168,7 +168,11 @@ void OpenShells::record_end(const std::string& id, const Owner& owner) const {
 bool OpenShells::check() {
   return 0 < std::erase_if(shells_, [this](const auto& shell) {
            const auto& [id, owner] = shell;
-           if (is_revoked(owner)) kill(id);
+           if (is_revoked(owner))
+             kill(id, "revoked");
+           else if (has_login_ended(owner.attached_with ? owner.attached_with : owner.opened_with,
+                                    node_.clock.wall()))
+             kill(id, "login_expired");
            if (!has_ended(id)) return false;
            record_end(id, owner);
            remove_files(id);

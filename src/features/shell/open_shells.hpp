@@ -1,5 +1,5 @@
 // OpenShells: the shells that run on this node, and whose they are. It starts them, lets only their users attach again,
-// ends them when that user's access is revoked, and writes the audit record `shell.end`.
+// ends them when that user's access is revoked or their single sign-on expires, and writes the audit record `shell.end`.
 //
 // Each shell has ID.sock and ID.json in `run/shells` of the node's folder, from which a restarted node learns of it.
 //
@@ -40,7 +40,7 @@ class OpenShells {
   void remove_files(const std::string& id) const;
   [[nodiscard]] bool is_revoked(const Owner& owner) const;
   [[nodiscard]] bool has_ended(const std::string& id) const;
-  void kill(const std::string& id) const;
+  void kill(const std::string& id, const char* why) const;
   void record_end(const std::string& id, const Owner& owner) const;
   [[nodiscard]] std::string path(const std::string& id, std::string_view extension) const;
 

@@ -90,7 +90,8 @@ void RunningShell::greet_newcomers() {
 }
 
 Result<void> RunningShell::attach(Channel& channel, const Value& hello) {
-  if (hello["revoked"] == Value(true)) end_ = End::revoked;
+  if (hello["revoked"] == Value(true))
+    end_ = hello["why"] == Value("login_expired") ? End::login_expired : End::revoked;
   if (end_ != End::none) return fail(Errc::not_found, "the shell has ended: " + end_reason());
   // A client that was replaced cannot know which of the received keystrokes are its own.
   const bool is_new = hello["attachment"].is_null();
@@ -188,6 +189,7 @@ void RunningShell::send() {
 std::string RunningShell::end_reason() const {
   if (status_) return "exit status " + std::to_string(*status_);
   if (end_ == End::revoked) return "the user's access was revoked";
+  if (end_ == End::login_expired) return "the user's login has expired";
   if (end_ == End::abandoned) return "the client was disconnected and did not reconnect within 10 minutes";
   return end_ == End::closed ? "closed by the client"
                              : "stopped by a signal on the machine where the shell ran";
@@ -196,7 +198,7 @@ std::string RunningShell::end_reason() const {
 void RunningShell::end() {
   parts_.listener.reset();
   newcomers_.clear();
-  if (end_ == End::revoked) parts_.process.kill_session();
+  if (end_ == End::revoked || end_ == End::login_expired) parts_.process.kill_session();
   parts_.process.hang_up();
   const Instant deadline = parts_.clock.now() + hang_up_time;
   while (!parts_.process.exit_status() && parts_.clock.now() < deadline) {

@@ -32,7 +32,7 @@ class RunningShell {
   void run(Channel first);
 
  private:
-  enum class End { none, closed, abandoned, revoked, terminated };
+  enum class End { none, closed, abandoned, revoked, login_expired, terminated };
 
   void wait_and_read();
   void take_signals();

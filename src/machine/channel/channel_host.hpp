@@ -60,6 +60,7 @@ struct ChannelKind {
   int protocol_level = 4;  ///< from which nodes have this kind
   /// Opening has no effect by itself, so it may use a kept connection to its node, and is repeated if that turns out broken.
   bool may_open_twice = false;
+  bool outlives_login = false;  ///< it belongs to a job, and so stays open when a single sign-on expires
 };
 
 class ChannelHost {

@@ -4,10 +4,9 @@
 #include <string>
 #include <string_view>
 
-namespace p2p {
+#include "base/percent_encoding.hpp"
 
-/// Encodes all characters except letters, digits and -._~ as %XX.
-[[nodiscard]] std::string percent_encoded(std::string_view text);
+namespace p2p {
 
 /// Builds "/nodes?role=worker&node=web-%2A".
 class QueryBuilder {

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "access/cluster_files.hpp"
 #include "control/cluster_files.hpp"
 #include "deploy/cluster_files.hpp"
 #include "jobs/cluster_files.hpp"
@@ -12,8 +13,8 @@ namespace p2p {
 
 ClusterFiles all_cluster_files() {
   static constexpr std::array all{
-      vars_file,         own_vars_file,    runbooks_file,           schedules_file,      notify_file,
-      notify_queue_file, deployments_file, deployment_options_file, raised_problems_file};
+      vars_file,         own_vars_file,    runbooks_file,           schedules_file,       notify_file,
+      notify_queue_file, deployments_file, deployment_options_file, raised_problems_file, sso_file};
   return all;
 }
 

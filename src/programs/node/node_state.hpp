@@ -134,6 +134,7 @@ class NodeState final : public NodeView {
   [[nodiscard]] Value own_load() const override;
   [[nodiscard]] Value own_problems() const override;
   [[nodiscard]] Value problem_context() const override;
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override;
   [[nodiscard]] std::uint64_t running_calls() const override { return activity_.read(clock_.now()).running; }
   [[nodiscard]] LiveEvents& events() override { return events_; }
   [[nodiscard]] NodeAudit& audit() const override { return parts_.audit; }

@@ -166,6 +166,13 @@ Value NodeState::own_load() const {
   return std::move(load.set("running", calls.running));
 }
 
+std::vector<LeftBehind> NodeState::left_by(const std::string& user) const {
+  std::vector<LeftBehind> all;
+  for (const auto& feature : parts_.features)
+    std::ranges::move(feature->left_by(user), std::back_inserter(all));
+  return all;
+}
+
 Value NodeState::own_problems() const {
   Value services = with_health(parts_.services.describe());
   std::vector<FeatureProblem> of_features = parts_.leftover_problems();

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "auth/access_merge_rights.hpp"
 #include "auth/unreadable_rows.hpp"
 
 namespace p2p {
@@ -27,10 +28,10 @@ void add_missing(std::vector<Item>& items, const std::vector<Item>& others) {
   }
 }
 
-/// The same person, and not another user of this name.
-const User* find_same_user(const AccessTable& table, const User& user) {
-  const User* const found = table.find_user(user.name);
-  return found != nullptr && found->created == user.created ? found : nullptr;
+/// Whether both rows, of users or of their removals, belong to one account at the identity provider.
+template <class Row>
+bool has_same_identity(const Row& row, const User& user) {
+  return row.sso && user.sso && !user.sso->identity.empty() && row.sso->identity == user.sso->identity;
 }
 
 /// Earlier releases keep no lasting record of a removal. What one of them has granted, and a later table of such a
@@ -47,16 +48,31 @@ bool has_recorded_removal(const AccessTable& table, const User& user) {
          user.created < revoked->issued_until && find_same_user(table, user) == nullptr;
 }
 
-/// A removal also ends a user of the same name who was added without knowledge of it.
+/// A removal also ends a user of the same name or identity who was added without knowledge of it.
 bool is_ended_by(const AccessTable& other, const User& user, const AccessTable& table) {
   if (find_same_user(other, user) != nullptr) return false;
   return has_recorded_removal(other, user) || was_dropped_by_earlier_release(user.added, table, other) ||
          std::ranges::any_of(other.removed_users, [&](const AccessTable::RemovedUser& removed) {
-           return removed.name == user.name && !has_item(table.removed_users, removed);
+           return (removed.name == user.name || has_same_identity(removed, user)) &&
+                  !has_item(table.removed_users, removed);
          });
 }
 
-/// Takes out the users and API keys that `other` has ended, and returns whose tokens must end with them.
+AccessTable::RemovedUser removal_of(const User& user) {
+  AccessTable::RemovedUser removal{user.name, user.created};
+  if (user.is_sso_user()) removal.sso = SsoAccount{user.sso->claim_value, user.sso->identity};
+  return removal;
+}
+
+/// A table that has removed a user before their first login does not know the identity to block.
+bool has_complete_removal(const AccessTable& table, const AccessTable::RemovedUser& wanted) {
+  return std::ranges::any_of(table.removed_users, [&wanted](const AccessTable::RemovedUser& known) {
+    return known.name == wanted.name && known.created == wanted.created &&
+           (!wanted.sso || wanted.sso->identity.empty() || (known.sso && known.sso->identity == wanted.sso->identity));
+  });
+}
+
+/// Takes out the users and keys that `other` has ended, and returns whose tokens must end with them.
 std::vector<std::string> drop_ended_grants(AccessTable& table, const AccessTable& other) {
   std::vector<std::string> subjects;
   std::vector<AccessTable::RemovedUser> removed;
@@ -69,13 +85,17 @@ std::vector<std::string> drop_ended_grants(AccessTable& table, const AccessTable
              (!is_there && was_dropped_by_earlier_release(key.added, table, other));
     };
     const bool is_ended = is_ended_by(other, user, table);
-    if (is_ended) removed.push_back({user.name, user.created});
-    if (is_ended || std::erase_if(user.api_keys, is_key_ended) > 0) subjects.push_back(user.name);
+    if (is_ended) removed.push_back(removal_of(user));
+    const auto is_login_ended = [&](const std::string& key) {
+      return has_item(other.removed_api_keys, {login_key_id(key)});
+    };
+    if (is_ended || std::erase_if(user.api_keys, is_key_ended) + std::erase_if(user.keys, is_login_ended) > 0)
+      subjects.push_back(user.name);
   }
   std::erase_if(table.users, [&](const User& user) { return has_item(removed, {user.name, user.created}); });
   add_missing(table.removed_users, other.removed_users);
   for (const AccessTable::RemovedUser& user : removed)
-    if (!table.has_removed({.name = user.name, .created = user.created})) table.removed_users.push_back(user);
+    if (!has_complete_removal(table, user)) table.removed_users.push_back(user);
   add_missing(table.removed_api_keys, other.removed_api_keys);
   return subjects;
 }
@@ -129,7 +149,7 @@ void add_revocations(AccessTable& table, const AccessTable& other) {
 
 /// Adds the keys of the same user in another table, up to the limit.
 void add_keys(MergedTable& merged, User& user, const User& same) {
-  user.role = std::min(user.role, same.role);
+  merge_by(user.devices, same.devices, &Device::id, [](const Device&, const Device&) {});
   for (const std::string& key : same.keys)
     if (merged.table.find_user_of_key(key) == nullptr) user.keys.push_back(key);
   merge_by(user.api_keys, same.api_keys, &ApiKey::id, [](const ApiKey&, const ApiKey&) {});
@@ -170,11 +190,14 @@ void add_rules(MergedTable& merged, User& user, const User& same) {
 void add_users(MergedTable& merged, const std::vector<User>& others, WallTime now) {
   AccessTable& table = merged.table;
   for (const User& user : others) {
-    const auto known = std::ranges::find(table.users, user.name, &User::name);
+    auto known = std::ranges::find(table.users, user.name, &User::name);
+    if (known == table.users.end())
+      known =
+          std::ranges::find_if(table.users, [&](const User& each) { return has_same_identity(each, user); });
     if (known == table.users.end()) {
       table.users.push_back(user);
       merged.notes.push_back(fmt::format("the user {} was restored", user.name));
-    } else if (known->created == user.created) {
+    } else if (known->name == user.name && known->created == user.created) {
       add_keys(merged, *known, user);
       add_rules(merged, *known, user);
       merge_unknown_members(known->unknown, user.unknown);
@@ -341,10 +364,9 @@ bool includes(const AccessTable& table, const AccessTable& other) {
 
 void add_removals(AccessTable& table, const AccessTable& other) {
   std::vector<std::pair<std::string, std::uint64_t>> ended;  // subjects, with the epoch of their tokens
-  for (std::string& subject : drop_ended_grants(table, other)) {
-    const std::uint64_t epoch = table.subject_epoch(subject);
-    ended.emplace_back(std::move(subject), epoch);
-  }
+  for (const auto drop : {&drop_ended_grants, &drop_ended_rights})
+    for (const std::string& subject : drop(table, other))
+      ended.emplace_back(subject, table.subject_epoch(subject));
   drop_removed_rules(table, other);
   add_revocations(table, other);
   for (const auto& [subject, epoch] : ended) {
@@ -377,6 +399,7 @@ MergedTable merge_tables(const AccessTable& own, const AccessTable& other, const
   table.begin_version(writer);
   add_users(merged, granted.users, now);
   undo_token_uses(merged, uses_of_spent_tokens(merged, own, other, series_uses), now);
+  merge_rights(merged, own, other, now);
   merge_keys(table, own, other, now);
   add_unknown_members(table, own);
   add_unknown_members(table, other);

@@ -23,10 +23,6 @@ std::unexpected<Error> full(std::string_view what, std::size_t most) {
   return fail(Errc::conflict, fmt::format("the cluster has reached its limit of {} {}", most, what));
 }
 
-std::unexpected<Error> no_user(std::string_view name) {
-  return fail(Errc::not_found, fmt::format("no user {}", name.substr(0, 64)));
-}
-
 /// Such a row must not be changed, and a second one of its name could hide either from the release that reads both.
 std::unexpected<Error> has_unreadable_row(std::string_view name) {
   return fail(
@@ -36,9 +32,9 @@ std::unexpected<Error> has_unreadable_row(std::string_view name) {
           name));
 }
 
-User* find(std::vector<User>& users, std::string_view name) {
-  const auto found = std::ranges::find(users, name, &User::name);
-  return found == users.end() ? nullptr : &*found;
+std::unexpected<Error> logs_in_at_provider(std::string_view name) {
+  return fail(Errc::conflict,
+              fmt::format("{} belongs to single sign-on, and can have no invitation or API key", name));
 }
 
 template <class Item, class Matches>
@@ -53,6 +49,30 @@ void keep_newest(RowList<Item>& items, std::size_t limit) {
   // If they alone fill the list, the change must fail instead of losing its own row.
   const std::size_t most = limit - std::min(items.skipped.size(), limit - 1);
   if (items.size() > most) items.erase(items.begin(), items.end() - static_cast<std::ptrdiff_t>(most));
+}
+
+/// A coordinator of an earlier release may have brought a removed key back in a merge.
+void drop_removed_logins(AccessTable& table) {
+  std::set<std::string_view> removed;
+  for (const AccessTable::RemovedId& row : table.removed_api_keys) removed.insert(row.id);
+  for (User& user : table.users) {
+    std::set<std::string> ids;
+    std::erase_if(user.keys, [&](const std::string& key) {
+      const std::string id = login_key_id(key);
+      return removed.contains(id) || !ids.insert(id).second;
+    });
+    std::erase_if(user.devices, [&ids](const Device& device) { return !ids.contains(device.id); });
+  }
+}
+
+/// The removal of an SSO user is all that keeps them out, so those of local users go first.
+void keep_newest_removals(RowList<AccessTable::RemovedUser>& removed) {
+  for (auto at = removed.begin();
+       at + 1 < removed.end() && removed.size() + removed.skipped.size() > AccessTable::max_remembered;) {
+    const bool is_recent = std::cmp_less_equal(removed.end() - at, AccessTable::min_kept);
+    at = at->sso || is_recent ? at + 1 : removed.erase(at);
+  }
+  keep_newest(removed, AccessTable::max_remembered);
 }
 
 /// The records of one `key` stay or go together.
@@ -87,11 +107,13 @@ int uses_among(std::span<const AccessTable::SpentToken> rows, std::string_view s
 
 }  // namespace
 
-bool is_user_name(std::string_view name) noexcept {
-  const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-  return !name.empty() && name.size() <= 64 && is_plain(name.front()) &&
-         std::ranges::all_of(
-             name, [&](char c) { return is_plain(c) || c == '.' || c == '_' || c == '-' || c == '@'; });
+std::unexpected<Error> no_such_user(std::string_view name) {
+  return fail(Errc::not_found, fmt::format("no user {}", name.substr(0, 64)));
+}
+
+User* AccessTable::find_user(std::string_view name) noexcept {
+  const auto found = std::ranges::find(users, name, &User::name);
+  return found == users.end() ? nullptr : &*found;
 }
 
 const User* AccessTable::find_user(std::string_view name) const noexcept {
@@ -115,6 +137,11 @@ const User* AccessTable::find_user_of_api_key(std::string_view id, const Secret&
                    ? &user
                    : nullptr;
   return nullptr;
+}
+
+bool AccessTable::has_removed_key(std::string_view id) const noexcept {
+  return std::ranges::count(removed_api_keys, id, &RemovedId::id) > 0 ||
+         may_revoke(removed_api_keys.skipped, "id", id);
 }
 
 bool AccessTable::has_removed(const User& user) const noexcept {
@@ -231,7 +258,11 @@ void AccessTable::begin_version(const std::string& writer) {
 }
 
 Result<void> AccessTable::add_user(User user) {
-  if (!is_user_name(user.name))
+  if (user.is_group() && !is_group_name(user.name))
+    return fail(Errc::invalid_params,
+                "group name: expected group: and 1 to 58 characters of a-z, 0-9, '.', '_', '-' and '@'; give "
+                "the provider's name for the group with --claim-value");
+  if (!user.is_group() && !is_user_name(user.name))
     return fail(Errc::invalid_params,
                 "user name: expected 1 to 64 characters of a-z, 0-9, '.', '_', '-' and '@', beginning with a "
                 "letter or "
@@ -240,7 +271,8 @@ Result<void> AccessTable::add_user(User user) {
     return fail(Errc::invalid_params, "role: expected viewer, operator or admin");
   if (find_user(user.name) != nullptr)
     return fail(Errc::conflict, "the user " + user.name + " already exists");
-  if (has_row_named(users.skipped, "name", user.name)) return has_unreadable_row(user.name);
+  if (has_row_named((user.is_group() ? stored_groups : users).skipped, "name", user.name))
+    return has_unreadable_row(user.name);
   if (users.size() >= max_users) return full("users; remove one before you add another", max_users);
   user.created = std::chrono::floor<std::chrono::seconds>(user.created);
   while (has_removed(user)) user.created += std::chrono::seconds(1);
@@ -249,27 +281,34 @@ Result<void> AccessTable::add_user(User user) {
   return {};
 }
 
-Result<void> AccessTable::add_key(std::string_view user, std::string public_key) {
-  User* const found = find(users, user);
-  if (found == nullptr) return no_user(user);
+Result<void> AccessTable::add_key(std::string_view user, std::string public_key, Device device) {
+  User* const found = find_user(user);
+  if (found == nullptr) return no_such_user(user);
+  if (found->sso) return logs_in_at_provider(user);
   if (public_key.size() != 32)
     return fail(Errc::invalid_params, "public_key: expected an Ed25519 key, base64url of 32 bytes");
   if (find_user_of_key(public_key) != nullptr)
     return fail(Errc::conflict,
                 "public_key: this login key already belongs to a user; run 'p2p_admin login' again, which "
                 "creates a new key");
+  device.id = login_key_id(public_key);
+  if (has_removed_key(device.id))
+    return fail(Errc::conflict, "public_key: this login key was revoked; log in again with a new key");
   if (found->keys.size() >= max_keys)
     return fail(
         Errc::conflict,
-        fmt::format("{} has reached the limit of {} logged-in machines; remove the user and add it again",
+        fmt::format("{0} has reached the limit of {1} logged-in machines; an administrator can list them "
+                    "with 'p2p_admin user show {0}', and remove one with 'p2p_admin token revoke ID'",
                     user, max_keys));
+  found->devices.push_back(std::move(device));
   found->keys.push_back(std::move(public_key));
   return {};
 }
 
 Result<void> AccessTable::add_api_key(std::string_view user, ApiKey key) {
-  User* const found = find(users, user);
-  if (found == nullptr) return no_user(user);
+  User* const found = find_user(user);
+  if (found == nullptr) return no_such_user(user);
+  if (found->sso) return logs_in_at_provider(user);
   if (found->api_keys.size() >= max_keys)
     return fail(Errc::conflict,
                 fmt::format("{} has reached the limit of {} API keys; revoke one first", user, max_keys));
@@ -288,8 +327,8 @@ Result<void> AccessTable::remove_api_key(std::string_view id, WallTime now) {
 }
 
 Result<void> AccessTable::add_rule(std::string_view user, Rule rule) {
-  User* const found = find(users, user);
-  if (found == nullptr) return no_user(user);
+  User* const found = find_user(user);
+  if (found == nullptr) return no_such_user(user);
   if (const auto same = std::ranges::find(found->rules, rule.id, &Rule::id); same != found->rules.end()) {
     same->expires = rule.expires;
     return {};
@@ -317,21 +356,27 @@ Result<void> AccessTable::remove_rule(std::string_view id) {
 }
 
 Result<void> AccessTable::remove_user(std::string_view name, WallTime now) {
-  if (has_row_named(users.skipped, "name", name) || has_row_named(revoked_subjects.skipped, "subject", name))
+  if (has_row_named(users.skipped, "name", name) || has_row_named(stored_groups.skipped, "name", name) ||
+      has_row_named(revoked_subjects.skipped, "subject", name))
     return has_unreadable_row(name);
-  if (find_user(name) == nullptr) return no_user(name);
+  if (find_user(name) == nullptr) return no_such_user(name);
   if (find_revoked_subject(name) == nullptr && revoked_subjects.size() >= max_revoked)
     return full("users whose tokens were revoked; try again tomorrow, when old revocations have expired",
                 max_revoked);
   end_user(std::string(name), now);
+  for (const std::string& member : follow_groups())
+    if (auto ended = end_work_of(member, now); !ended) return ended;
   return {};
 }
 
 void AccessTable::end_user(const std::string& name, WallTime now) {
   end_tokens_of(name, now);
   revoked_subjects.back().was_removed = true;
-  if (const User* const user = find_user(name))
+  if (const User* const user = find_user(name)) {
     removed_users.push_back({name, user->created, subject_epoch(name)});
+    if (user->is_sso_user())
+      removed_users.back().sso = SsoAccount{user->sso->claim_value, user->sso->identity};
+  }
   std::erase_if(users, [&name](const User& user) { return user.name == name; });
 }
 
@@ -419,7 +464,8 @@ void AccessTable::drop_expired(WallTime now) {
   drop_oldest_expired(spent_tokens, &SpentToken::id, now);
   for (RevokedSubject& revoked : revoked_subjects)  // the name is free for tokens without an epoch again
     if (revoked.until <= now) revoked.was_removed = false;
-  keep_newest(removed_users, max_remembered);
+  drop_removed_logins(*this);
+  keep_newest_removals(removed_users);
   keep_newest(removed_api_keys, max_remembered);
   keep_newest(removed_rules, max_remembered);
   // The last one stays until the coordinator has replaced it: a table without a key is invalid.

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "auth/epoch.hpp"
+#include "auth/user.hpp"
 #include "base/clock.hpp"
 #include "base/result.hpp"
 #include "base/secret.hpp"
@@ -31,37 +32,6 @@
 #include "model/rule.hpp"
 
 namespace p2p {
-
-/// The enumerators of Role, for field tables.
-inline constexpr const char* role_words = "none|viewer|operator|admin|node";
-
-/// For programs that can only send a text. The coordinator exchanges it for a token.
-struct ApiKey {
-  std::string id;           ///< 12 hexadecimal digits; no secret
-  std::string secret_hash;  ///< hexadecimal SHA-256
-  std::optional<WallTime> expires;
-  std::uint64_t added = 0;  ///< the version of the table that added it; 0: an earlier release did
-  UnknownMembers unknown{};
-  static const DocumentType document;
-};
-
-struct User {
-  std::string name;
-  Role role = Role::none;
-  WallTime created{};               ///< in whole seconds; tells users of the same name apart
-  std::vector<std::string> keys{};  ///< Ed25519 public keys, 32 bytes each: one for each machine of the user
-  std::vector<ApiKey> api_keys{};
-  std::uint64_t added = 0;  ///< see ApiKey::added
-  RowList<Rule> rules{};    ///< the oldest first
-  UnknownMembers unknown{};
-
-  /// For Caller::user_id.
-  [[nodiscard]] std::int64_t id() const {
-    return std::chrono::floor<std::chrono::seconds>(created).time_since_epoch().count();
-  }
-  [[nodiscard]] Result<void> validate() const;
-  static const DocumentType document;
-};
 
 struct AccessTable {
   static constexpr std::size_t max_users = 2'000, max_keys = 16, max_revoked = 10'000, max_removed = 2'000;
@@ -114,13 +84,15 @@ struct AccessTable {
     std::string name;
     WallTime created;
     std::uint64_t epoch = 0;  ///< that the removal began; tells two removals of the same user apart
+    std::optional<SsoAccount>
+        sso{};  ///< of an SSO user, who may not return by logging in; only the claim value and identity
     UnknownMembers unknown{};
     static const DocumentType document;
     bool operator==(const RemovedUser& other) const {
       return name == other.name && created == other.created && epoch == other.epoch;
     }
   };
-  /// Of an API key or a rule.
+  /// Of an API key, a login key or a rule.
   struct RemovedId {
     std::string id;
     UnknownMembers unknown{};
@@ -218,9 +190,9 @@ struct AccessTable {
 
   std::uint64_t version = 0;
   std::vector<Writer> history{};  ///< empty: an earlier release wrote all versions
-  RowList<User> users{};
+  RowList<User> users{};          ///< with the groups
   RowList<RemovedUser> removed_users{};
-  RowList<RemovedId> removed_api_keys{};
+  RowList<RemovedId> removed_api_keys{};  ///< also login keys, since every release keeps this list
   RowList<SpentToken> spent_tokens{};
   RowList<RevokedToken> revoked_tokens{};
   RowList<RevokedSubject> revoked_subjects{};
@@ -233,6 +205,7 @@ struct AccessTable {
   HubList hub_list{};
   /// Series are stored apart. In memory they are among the `spent_tokens`, and only skipped rows remain here.
   RowList<SpentToken> stored_series{};
+  RowList<User> stored_groups{};  ///< the same for groups, which are among the `users`
   UnknownMembers unknown{};
 
   /// The members of `hub_list` that have not been removed from the cluster.
@@ -250,8 +223,17 @@ struct AccessTable {
   [[nodiscard]] bool uses_etcd() const;
 
   [[nodiscard]] const User* find_user(std::string_view name) const noexcept;
+  [[nodiscard]] User* find_user(std::string_view name) noexcept;
   /// The user with this public key.
   [[nodiscard]] const User* find_user_of_key(std::string_view public_key) const noexcept;
+  /// Whether the login key or API key with this id was removed.
+  [[nodiscard]] bool has_removed_key(std::string_view id) const noexcept;
+  /// The user's own rules, and then those of their groups. Only the first TokenOrigin::max_rules apply.
+  [[nodiscard]] std::vector<const Rule*> rules_of(const User& user) const;
+  /// What a login of this SSO user must name to be valid.
+  [[nodiscard]] std::uint64_t login_epoch(const User& user) const noexcept;
+  /// Whether a coordinator of an earlier release would lose groups, memberships or blocked identities.
+  [[nodiscard]] bool uses_sso() const noexcept;
   /// The key and its user, if the secret is right and it has not expired.
   [[nodiscard]] const User* find_user_of_api_key(std::string_view id, const Secret& secret,
                                                  WallTime now) const;
@@ -287,7 +269,9 @@ struct AccessTable {
   /// conflict when the name is taken, invalid_params when it is not valid or the table is full.
   [[nodiscard]] Result<void> add_user(User user);
   /// not_found, or conflict when the user has too many.
-  [[nodiscard]] Result<void> add_key(std::string_view user, std::string public_key);
+  [[nodiscard]] Result<void> add_key(std::string_view user, std::string public_key, Device device = {});
+  /// Ends one device's login, and the user's current work, of which some may come from there. `id` is not checked.
+  [[nodiscard]] Result<void> remove_login_key(const std::string& user, const std::string& id, WallTime now);
   [[nodiscard]] Result<void> add_api_key(std::string_view user, ApiKey key);
   /// The tokens of its user are revoked as well: some were issued for this key. not_found.
   [[nodiscard]] Result<void> remove_api_key(std::string_view id, WallTime now);
@@ -295,7 +279,20 @@ struct AccessTable {
   [[nodiscard]] Result<void> add_rule(std::string_view user, Rule rule);
   /// not_found.
   [[nodiscard]] Result<void> remove_rule(std::string_view id);
-  /// The user's tokens are revoked as well. not_found.
+  /// Of a user or group. Whoever then has a lower role keeps their logins, and loses their work. not_found.
+  [[nodiscard]] Result<void> set_role(const std::string& name, Role role, WallTime now);
+  /// Of an SSO user or group. A group whose value changes loses its members.
+  [[nodiscard]] Result<void> set_claim_value(const std::string& name, const std::string& value, WallTime now);
+  /// Replaces the groups of an SSO user.
+  [[nodiscard]] Result<void> set_groups(const std::string& name, std::vector<std::string> groups,
+                                        WallTime now);
+  /// Ends the logins, work and memberships of all SSO users.
+  [[nodiscard]] Result<void> end_sso_logins(WallTime now);
+  /// Drops memberships of groups that are gone, and derives the roles of SSO users. Returns who has lost a right by this.
+  [[nodiscard]] std::vector<std::string> follow_groups();
+  /// As `revoke_subject`, but an SSO user stays logged in, as a local one does.
+  [[nodiscard]] Result<void> end_work_of(const std::string& name, WallTime now);
+  /// The user's tokens are revoked as well, or the work of the group's members. not_found.
   [[nodiscard]] Result<void> remove_user(std::string_view name, WallTime now);
   [[nodiscard]] Result<void> revoke_token(std::string id, WallTime until);
   [[nodiscard]] Result<void> revoke_subject(const std::string& subject, WallTime now);
@@ -326,10 +323,10 @@ struct AccessTable {
   static const DocumentType document;
 };
 
-using AccessTablePtr = std::shared_ptr<const AccessTable>;
+/// not_found for this name.
+[[nodiscard]] std::unexpected<Error> no_such_user(std::string_view name);
 
-/// 1 to 64 of a-z, 0-9, '.', '_', '-', '@'; begins with a letter or digit. Tokens, logs and commands show it.
-[[nodiscard]] bool is_user_name(std::string_view name) noexcept;
+using AccessTablePtr = std::shared_ptr<const AccessTable>;
 
 /// An API key as its user keeps it: p2pk1.<id>.<secret>.<hash of the CA's public key>. Clients compare the hash with
 /// the CA of the server before they send the key.

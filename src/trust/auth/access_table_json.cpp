@@ -1,12 +1,13 @@
 // AccessTable as JSON: times in seconds since 1970, keys in base64url. Members that later releases have added are optional.
 // Releases up to 1.3.0 ignore unknown members, and drop them when they write.
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "auth/access_table.hpp"
-#include "base/digest.hpp"
+#include "auth/base64_key.hpp"
 #include "base/json.hpp"
 #include "model/documents/coded_field.hpp"
 
@@ -17,18 +18,6 @@ constexpr std::int64_t table_format = 1, max_table_text = 512;
 constexpr std::uint32_t max_listed_members = 16;  // coordinators and hubs; leaves room for later releases
 constexpr std::uint32_t max_token_keys = 8, max_gossip_keys = 3;
 constexpr int max_uses_left = 1'000'000;
-
-struct Base64Key {
-  using Type = std::string;
-  static constexpr const char* schema = R"({"type": "string"})";
-
-  static Result<std::string> read(const Value& given, std::string_view member) {
-    auto bytes = given.is_string() ? from_base64url(given.as_string()) : std::nullopt;
-    if (bytes && bytes->size() == 32) return *std::move(bytes);
-    return fail(Errc::invalid_params, std::string(member) + ": expected 32 bytes in base64url");
-  }
-  static Value write(const std::string& key) { return base64url(key); }
-};
 
 template <auto member>
 constexpr DocumentField table_text(const char* name) {
@@ -43,18 +32,38 @@ constexpr auto table_fields(auto... each) { return std::array{each.null_is_absen
 
 // ---------------------------------------------------------------- users
 
-constexpr auto stored_api_key_fields =
-    table_fields(table_text<&ApiKey::id>("id").required(),
-                 table_text<&ApiKey::secret_hash>("secret_sha256").required().secret(),
-                 field<&ApiKey::added>("added"), table_time<&ApiKey::expires>("expires").omit_empty());
+constexpr auto stored_api_key_fields = table_fields(
+    table_text<&ApiKey::id>("id").required(),
+    table_text<&ApiKey::secret_hash>("secret_sha256").required().secret(), field<&ApiKey::added>("added"),
+    table_time<&ApiKey::expires>("expires").omit_empty(), table_text<&ApiKey::created_by>("by").omit_empty());
 
-constexpr auto stored_user_fields =
-    table_fields(field<&User::name>("name").required().matching(&is_user_name, "a user name"),
-                 field<&User::role>("role").required().one_of(role_words),
-                 table_time<&User::created>("created").required(), field<&User::added>("added"),
-                 coded_field<Base64Key, &User::keys>("keys").required().items(0, AccessTable::max_keys),
-                 field<&User::api_keys>("api_keys").required().items(0, AccessTable::max_keys),
-                 field<&User::rules>("rules").items(0, TokenOrigin::max_rules).omit_empty());
+constexpr auto stored_device_fields = table_fields(
+    table_text<&Device::id>("id").required(), table_text<&Device::name>("name").omit_empty(),
+    table_time<&Device::added>("added").required(), table_text<&Device::invited_by>("by").omit_empty());
+
+constexpr auto sso_account_fields =
+    table_fields(table_text<&SsoAccount::claim_value>("claim_value").omit_empty(),
+                 table_text<&SsoAccount::identity>("identity").omit_empty(),
+                 field<&SsoAccount::own_role>("role").one_of(role_words),
+                 table_text<&SsoAccount::groups>("groups").items(0, AccessTable::max_users).omit_empty(),
+                 field<&SsoAccount::login_epoch>("login_epoch").omit_empty(),
+                 field<&SsoAccount::kept_in_epoch>("kept_in_epoch").omit_empty());
+
+constexpr auto role_change_fields = table_fields(table_text<&RoleChange::writer>("writer").required(),
+                                                 field<&RoleChange::version>("version").required());
+
+bool is_stored_name(std::string_view name) { return is_user_name(name) || is_group_name(name); }
+
+constexpr auto stored_user_fields = table_fields(
+    field<&User::name>("name").required().matching(&is_stored_name, "a user name"),
+    field<&User::role>("role").required().one_of(role_words),
+    table_time<&User::created>("created").required(), field<&User::added>("added"),
+    coded_field<Base64Key, &User::keys>("keys").required().items(0, AccessTable::max_keys),
+    field<&User::api_keys>("api_keys").required().items(0, AccessTable::max_keys),
+    field<&User::rules>("rules").items(0, TokenOrigin::max_rules).omit_empty(),
+    table_text<&User::created_by>("by").omit_empty(),
+    field<&User::devices>("devices").items(0, 2 * AccessTable::max_keys).omit_empty(),
+    field<&User::role_change>("role_change").omit_empty(), field<&User::sso>("sso").omit_empty());
 
 // ---------------------------------------------------------------- revocations
 
@@ -87,7 +96,8 @@ constexpr auto removed_node_fields =
 constexpr auto removed_user_fields =
     table_fields(table_text<&AccessTable::RemovedUser::name>("name").required(),
                  table_time<&AccessTable::RemovedUser::created>("created").required(),
-                 field<&AccessTable::RemovedUser::epoch>("epoch"));
+                 field<&AccessTable::RemovedUser::epoch>("epoch"),
+                 field<&AccessTable::RemovedUser::sso>("sso").omit_empty());
 
 constexpr auto removed_id_fields = table_fields(table_text<&AccessTable::RemovedId::id>("id").required());
 
@@ -180,6 +190,7 @@ constexpr auto access_table_fields = table_fields(
         .items(1, max_gossip_keys)
         .secret(),
     field<&AccessTable::stored_series>("token_series").omit_empty(),
+    field<&AccessTable::stored_groups>("groups").items(0, AccessTable::max_users).omit_empty(),
     field<&AccessTable::roster>("coordinators").when<&stores_roster>(),
     field<&AccessTable::authority>("authority").when<&stores_authority>(),
     field<&AccessTable::hub_list>("hubs").when<&stores_hubs>());
@@ -187,6 +198,9 @@ constexpr auto access_table_fields = table_fields(
 }  // namespace
 
 constinit const DocumentType ApiKey::document = document_type<ApiKey>(stored_api_key_fields);
+constinit const DocumentType Device::document = document_type<Device>(stored_device_fields);
+constinit const DocumentType SsoAccount::document = document_type<SsoAccount>(sso_account_fields);
+constinit const DocumentType RoleChange::document = document_type<RoleChange>(role_change_fields);
 constinit const DocumentType User::document = document_type<User>(stored_user_fields);
 constinit const DocumentType Epoch::document = document_type<Epoch>(epoch_fields);
 constinit const DocumentType AccessTable::RevokedToken::document =
@@ -211,11 +225,6 @@ constinit const DocumentType AccessTable::Hub::document = document_type<Hub>(sto
 constinit const DocumentType AccessTable::HubList::document = document_type<HubList>(stored_hub_list_fields);
 constinit const DocumentType AccessTable::document = document_type<AccessTable>(access_table_fields);
 
-Result<void> User::validate() const {
-  if (role == Role::none) return fail(Errc::invalid_params, "role: expected viewer, operator or admin");
-  return {};
-}
-
 Result<void> AccessTable::validate() {
   if (history.empty()) history.push_back({std::string(earlier_release), version});
   for (RevokedSubject& revoked : revoked_subjects)
@@ -224,15 +233,22 @@ Result<void> AccessTable::validate() {
     if (removed.epoch.current == 0) removed.epoch = Epoch::from_time(removed.at);
   std::ranges::move(stored_series, std::back_inserter(spent_tokens));
   stored_series.clear();
+  std::ranges::move(stored_groups, std::back_inserter(users));
+  stored_groups.clear();
+  if (!stored_groups.skipped.empty()) (void)follow_groups();  // an unreadable group gives nothing
   if (spent_tokens.size() + spent_tokens.skipped.size() + stored_series.skipped.size() > max_spent)
     return fail(Errc::invalid_params, fmt::format("spent_tokens: expected at most {} rows", max_spent));
   return {};
 }
 
 Secret AccessTable::serialise() const {
-  if (!has_series()) return Secret(json::dump(to_stored(*this)));
-  // Workers of release 1.2.0 must not see a series: they take a table in which a row has changed for a diverged one.
+  if (!has_series() && std::ranges::none_of(users, &User::is_group))
+    return Secret(json::dump(to_stored(*this)));
   AccessTable stored = *this;
+  // Earlier releases would refuse a table with a group's name among the users.
+  std::ranges::copy_if(users, std::back_inserter(stored.stored_groups), &User::is_group);
+  std::erase_if(stored.users, std::mem_fn(&User::is_group));
+  // Workers of release 1.2.0 must not see a series: they take a table in which a row has changed for a diverged one.
   std::ranges::copy_if(spent_tokens, std::back_inserter(stored.stored_series), &is_token_series);
   std::erase_if(stored.spent_tokens, &is_token_series);
   return Secret(json::dump(to_stored(stored)));

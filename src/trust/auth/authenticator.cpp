@@ -55,6 +55,7 @@ Result<CallerPtr> Authenticator::verify(std::string_view token, WallTime now) {
   if (!claims) return fail(std::move(claims.error()));
   TokenOrigin credential{claims->subject, claims->jti, claims->issued, claims->epoch,
                          std::move(claims->ancestors)};
+  credential.login_ends = claims->login_ends;
   if (table_ && table_->is_revoked(credential)) return fail(Errc::unauthenticated, "revoked");
   const auto caller = std::make_shared<Caller>(caller_of(std::move(*claims)));
   caller->credential = std::move(credential);
@@ -93,6 +94,7 @@ Result<IssuedToken> Authenticator::issue(const TokenGrant& grant, WallTime now) 
   claims.scopes = grant.scopes;
   claims.ancestors = grant.ancestors;
   claims.user_id = grant.user_id;
+  claims.login_ends = grant.login_ends;
   if (table_) claims.epoch = table_->subject_epoch(grant.subject);
   claims.issued = claims.not_before = std::chrono::floor<std::chrono::seconds>(now);
   claims.expires = claims.issued + grant.lifetime;

@@ -31,6 +31,7 @@ struct TokenGrant {
   std::string issued_by{};               ///< who requested it with a token or key of their own; not a claim
   std::vector<std::string> ancestors{};  ///< as in TokenOrigin
   std::int64_t user_id = 0;              ///< as in Caller
+  std::optional<WallTime> login_ends{};  ///< as in TokenOrigin
 };
 
 struct IssuedToken {

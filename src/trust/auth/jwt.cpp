@@ -63,6 +63,7 @@ TokenClaims claims_of(RawClaims raw, Role role) {
   claims.epoch = raw.epoch;
   claims.ancestors = std::move(raw.via);
   claims.user_id = static_cast<std::int64_t>(raw.usr.value_or(0));
+  if (raw.login_exp) claims.login_ends = wall_time(std::min(static_cast<double>(*raw.login_exp), 9e9));
   return claims;
 }
 
@@ -124,6 +125,7 @@ Result<std::string> sign_token(const TokenClaims& claims, const KeyRing& keys, c
   if (claims.epoch) body.set("epoch", static_cast<std::int64_t>(*claims.epoch));
   if (!claims.ancestors.empty()) body.set("via", Array(claims.ancestors.begin(), claims.ancestors.end()));
   if (claims.user_id != 0) body.set("usr", claims.user_id);
+  if (claims.login_ends) body.set("login_exp", whole_seconds(*claims.login_ends));
   body.set("amr", split_at_commas(claims.amr));
   std::string token(keys.signing().header());
   token.append(".").append(base64url(json::dump(body)));

@@ -39,7 +39,8 @@ struct TokenClaims {
   std::string request{};
   std::optional<std::uint64_t> epoch{};  ///< this and the next: see model/token_origin.hpp
   std::vector<std::string> ancestors{};
-  std::int64_t user_id = 0;  ///< as in Caller
+  std::int64_t user_id = 0;              ///< as in Caller
+  std::optional<WallTime> login_ends{};  ///< as in TokenOrigin
 };
 
 inline constexpr std::chrono::seconds token_leeway{30};

@@ -208,7 +208,8 @@ Result<RawClaims> read_token_claims(std::string_view encoded) {
                    .exp = reader.time("exp"),
                    .epoch = reader.optional_count("epoch"),
                    .via = reader.texts("via", TokenOrigin::max_ancestors),
-                   .usr = reader.optional_count("usr")};
+                   .usr = reader.optional_count("usr"),
+                   .login_exp = reader.optional_count("login_exp")};
   if (reader.problem().empty() && !no_control(claims.sub)) reader.reject("sub");
   if (reader.problem().empty() && !no_control(claims.jti)) reader.reject("jti");
   if (!reader.problem().empty()) return malformed(reader.problem());

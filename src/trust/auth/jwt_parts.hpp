@@ -33,7 +33,7 @@ struct RawClaims {
   double iat = 0, nbf = 0, exp = 0;
   std::optional<std::uint64_t> epoch{};  ///< this and the following may be missing
   std::vector<std::string> via{};
-  std::optional<std::uint64_t> usr{};
+  std::optional<std::uint64_t> usr{}, login_exp{};
 };
 
 [[nodiscard]] Result<TokenParts> split_token(std::string_view token);

@@ -59,6 +59,8 @@ inline constexpr RoutePolicy control_services{.min_role = Role::operator_, .scop
 inline constexpr RoutePolicy deploy{
     .min_role = Role::admin, .scope = "admin:services", .rules = actions_of(Action::deploy)};
 inline constexpr RoutePolicy manage_access{.min_role = Role::admin, .scope = "admin:access"};
+inline constexpr RoutePolicy read_rights{
+    .min_role = Role::admin, .scope = "admin:access", .rules = actions_of(Action::rights)};
 inline constexpr RoutePolicy manage_nodes{.min_role = Role::admin, .scope = "admin:nodes"};
 inline constexpr RoutePolicy run_jobs{.min_role = Role::admin,
                                       .scope = "admin:broadcast",

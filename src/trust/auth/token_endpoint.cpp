@@ -147,7 +147,9 @@ Result<TokenGrant> narrow_grant(TokenGrant grant, const TokenRequest& request, c
   }
   const auto remaining = std::chrono::floor<std::chrono::seconds>(caller.expires - now);
   if (request.lifetime && *request.lifetime > remaining)
-    return fail(Errc::forbidden, "the new token would outlive the token that authorizes this request",
+    return fail(Errc::forbidden,
+                std::string("the new token would outlive ") +
+                    (caller.amr == sso_amr ? "your login" : "the token that authorizes this request"),
                 Value{{"hint", "request at most " + std::to_string(remaining.count()) +
                                    " s, or omit ttl_seconds to get the longest possible lifetime"}});
   grant.lifetime = std::min(grant.lifetime, remaining);
@@ -175,7 +177,9 @@ Result<TokenGrant> grant_for_caller(TokenGrant grant, const TokenRequest& reques
   grant.role = request.role.value_or(caller.role);
   // A token that is requested for a role has only that role, so that a viewer's token is safe to hand on.
   if (!request.role && grant.subject == caller.subject) grant.user_id = caller.user_id;
-  const bool may_all = caller.role == Role::admin && caller.scopes.empty();
+  if (caller.credential) grant.login_ends = caller.credential->login_ends;
+  if (caller.amr == sso_amr) grant.login_ends = caller.expires;
+  const bool may_all = caller.role == Role::admin && caller.scopes.empty() && !grant.login_ends;
   if (may_all && (is_login(caller) || !policy.tokens_only_narrow)) return grant;
   return narrow_grant(std::move(grant), request, caller, now);
 }
@@ -197,7 +201,9 @@ bool is_for_command(const Value& body, const TokenCredentials& credentials, cons
          grant.subject == credentials.local_user && body["for_command"] == Value(true);
 }
 
-bool is_login(const Caller& caller) { return caller.amr == "key" || caller.amr == "api-key"; }
+bool is_login(const Caller& caller) {
+  return caller.amr == "key" || caller.amr == "api-key" || caller.amr == sso_amr;
+}
 
 Result<TokenGrant> decide_grant(const Value& body, const TokenCredentials& credentials,
                                 const TokenPolicy& policy, WallTime now) {
@@ -230,8 +236,11 @@ Result<TokenGrant> decide_grant(const Value& body, const TokenCredentials& crede
 }
 
 Value token_response(const TokenGrant& grant, const IssuedToken& token) {
-  return {{"access_token", token.text},    {"token_type", "bearer"}, {"expires_in", grant.lifetime.count()},
-          {"role", role_name(grant.role)}, {"trust", grant.amr},     {"subject", grant.subject}};
+  Value response{
+      {"access_token", token.text},    {"token_type", "bearer"}, {"expires_in", grant.lifetime.count()},
+      {"role", role_name(grant.role)}, {"trust", grant.amr},     {"subject", grant.subject}};
+  if (grant.login_ends) response.set("login_expires_at", rfc3339(*grant.login_ends));
+  return response;
 }
 
 }  // namespace p2p

@@ -38,6 +38,9 @@ struct TokenPolicy {
 [[nodiscard]] bool is_for_command(const Value& body, const TokenCredentials& credentials,
                                   const TokenGrant& grant);
 
+/// The `amr` of a caller who has signed with the key of a single sign-on. Its `expires` is the end of that login.
+inline constexpr std::string_view sso_amr = "sso";
+
 /// Whether the caller has sent a key of a user, not a token.
 [[nodiscard]] bool is_login(const Caller& caller);
 

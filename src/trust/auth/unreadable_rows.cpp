@@ -40,6 +40,8 @@ std::vector<UnreadableRow> unreadable_rows(const AccessTable& table) {
   });
   for (const KeptValue& row : table.users.skipped)
     add(row, fmt::format("the user {:.64} has no access", name_in(row, "name")));
+  for (const KeptValue& row : table.stored_groups.skipped)
+    add(row, fmt::format("{:.64} gives no access", name_in(row, "name")));
   for (const User& user : table.users)
     for (const KeptValue& row : user.rules.skipped)
       add(row, fmt::format("the rule {:.64} of {} allows nothing", name_in(row, "id"), user.name));

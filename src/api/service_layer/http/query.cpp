@@ -5,33 +5,11 @@
 
 #include <p2p/detail/nearest.hpp>
 
+#include "base/percent_encoding.hpp"
 #include "base/units.hpp"
 
 namespace p2p {
 namespace {
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-std::optional<std::string> decode(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i] == '+' ? ' ' : text[i];
-      continue;
-    }
-    if (i + 2 >= text.size()) return std::nullopt;
-    const int high = hex_digit(text[i + 1]), low = hex_digit(text[i + 2]);
-    if (high < 0 || low < 0) return std::nullopt;
-    decoded += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return decoded;
-}
 
 bool may_repeat(std::string_view name) {
   static constexpr std::string_view filters[] = {"node",    "role",   "tag",    "label", "where",
@@ -55,8 +33,8 @@ Result<Query> Query::parse(std::string_view text, std::span<const std::string_vi
     text.remove_prefix(std::min(text.size(), item.size() + 1));
     if (item.empty()) continue;
     const auto equals = item.find('=');
-    const auto name = decode(item.substr(0, equals));
-    const auto value = decode(equals == item.npos ? std::string_view{} : item.substr(equals + 1));
+    const auto name = percent_decoded(item.substr(0, equals));
+    const auto value = percent_decoded(equals == item.npos ? std::string_view{} : item.substr(equals + 1));
     if (!name || !value) return fail(Errc::invalid_request, "query: invalid %-escape");
     bool found = false;
     for (const std::string_view word : known) found = found || word == *name;

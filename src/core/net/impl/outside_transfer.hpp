@@ -25,8 +25,9 @@ using CurlHandle = std::shared_ptr<void>;
 }
 
 /// False if not all of `piece` has room.
-[[nodiscard]] inline bool add_to_body(OutsideResponse& response, std::string_view piece) {
-  const std::size_t room = OutsideResponse::max_body - response.body.size();
+[[nodiscard]] inline bool add_to_body(OutsideResponse& response, std::string_view piece,
+                                      std::size_t max_body) {
+  const std::size_t room = max_body - response.body.size();
   response.body += piece.substr(0, room);
   return piece.size() <= room;
 }

@@ -120,7 +120,7 @@ class CurlTransfer {
     set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
     set(CURLOPT_QUICK_EXIT, 1L);  // or a timeout would wait for a name server that does not respond
     set(CURLOPT_WRITEFUNCTION, &on_body);
-    set(CURLOPT_WRITEDATA, &response_);
+    set(CURLOPT_WRITEDATA, this);
     set(CURLOPT_XFERINFOFUNCTION, &on_progress);
     set(CURLOPT_XFERINFODATA, this);
     set(CURLOPT_NOPROGRESS, 0L);
@@ -140,8 +140,9 @@ class CurlTransfer {
     return self.head_bytes_ <= max_head_bytes ? size : 0;
   }
 
-  static std::size_t on_body(char* piece, std::size_t /*one*/, std::size_t size, void* response) {
-    return add_to_body(*static_cast<OutsideResponse*>(response), {piece, size}) ? size : 0;
+  static std::size_t on_body(char* piece, std::size_t /*one*/, std::size_t size, void* transfer) {
+    auto& self = *static_cast<CurlTransfer*>(transfer);
+    return add_to_body(self.response_, {piece, size}, self.request_.max_body) ? size : 0;
   }
 
   /// Returns 1 to end the transfer.

@@ -21,6 +21,7 @@ Error without_server(const Error& error, const HostPort& server) {
 class BuiltInTransfer final : private HttpResponseListener {
  public:
   Result<OutsideResponse> run(const OutsideRequest& request, ServerAddress address) {
+    max_body_ = request.max_body;
     HttpClientConnection connection(loop_, std::move(address));
     loop_.post([&] {
       stop_after(request.timeout);
@@ -51,7 +52,7 @@ class BuiltInTransfer final : private HttpResponseListener {
   }
 
   void on_response_body(std::string_view piece) override {
-    if (add_to_body(response_, piece)) return;
+    if (add_to_body(response_, piece, max_body_)) return;
     response_.is_cut = true;
     loop_.stop();
   }
@@ -64,6 +65,7 @@ class BuiltInTransfer final : private HttpResponseListener {
   SystemClock clock_;
   Loop loop_{clock_, nullptr};
   OutsideResponse response_;
+  std::size_t max_body_ = 0;
   std::optional<Result<void>> end_;
 };
 

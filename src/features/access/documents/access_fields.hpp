@@ -9,6 +9,10 @@ namespace p2p {
 /// Released clients may send members that these routes have always ignored.
 inline constexpr RequestRules ignoring_unknown{.ignores_unknown = true, .null_is_absent = true};
 
+/// In place of the schema `Role`, for someone who may use single sign-on.
+inline constexpr const char* role_or_none_schema =
+    R"({"type": "string", "enum": ["none", "viewer", "operator", "admin"]})";
+
 struct CheckedLabels {
   using Type = Labels;
   static constexpr const char* schema = R"({"type": "object", "additionalProperties": {"type": "string"}})";

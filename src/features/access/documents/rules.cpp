@@ -32,6 +32,7 @@ constexpr std::array rule_row_fields{
     field<&RuleRow::rule, &Rule::ports>("ports"),
     field<&RuleRow::rule, &Rule::id>("id"),
     field<&RuleRow::user>("user"),
+    field<&RuleRow::rule, &Rule::group>("group", "The group whose members have this rule").omit_empty(),
     field<&RuleRow::rule, &Rule::created>("created"),
     field<&RuleRow::rule, &Rule::created_by>("created_by"),
     field<&RuleRow::rule, &Rule::expires>("expires"),

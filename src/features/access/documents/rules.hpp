@@ -8,6 +8,7 @@
 #include "bridge/node_selector.hpp"
 #include "feature/impact_report.hpp"
 #include "fleet/replicated_table.hpp"
+#include "model/differences.hpp"
 #include "model/documents/document.hpp"
 #include "model/rule.hpp"
 
@@ -45,6 +46,7 @@ struct RuleChange {
   bool has_changed_table = false;
   Confirmations confirmations{};
   ServiceImpact impact{};
+  Differences differences{};  ///< for the audit record
   static const DocumentType document;
 };
 
