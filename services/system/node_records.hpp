@@ -77,6 +77,10 @@ struct AuditFilter {
   std::string since{};   ///< "5m", by this node's clock, or RFC 3339
   std::int64_t limit = 100;
   std::string before{};
+  std::string until{};  ///< like `since`
+  std::string about{};  ///< glob of the user or group that was changed
+  /// Replaces `action`. Releases that do not know the names of commands refuse it, instead of finding nothing.
+  std::string command{};
 };
 
 /// Which of the last calls to read.

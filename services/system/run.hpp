@@ -242,11 +242,14 @@ class Run : public p2p::BaseService {
                                   std::string since, std::string until, std::int64_t tail, Positions before,
                                   bool follow, std::string after);
 
-  SERVICE_METHOD(read_audit, (text = "", limit = 100, before = {}, user = "", action = "", since = ""),
+  SERVICE_METHOD(read_audit,
+                 (text = "", limit = 100, before = {}, user = "", action = "", since = "", until = "",
+                  about = "", command = ""),
                  description = "Returns the latest records of the node's audit log, newest first",
                  public = true, role = "admin", idempotent = true);
   Task<std::vector<Value>> read_audit(std::string text, std::int64_t limit, Positions before,
-                                      std::string user, std::string action, std::string since);
+                                      std::string user, std::string action, std::string since,
+                                      std::string until, std::string about, std::string command);
 
   SERVICE_METHOD(verify_audit, (),
                  description = "Checks that no record of the node's audit log was changed or removed",

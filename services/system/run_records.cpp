@@ -119,14 +119,18 @@ Stream<Value> Run::read_journal(std::vector<std::string> unit, std::string prior
 }
 
 Task<std::vector<Value>> Run::read_audit(std::string text, std::int64_t limit, Positions before,
-                                         std::string user, std::string action, std::string since) {
+                                         std::string user, std::string action, std::string since,
+                                         std::string until, std::string about, std::string command) {
   check("limit", limit, 1, 1000);
   AuditFilter filter{.text = std::move(text),
                      .user = std::move(user),
                      .action = std::move(action),
                      .since = std::move(since),
                      .limit = limit,
-                     .before = position_in(before)};
+                     .before = position_in(before),
+                     .until = std::move(until),
+                     .about = std::move(about),
+                     .command = std::move(command)};
   co_return co_await run_blocking(
       [&records = records(), filter = std::move(filter)] { return records.read_audit(filter); });
 }

@@ -123,6 +123,12 @@ Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& 
   if (rules_of(*caller).empty()) return fail(role_too_low(*caller, path, needed));
   if (!caller->runbook.empty() && (is("start_command") || is("service_action")))
     return admit(caller, {.action = Action::runbook, .object = caller->runbook}, nodes);
+  if ((is("read_audit") || is("verify_audit")) && (actions_held(*caller) & actions_of(Action::audit)) != 0) {
+    Result<CallerPtr> admitted = admit(caller, {.action = Action::audit}, nodes);
+    if (admitted) return admitted;
+    const Result<CallerPtr> by_call = admit(caller, {.action = Action::call, .object = path.text()}, nodes);
+    return by_call ? by_call : admitted;
+  }
   if (!has_own_action(path)) return admit(caller, {.action = Action::call, .object = path.text()}, nodes);
   if (is("read_journal")) return admit(caller, {.action = Action::logs}, nodes);
   if (is("service_action") && params["service_name"].is_string())

@@ -15,8 +15,9 @@ namespace {
 using rule_terms::fits_glob;
 using rule_terms::is_made_of;
 
-constexpr std::array<std::string_view, 10> action_words{"run",  "shell", "cp",    "forward", "reboot",
-                                                        "logs", "unit:", "call:", "deploy:", "runbook:"};
+constexpr std::array<std::string_view, 13> action_words{"run",   "shell",  "cp",    "forward", "reboot",
+                                                        "logs",  "unit:",  "call:", "deploy:", "runbook:",
+                                                        "audit", "rights", "mute"};
 constexpr std::string_view packaged_account = "p2p_admin";
 
 /// The methods that `call:system/*` opens, and that show or change the work of others.
@@ -102,10 +103,11 @@ std::string WantedAction::text() const {
 Result<WantedAction> WantedAction::parse(std::string_view text) {
   const std::optional<Action> action = action_in(text);
   if (!action)
-    return invalid_rule(fmt::format(
-        "action {}: expected run, shell, cp, forward, reboot, logs, unit:NAME, call:SERVICE/METHOD, "
-        "deploy:SERVICE or runbook:NAME",
-        text.substr(0, 64)));
+    return invalid_rule(
+        fmt::format("action {}: expected run, shell, cp, forward, reboot, logs, audit, rights, mute, "
+                    "unit:NAME, call:SERVICE/METHOD, "
+                    "deploy:SERVICE or runbook:NAME",
+                    text.substr(0, 64)));
   WantedAction act{.action = *action, .object = object_in(text)};
   if (act.action == Action::unit && !is_made_of(act.object, "@._:\\-*?[]!"))
     return invalid_rule("unit: expected the name of a unit or a glob, as in unit:nginx or 'unit:shop-*'");
@@ -129,6 +131,9 @@ bool Rule::covers(const WantedAction& act) const {
     case Action::cp: return !account.empty() && act.account == account;
     case Action::forward: return act.account.empty() && std::ranges::find(ports, act.port) != ports.end();
     case Action::reboot:
+    case Action::audit:
+    case Action::rights:
+    case Action::mute:
     case Action::logs: return true;
     case Action::unit: return fits_glob(with_unit_suffix(object_in(action)), with_unit_suffix(act.object));
     case Action::call: {
@@ -143,10 +148,12 @@ bool Rule::covers(const WantedAction& act) const {
 
 bool Rule::selects(const RuleMachine& machine) const { return SelectionView{nodes, labels}.selects(machine); }
 
-/// A deployment is signed by the coordinator, so nodes of every release follow it.
+/// The coordinator alone decides about deployments and mutes, so the machine's release does not matter.
 bool Rule::has_effect_on(const RuleMachine& machine) const {
-  return kind() == Action::deploy ||
-         !(machine.is_older || (machine.lacks_runbooks && (expires || kind() == Action::runbook)));
+  if (kind() == Action::deploy || kind() == Action::mute) return true;
+  if (machine.lacks_teams && (!group.empty() || kind() == Action::audit || kind() == Action::rights))
+    return false;
+  return !(machine.is_older || (machine.lacks_runbooks && (expires || kind() == Action::runbook)));
 }
 
 bool Rule::is_like(const Rule& other) const {
@@ -168,6 +175,9 @@ Result<void> Rule::check() const {
     return invalid_rule("forward: the rule must name ports; add --port PORT");
   if (act->action != Action::forward && !ports.empty())
     return invalid_rule("--port: only rules for the action forward can name ports; omit --port");
+  if (act->action == Action::rights && (!labels.empty() || nodes != std::vector<std::string>{"*"}))
+    return invalid_rule(
+        "rights: the list of users and rules belongs to the whole cluster; omit --node and --label");
   if (auto checked = check_rule_account(*act, account); !checked) return checked;
   return SelectionView{nodes, labels}.check_terms();
 }
@@ -189,6 +199,10 @@ std::vector<std::string> Rule::warnings() const {
             ? "it includes systemd units that give root access, such as debug-shell.service, unless "
               "the setting system.services_allow excludes them"
             : "it names the account root"));
+  if (kind() == Action::audit)
+    all.emplace_back(
+        "the audit log contains the commands of all users with their arguments, including any password typed "
+        "there");
   for (const auto& [method, effect] : far_reaching_methods)
     if (covers({.action = Action::call, .object = std::string(method)}))
       all.push_back(fmt::format("this rule lets its user call {}, which {}", method, effect));

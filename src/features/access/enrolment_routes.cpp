@@ -1,6 +1,7 @@
 // How machines get into the cluster: join tokens, joining with one, the renewal of certificates, and the inventory.
 // Only a coordinator in network mode has these routes; the response to a change is sent when the audit record is on disk.
 #include "access/access.hpp"
+#include "access/access_preview.hpp"
 #include "access/label_routes.hpp"
 #include "access/route_checks.hpp"
 
@@ -51,6 +52,14 @@ Value audited_terms(const JoinTokenRequest& request) {
   return params;
 }
 
+/// Empty if there is no such token. Its secret is not among the terms.
+Differences join_token_terms(const Enrolment& enrolment, const std::string& id, Differences::Action action) {
+  Differences terms;
+  for (const JoinTokenRow& row : enrolment.tokens())
+    if (row.id == id) preview_token(row, action, terms);
+  return terms;
+}
+
 void issue_join_token(const AccessContext& node, Enrolment* enrolment,
                       const RouteChange<JoinTokenRequest, IssuedJoinToken>& change) {
   if (auto allowed = check_enrols(enrolment, node.leadership); !allowed)
@@ -64,6 +73,7 @@ void issue_join_token(const AccessContext& node, Enrolment* enrolment,
     // A new coordinator gets all that this one has.
     token->secrets_granted =
         node.vars->secrets_of({terms.is_for_coordinator ? node.facts.node_id : terms.replaces, terms.labels});
+    join_token_terms(*enrolment, token->id, Differences::Action::add).record_in(change.call().event.params);
     token->warnings = ignored_member_warnings(change.call());
   }
   ending(change, preview)(std::move(token));
@@ -74,7 +84,13 @@ void revoke_token(const AccessContext& node, Enrolment* enrolment,
   if (auto allowed = check_enrols(enrolment, node.leadership); !allowed)
     return change.done(fail(allowed.error()));
   const Preview preview = preview_of(change.call());
-  enrolment->revoke_token(change.name(), ending(change, preview), preview);
+  const auto done = [change, preview,
+                     terms = join_token_terms(*enrolment, change.name(), Differences::Action::remove)](
+                        Result<AccessChange> revoked) {
+    if (revoked) revoked->differences = terms;
+    ending(change, preview)(std::move(revoked));
+  };
+  enrolment->revoke_token(change.name(), done, preview);
 }
 
 void list_tokens(Enrolment* enrolment, ApiContext& api, const Request& request, HttpExchange& exchange) {

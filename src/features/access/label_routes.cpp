@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -98,23 +99,30 @@ void add_secret_changes(const AccessContext& node, const ClusterView& earlier, L
 }
 
 void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                  const Preview& preview, AccessDone<LabelResponse> done) {
+                  const Preview& preview, AuditEvent& event, AccessDone<LabelResponse> done) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   const ClusterViewPtr earlier = node.peers.machines();
+  std::map<std::string, Labels> before;
+  for (const std::string& id : change.nodes)
+    if (const Machine* const machine = inventory.inventory().find(id))
+      before[id] = inventory.inventory().labels_of(*machine);
   Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, preview != nullptr);
   if (!rows) return done(fail(std::move(rows.error())));
   for (LabelledMachine& row : *rows) add_secret_changes(node, *earlier, row);
-  if (!preview) return confirm_labels(node, inventory, *std::move(rows), std::move(done));
-  const Inventory& current = inventory.inventory();
+  Differences made;
   for (const LabelledMachine& row : *rows)
-    preview->compare("machine " + row.node_id,
-                     Value{{"labels", labels_value(current.labels_of(*current.find(row.node_id)))}},
-                     Value{{"labels", labels_value(row.labels)}});
-  done(LabelResponse{*std::move(rows)});
+    (preview ? *preview : made)
+        .compare("machine " + row.node_id, Value{{"labels", labels_value(before[row.node_id])}},
+                 Value{{"labels", labels_value(row.labels)}});
+  if (preview) return done(LabelResponse{*std::move(rows)});
+  made.record_in(event.params);
+  confirm_labels(node, inventory, *std::move(rows), std::move(done));
 }
 
+/// `done` keeps `event` alive.
 void assess_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                   const ImpactOptions& options, const Preview& preview, AccessDone<LabelResponse> done) {
+                   const ImpactOptions& options, const Preview& preview, AuditEvent& event,
+                   AccessDone<LabelResponse> done) {
   const Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, /*is_dry_run=*/true);
   if (!rows) return done(fail(rows.error()));
   // A label can carry rights and secrets.
@@ -126,10 +134,11 @@ void assess_labels(AccessContext& node, InventorySync& inventory, const LabelCha
     NodeRow& changed = question.change.relabelled[machine->id] = node.view.row_of(*machine);
     changed.labels = row.labels;
   }
-  assess_change<LabelResponse>(node, *node.placements, std::move(question), std::move(done),
-                               [&node, &inventory, change, preview](AccessDone<LabelResponse> changed) {
-                                 apply_labels(node, inventory, change, preview, std::move(changed));
-                               });
+  assess_change<LabelResponse>(
+      node, *node.placements, std::move(question), std::move(done),
+      [&node, &inventory, change, preview, &event](AccessDone<LabelResponse> changed) {
+        apply_labels(node, inventory, change, preview, event, std::move(changed));
+      });
 }
 
 Result<void> prepare_labels(const LabelRequest& request, ChangeCall& call) {
@@ -145,7 +154,7 @@ void change_labels(AccessContext& node, InventorySync* inventory,
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
   assess_labels(node, *inventory, label_change_of(change.body()), ImpactOptions::of(change.call()), preview,
-                ending(change, preview));
+                change.call().event, ending(change, preview));
 }
 
 }  // namespace

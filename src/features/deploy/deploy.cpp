@@ -182,6 +182,9 @@ class DeployFeature final : public Feature {
   [[nodiscard]] std::vector<std::string> expected_services() const override {
     return deployments_.expected();
   }
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override {
+    return deployments_.left_by(user);
+  }
 
  private:
   PackageVersions::Hooks version_hooks() {

@@ -58,8 +58,9 @@ struct DeploymentPage {
   bool is_dry_run = false;
   std::optional<std::vector<std::string>> warnings{}, widens_to{};
   std::vector<std::string> rules{};
-  Preview preview{};    ///< of a dry run; the route adds it
-  FactRemarks facts{};  ///< for the schema; the HTTP layer adds them
+  Preview preview{};          ///< of a dry run; the route adds it
+  FactRemarks facts{};        ///< for the schema; the HTTP layer adds them
+  Differences differences{};  ///< for the audit record
   static const DocumentType document;
 };
 

@@ -40,6 +40,7 @@ Deployments::Done record_as_started(const RouteChange<Body, DeploymentPage>& cha
   return [change](const Result<DeploymentPage>& page) {
     AuditEvent& event = change.call().event;
     event.outcome = "started";  // the record deploy.end says how it ended
+    if (page) page->differences.record_in(event.params);
     if (page && !page->rules.empty()) {
       auto admitted = std::make_shared<Caller>(*event.caller);
       admitted->rules = page->rules;

@@ -155,6 +155,17 @@ std::vector<std::string> Deployments::packages() const {
   return all;
 }
 
+std::vector<LeftBehind> Deployments::left_by(const std::string& user) const {
+  std::vector<LeftBehind> all;
+  for (const Deployment& each : table_.snapshot().deployments) {
+    const bool has_placed =
+        each.copies && each.copies->credential && each.copies->credential->subject == user;
+    if ((is_actor(each.by, user) || has_placed) && (!each.package.empty() || !each.canaries.empty()))
+      all.push_back({"deployment", each.service, "p2p_admin deploy rm " + each.service});
+  }
+  return all;
+}
+
 std::vector<std::string> Deployments::expected() const {
   std::vector<std::string> services;
   for (const Deployment& deployment : table_.snapshot().deployments) {
@@ -496,6 +507,7 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
   }
   const bool was_skipped = !table_.snapshot().check_readable(service);  // only a removal has a plan then
   if (auto raised = planned->copies ? raise_format() : Result<void>(); !raised) return fail(raised.error());
+  Differences differences;
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
     if (was_skipped) remove_skipped(table, "deployment " + service);
     Deployment* const current = table.find(service);
@@ -506,6 +518,8 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
     if (next->copies && !next->rollout.is_canary && !next->rollout.is_rolling_back)
       next->copies->credential =
           by.role == Role::admin ? std::nullopt : std::optional(next->credential.value_or(TokenOrigin()));
+    differences = {};
+    compare_deployments(current, *next, differences);
     if (current == nullptr) return table.add(*std::move(next));
     *current = *std::move(next);
     return {};
@@ -515,7 +529,9 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
                 changed.error().message() + (is_store_error(changed.error()) ? "" : "; no node was changed"),
                 changed.error().detail());
   ask_all({}, [] {});  // tells them the new version
-  return page_of(*table_.snapshot().find(service));
+  DeploymentPage page = page_of(*table_.snapshot().find(service));
+  page.differences = std::move(differences);
+  return page;
 }
 
 /// In local mode any node may write the table, and one of protocol level 1 would drop the canaries from it.

@@ -67,6 +67,7 @@ class Deployments final : public Placements {
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
   /// The services that are to run somewhere. One whose first rollout is under way is not expected yet.
   [[nodiscard]] std::vector<std::string> expected() const;
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const;
   /// The node `from` has this version of the table. `done` gets the state of the table's services here, and of `also`.
   void report(const std::string& from, std::uint64_t version, const std::string& also, NodeDone done);
 

@@ -1,15 +1,29 @@
 #include "files/files_feature.hpp"
 
+#include "channel/sockets.hpp"
+#include "files/copy_report.hpp"
 #include "files/copy_request.hpp"
 #include "files/piece_links.hpp"
 #include "model/rights.hpp"
+#include "net/fd_watch.hpp"
 
 namespace p2p {
 namespace {
 
+/// A copy whose audit record is still to be written.
+struct WatchedCopy {
+  WatchedCopy(Loop& loop, UniqueFd socket, AuditEvent start, Job on_readable)
+      : task(std::move(socket)), watch(loop, task.fd(), std::move(on_readable)), event(std::move(start)) {}
+
+  Channel task;
+  FdWatch watch;
+  AuditEvent event;
+  CopyReport report;
+};
+
 class FilesFeature final : public Feature {
  public:
-  explicit FilesFeature(NodeContext& node) : node_(node), links_(node) {
+  FilesFeature(NodeContext& node, Loop& loop) : node_(node), loop_(loop), links_(node) {
     node.peers.accept(pieces_route, std::bind_front(&PieceLinks::accept, &links_));
     node.channels.add({.name = "files",
                        .open = std::bind_front(&FilesFeature::open, this),
@@ -18,7 +32,10 @@ class FilesFeature final : public Feature {
                        .may_open_twice = true});
   }
 
-  void begin_stop() override { links_.close_all(); }
+  void begin_stop() override {
+    links_.close_all();
+    while (!copies_.empty()) read_report(copies_.begin()->first, /*is_last_look=*/true);
+  }
 
  private:
   /// A copy that is passed on between nodes reads files on its source too.
@@ -65,21 +82,66 @@ class FilesFeature final : public Feature {
                      .user = channel.user,
                      .params = Value{{"request", request->to_value()}},
                      .is_by_rule = channel.is_by_rule()};
+    // A dry run writes nothing, but one of a download still reads.
+    if (!request->is_dry_run || !request->from.empty()) {
+      Result<UniqueFd> reports = watch_copy(channel, *request);
+      if (!reports) return done(fail(reports.error()));
+      task.params.set("reports", true);
+      task.descriptors.push_back(*std::move(reports));
+    }
     if (request->source.empty()) return node_.channels.start_task(std::move(task), std::move(done));
     links_.connect(request->source, channel.params["ticket"],
                    [this, task = std::move(task), done = std::move(done)](Result<UniqueFd> source) mutable {
                      if (!source) return done(fail(source.error()));
-                     task.descriptors.push_back(*std::move(source));
+                     task.descriptors.insert(task.descriptors.begin(), *std::move(source));
                      node_.channels.start_task(std::move(task), std::move(done));
                    });
   }
 
+  /// Returns the socket for the task's CopyReporter.
+  Result<UniqueFd> watch_copy(const ChannelRequest& channel, const CopyRequest& request) {
+    auto ends = socket_pair();
+    if (!ends) return fail(ends.error());
+    AuditEvent event;
+    event.caller = channel.caller;
+    event.action = request.from.empty() ? "files.write" : "files.read";
+    event.object = channel.node;
+    event.params.set("id", channel.id);
+    if (!channel.user.empty()) event.params.set("as", channel.user);
+    const std::uint64_t number = ++last_;
+    copies_[number] = std::make_unique<WatchedCopy>(loop_, std::move(ends->first), std::move(event),
+                                                    [this, number] { read_report(number, false); });
+    return std::move(ends->second);
+  }
+
+  /// Reads until the socket is empty, because the channel buffers its input. The task sends a few hundred messages at once at most.
+  void read_report(std::uint64_t number, bool is_last_look) {
+    WatchedCopy& copy = *copies_.at(number);
+    while (!copy.report.has_ended()) {
+      const Result<std::optional<ChannelFrame>> received = copy.task.try_receive();
+      if (!received) break;
+      const std::optional<ChannelFrame>& frame = *received;
+      if (!frame && !is_last_look) return;
+      if (!frame) break;
+      copy.report.take(frame->message().value_or(Value()));
+    }
+    if (copy.report.is_worth_a_record()) {
+      copy.event.outcome = copy.report.outcome();
+      copy.report.describe_in(copy.event.params);
+      node_.audit.record(copy.event);
+    }
+    copies_.erase(number);
+  }
+
   NodeContext& node_;
+  Loop& loop_;
   PieceLinks links_;
+  std::map<std::uint64_t, std::unique_ptr<WatchedCopy>> copies_;
+  std::uint64_t last_ = 0;
 };
 
 }  // namespace
 
-Installed install_files(NodeContext& node) { return std::make_unique<FilesFeature>(node); }
+Installed install_files(NodeContext& node, Loop& loop) { return std::make_unique<FilesFeature>(node, loop); }
 
 }  // namespace p2p

@@ -5,6 +5,8 @@
 
 namespace p2p {
 
-[[nodiscard]] Installed install_files(NodeContext& node);
+class Loop;
+
+[[nodiscard]] Installed install_files(NodeContext& node, Loop& loop);
 
 }  // namespace p2p

@@ -6,6 +6,7 @@
 #include <pwd.h>
 
 #include "base/read_text.hpp"
+#include "files/copy_report.hpp"
 #include "files/copy_request.hpp"
 #include "files/file_names.hpp"
 #include "files/pieces.hpp"
@@ -58,14 +59,16 @@ void warn_of_private_tmp(TaskContext& task, const std::vector<std::string>& path
   }
 }
 
-Result<void> send_requested(TaskContext& task, const CopyRequest& request) {
+Result<void> send_requested(TaskContext& task, const CopyRequest& request, CopyReporter& reporter) {
   warn_of_private_tmp(task, request.from);
   SendOptions options;
+  options.on_source = std::bind_front(&CopyReporter::add, &reporter);
   for (const std::string& path : request.from) options.sources.push_back({path_from_home(task, path)});
   return send_tree(task.channel, options, {});
 }
 
-Result<void> receive_requested(TaskContext& task, const CopyRequest& request, const CopyTarget& target) {
+Result<void> receive_requested(TaskContext& task, const CopyRequest& request, const CopyTarget& target,
+                               CopyReporter& reporter) {
   const Result<WantedAttributes> attributes = WantedAttributes::read(request.owner, request.mode);
   if (!attributes) return fail(attributes.error());
   warn_of_private_tmp(task, {request.to});
@@ -78,27 +81,35 @@ Result<void> receive_requested(TaskContext& task, const CopyRequest& request, co
                                .wants_diff = request.wants_diff,
                                .is_in_place = request.is_in_place,
                                .keeps_backup = request.keeps_backup,
-                               .validation = {request.validate, task.user.environment, task.channel.fd()}};
+                               .validation = {request.validate, task.user.environment, task.channel.fd()},
+                               .on_reply = std::bind_front(&CopyReporter::add, &reporter)};
   return receive_tree(task.channel, options, nullptr, other_node ? &*other_node : nullptr);
 }
 
-Result<void> run_files_task(TaskContext& task) {
+Result<void> run_files_task(TaskContext& task, CopyReporter& reporter) {
   Result<CopyRequest> request = CopyRequest::parse(task.params["request"]);
   if (!request) return fail(request.error());
   for (std::string& path : request->from)
     if (auto expanded = expand_other_home(path); !expanded) return expanded;
   if (auto expanded = expand_other_home(request->to); !expanded) return expanded;
-  if (!request->from.empty()) return send_requested(task, *request);
+  if (!request->from.empty()) return send_requested(task, *request, reporter);
   const CopyTarget target{
       path_from_home(task, request->to), request->kind, {}, {}, request->follows_links, request->is_literal};
   return task.params["serves_pieces"] == Value(true) ? serve_pieces(task.channel, target)
-                                                     : receive_requested(task, *request, target);
+                                                     : receive_requested(task, *request, target, reporter);
 }
 
 }  // namespace
 
 int serve_files(TaskContext& task) {
-  const Result<void> done = run_files_task(task);
+  UniqueFd node;
+  if (task.params["reports"] == Value(true) && !task.descriptors.empty()) {
+    node = std::move(task.descriptors.back());
+    task.descriptors.pop_back();
+  }
+  CopyReporter reporter(std::move(node));
+  const Result<void> done = run_files_task(task, reporter);
+  reporter.finish(done);
   if (done) return 0;
   task.channel.set_timeout(piece_source_timeout);
   // Closing while the other end still sends would reset the connection, and could discard the error.

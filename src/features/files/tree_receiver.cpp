@@ -37,6 +37,7 @@ class TreeReceiver {
 
   CopyListener replying_listener() {
     return {.on_result = [this](const CopyMessage& result, const std::string& diff) {
+      if (options_.on_reply) options_.on_reply(result);
       if (!diff.empty()) channel_.queue(Channel::Type::data, diff);
       reply(result);
     }};

@@ -57,6 +57,7 @@ class TreeSender {
         return;
       }
       const CopyMessage offer = next->entry.offer;
+      if (offer.op == Op::problem) options_.on_source({.op = Op::failed, .text = offer.text});
       if (offer.op == Op::file) open_.emplace(offer.id, Offered{std::move(next->entry)});
       if (!next->is_sent) post(offer);
     }
@@ -75,6 +76,7 @@ class TreeSender {
       exchange(false);
       if (broken_) return;
     }
+    if (!last) options_.on_source({.op = Op::failed, .path = offered.entry.shown()});
     if (!last) last = CopyMessage{.op = Op::abort, .text = last.error().message()};
     last->id = want.id;
     if (const auto still = open_.find(want.id); still != open_.end() && last->op == Op::fetch)
@@ -89,6 +91,7 @@ class TreeSender {
     const Result<OpenedFile> file = offered.entry.open();
     if (!file) return fail(file.error());
     const std::string shown = offered.entry.shown();
+    options_.on_source({.op = Op::read, .path = shown});
     if (!offered.entry.offer.size) return send_stream(*file, want.id, shown);
     const std::uint64_t size = size_of_file(file->facts);
     const bool may_pass_on = options_.has_other_source && !offered.was_passed_on && size >= min_passed_file;

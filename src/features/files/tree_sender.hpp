@@ -47,6 +47,8 @@ struct SendOptions {
   DigestCache* digests = nullptr;  ///< may be null
   int interrupt = -1;              ///< the copy fails with `cancelled` when this is readable
   TreeOffers* offers = nullptr;    ///< of `sources`, if their first frames have been sent
+  /// `read` with the path of each file before it is read, and `failed` for each source that is missing from the copy.
+  std::function<void(const CopyMessage& result)> on_source = [](const CopyMessage&) {};
 };
 
 /// Succeeds when the receiver has confirmed the end, even if some files have failed: `listener` gets those.

@@ -27,6 +27,7 @@ struct ReceiveOptions {
   FileValidation validation{};
   /// Copies of the options share it, because the folders of several nodes may have hard links to one file.
   std::shared_ptr<TargetClaims> claims = std::make_shared<TargetClaims>();
+  std::function<void(const CopyMessage& result)> on_reply{};  ///< gets the results that go to the sender
 };
 
 /// An offer whose path is that at the target.

@@ -56,6 +56,8 @@ void Hubs::add(const std::string& id, const AddHubRequest& request, const Previe
   parts_.change_table(edit, [this, addition, loss](const Result<Confirmations>& changed) {
     if (!changed) return addition->done(fail(changed.error()));
     addition->result = {*changed, addition->hub, loss.if_any()};
+    addition->result.differences.compare("hub " + addition->hub.node_id, hub_settings(addition->before),
+                                         hub_settings(addition->hub));
     addition->deadline = node_.clock.now() + connect_time;
     follow_table();
     check_listening(addition);
@@ -143,11 +145,14 @@ void Hubs::remove_now(const std::string& id, bool is_forced, const Preview& prev
     if (auto possible = preview_hub(id, edit, *preview); !possible) return done(fail(possible.error()));
     return done(RemovedHub{{}, id, loss.if_any(), impact});
   }
-  parts_.change_table(edit, [id, loss, done, held = *assessed](const Result<Confirmations>& changed) mutable {
-    const ServiceImpact released = *std::exchange(held, nullptr);
-    if (!changed) return done(fail(changed.error()));
-    done(RemovedHub{*changed, id, loss.if_any(), released});
-  });
+  Differences differences;
+  differences.compare("hub " + id, hub_settings(parts_.table()->find_hub(id)), Value());
+  parts_.change_table(
+      edit, [id, loss, done, differences, held = *assessed](const Result<Confirmations>& changed) mutable {
+        const ServiceImpact released = *std::exchange(held, nullptr);
+        if (!changed) return done(fail(changed.error()));
+        done(RemovedHub{*changed, id, loss.if_any(), released, differences});
+      });
 }
 
 }  // namespace p2p

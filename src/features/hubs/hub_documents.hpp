@@ -4,6 +4,7 @@
 #include "feature/impact_report.hpp"
 #include "fleet/hub_loss.hpp"
 #include "fleet/replicated_table.hpp"
+#include "model/differences.hpp"
 
 namespace p2p {
 
@@ -21,6 +22,7 @@ struct AddedHub {
   bool is_connected = false;
   std::vector<std::string> earlier_release{};
   std::string error{};
+  Differences differences{};  ///< for the audit record
   static const DocumentType document;
 };
 
@@ -34,6 +36,7 @@ struct RemovedHub {
   std::string node_id{};
   std::optional<HubLoss> loss{};
   ServiceImpact impact{};
+  Differences differences{};  ///< for the audit record
   static const DocumentType document;
 };
 

@@ -23,17 +23,25 @@ Route only_in_network_mode(const Hubs& hubs, Route route) {
   return route;
 }
 
+template <class In, class Out>
+auto recording_hub(const RouteChange<In, Out>& change, const Preview& preview) {
+  return [change, preview](const Result<Out>& result) {
+    if (result) result->differences.record_in(change.call().event.params);
+    finishing(change, preview)(result);
+  };
+}
+
 void add_hub(Hubs& hubs, const RouteChange<AddHubRequest, AddedHub>& change) {
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
-  hubs.add(hub_in_path(change.call()), change.body(), preview, finishing(change, preview));
+  hubs.add(hub_in_path(change.call()), change.body(), preview, recording_hub(change, preview));
 }
 
 void remove_hub(Hubs& hubs, const RouteChange<RemoveHubRequest, RemovedHub>& change) {
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
   hubs.remove(hub_in_path(change.call()), change.body().is_forced, ImpactOptions::of(change.call()), preview,
-              finishing(change, preview));
+              recording_hub(change, preview));
 }
 
 }  // namespace

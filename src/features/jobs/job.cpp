@@ -204,6 +204,7 @@ Value JobRecord::audit_params() const {
     params.set(member, value);
   kind_of(spec).audit(spec, params);
   if (spec.env.size() > 0) params.set("env", env_names(spec));
+  if (!spec.retry_of.empty()) params.set("retry_of", spec.retry_of);
   return params;
 }
 

@@ -63,6 +63,7 @@ struct JobNode {
   std::string instance{};            ///< of a shared job: the start of the node to which its command was sent
   std::set<std::string> services{};  ///< the deployed ones that were ready before its restart
   std::vector<std::string> warnings{};  ///< about outages that its restart has caused
+  Value changes{};                      ///< of its settings, as in an audit record; not saved
 
   /// Returns whether one of them is new.
   bool add_warnings(const std::vector<std::string>& texts);

@@ -300,6 +300,7 @@ void JobRun::record_end(std::size_t index, CommandEnd end) {
   node.certainty = end.certainty;
   node.return_code = end.return_code;
   node.duration_ms = end.duration_ms;
+  node.changes = end.changes;
   node.add_warnings(end.warnings);
   if (end.certainty == Certainty::not_run || end.has_skipped_reboot) node.warnings.clear();
   if (const std::size_t size = end.call.is_null() ? 0 : json::dump(end.call).size();

@@ -4,10 +4,12 @@
 #include "jobs/grants/grant_calls.hpp"
 #include "jobs/job_failure.hpp"
 #include "jobs/job_keepers.hpp"
+#include "jobs/job_kind.hpp"
 #include "jobs/node_detached.hpp"
 #include "jobs/permission_forecast.hpp"
 #include "jobs/runbooks/runbooks.hpp"
 #include "model/rights.hpp"
+#include "model/value_text.hpp"
 #include "service_layer/lists/selection.hpp"
 
 namespace p2p {
@@ -28,6 +30,28 @@ void resolve_job_where(const JobsContext& node, const Caller& by, Value select, 
                       resolved->match.report_in(document);
                       done(std::move(document));
                     });
+}
+
+/// Machines with the same old and new values share their rows. Their own records leave the cluster with them.
+Differences job_differences(const JobRecord& job) {
+  constexpr std::size_t max_named = 100;
+  std::map<std::string, std::pair<const Value*, std::vector<std::string>>> groups;  // by the text of the rows
+  for (const JobNode& node : job.nodes) {
+    if (!node.changes.is_array()) continue;
+    auto& [rows, ids] = groups[json::dump(node.changes)];
+    rows = &node.changes;
+    ids.push_back(node.id);
+  }
+  Differences all;
+  for (const auto& [text, group] : groups)
+    for (const Value& row : group.first->as_array()) {
+      const std::string object = plain_text(row["object"]) + " on " + names_text(group.second, max_named);
+      if (row["secret"] == Value(true))
+        all.add_secret(object, plain_text(row["member"]), !row["old"].is_null(), !row["new"].is_null());
+      else
+        all.add(object, plain_text(row["member"]), row["old"], row["new"]);
+    }
+  return all;
 }
 
 class JobsFeature final : public Feature, public JobSubmitter {
@@ -68,7 +92,8 @@ class JobsFeature final : public Feature, public JobSubmitter {
     node.add_routes(runbook_routes(runbooks_));
     node.channels.add({.name = "input",
                        .open = std::bind_front(&NodeDetached::open_input, &detached_),
-                       .admit = std::bind_front(&JobsFeature::admit_input, this, std::cref(node.peers))});
+                       .admit = std::bind_front(&JobsFeature::admit_input, this, std::cref(node.peers)),
+                       .outlives_login = true});
     node.actions.set_system_guard(
         {.close = [this] { return jobs_.close_commands(); }, .reopen = [this] { jobs_.reopen_commands(); }});
     node.loop.post([this] { jobs_.resume(); });
@@ -86,6 +111,9 @@ class JobsFeature final : public Feature, public JobSubmitter {
     std::vector<FeatureProblem> all = runbooks_.problems();
     append_problems(all, grants_.problems());
     return all;
+  }
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override {
+    return runbooks_.left_by(user);
   }
 
   void submit(JobSpec spec, JobOrigin origin, NodeDone done) override {
@@ -162,6 +190,8 @@ AuditRecord job_end_record(const JobRecord& job) {
   if (summary.warning_count > 0) outcome.set("warnings", summary.warning_count);
   if (not_run.size() > 0) outcome.set("not_run", std::move(not_run));
   if (!job.spec.runbook.name.empty()) outcome.set("runbook", job.spec.runbook.name);
+  if (const std::string_view kind = kind_of(job.spec).name(); kind != "command") outcome.set("kind", kind);
+  job_differences(job).record_in(outcome);
   AuditRecord record;
   set_actor(record, job.by);
   record.action = "job.end";

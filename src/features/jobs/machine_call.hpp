@@ -27,6 +27,7 @@ struct CommandEnd {
   Value call{};                 ///< for JobNode::call
   std::vector<std::string> warnings{};
   bool has_skipped_reboot = false;  ///< it needed none
+  Value changes{};                  ///< for JobNode::changes
 };
 
 class RemoteCommandListener {

@@ -98,9 +98,17 @@ class NodeSettings final : public Feature {
       return respond(fail(valid.error()));
     event->params = changes;
     const auto begin = [&](NodeDone done) {
-      reply_ = std::move(done);
+      reply_ = [this, done = std::move(done)](Result<Value> end) mutable {
+        if (end) differences_.record_in(*end);
+        done(std::move(end));
+      };
       changes_ = changes;
-      off_loop(store_->load, [this](const Result<ManagedSettings>& before) { validate(*before); });
+      run_on_pool(
+          node_.loop, alive_, [store = *store_, changes] { return own_setting_differences(store, changes); },
+          [this](Differences differences) {
+            differences_ = std::move(differences);
+            off_loop(store_->load, [this](const Result<ManagedSettings>& before) { validate(*before); });
+          });
     };
     node_.audit.run_recorded(*std::move(event), begin, std::move(respond));
   }
@@ -224,7 +232,8 @@ class NodeSettings final : public Feature {
   ManagedStore* const store_;
   ManagedSettings saved_;
   Value changes_;
-  NodeDone reply_;  // set during a change or a trial
+  Differences differences_;  // that `changes_` makes
+  NodeDone reply_;           // set during a change or a trial
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -81,6 +81,23 @@ Value preview_own_settings(const ManagedStore& store, const Value& changes) {
   return Value::object().set("settings", std::move(settings));
 }
 
+Differences own_setting_differences(const ManagedStore& store, const Value& changes) {
+  const Value preview = preview_own_settings(store, changes);
+  Differences differences;
+  if (!preview["settings"].is_array()) return differences;
+  const auto is_set = [](const Value& value) { return !value.is_null() && value != Value(""); };
+  for (const Value& setting : preview["settings"].as_array()) {
+    const std::string name = plain_text(setting["key"]), object = "setting " + name;
+    const Value &before = setting["old"], &after = setting["new"];
+    if (find_config_key(name)->secret)
+      differences.add_secret(object, "value", is_set(before["value"]), is_set(after["value"]));
+    else
+      differences.add(object, "value", before["value"], after["value"]);
+    differences.add(object, "origin", before["origin"], after["origin"]);
+  }
+  return differences;
+}
+
 void preview_settings(Executor& loop, Peers& peers, std::vector<std::string> nodes, const Value& changes,
                       std::function<void(SettingsPreview)> done) {
   fan_out(

@@ -5,6 +5,7 @@
 
 #include "config/managed_settings.hpp"
 #include "feature/feature.hpp"
+#include "model/differences.hpp"
 
 namespace p2p {
 
@@ -16,6 +17,9 @@ inline constexpr PeerRoute preview_settings_route{.verb = "POST",
 
 /// The response of that route for `changes` that `check_setting_changes` has accepted. Passwords are masked. Blocks.
 [[nodiscard]] Value preview_own_settings(const ManagedStore& store, const Value& changes);
+
+/// The same for the audit log, without the values of settings that can hold a secret. Empty if the change would be refused.
+[[nodiscard]] Differences own_setting_differences(const ManagedStore& store, const Value& changes);
 
 struct SettingsPreview {
   Value changes{};  ///< as Differences reports them; machines with the same values share their rows

@@ -7,6 +7,7 @@
 #include "config/dial_out.hpp"
 #include "feature/job_spec.hpp"
 #include "feature/placements.hpp"
+#include "model/selection_arguments.hpp"
 #include "model/value_text.hpp"
 #include "notify/cluster_files.hpp"
 #include "notify/notify_feature.hpp"
@@ -86,6 +87,19 @@ std::map<std::string, WallTime> Notifier::muted_machines() const {
   for (const NotifyMute& mute : table_.snapshot().mutes)
     for (const std::string& id : muted_by({mute})) ends[id] = std::max(ends[id], mute.until);
   return ends;
+}
+
+std::vector<LeftBehind> Notifier::left_by(const std::string& user) const {
+  const NotifyTable& table = table_.snapshot();
+  std::vector<LeftBehind> all;
+  for (const auto& [name, author] : table.authors)
+    if (is_actor(author, user) && table.find(name) != nullptr)
+      all.push_back({"receiver", name, "p2p_admin notify rm " + name});
+  for (const NotifyMute& mute : table.mutes)
+    if (is_actor(mute.by, user) && mute.until > node_.clock.wall())
+      all.push_back({"mute", mute.name() + " until " + rfc3339(mute.until),
+                     "p2p_admin notify unmute " + selection_arguments(mute.selection)});
+  return all;
 }
 
 std::set<std::string> Notifier::muted_by(const std::vector<NotifyMute>& mutes) const {

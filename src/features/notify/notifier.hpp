@@ -6,6 +6,7 @@
 
 #include "feature/notification_sink.hpp"
 #include "fleet/coordinator_table.hpp"
+#include "model/rights.hpp"
 #include "notify/delivery_order.hpp"
 #include "notify/ledger_sharing.hpp"
 #include "notify/notify_context.hpp"
@@ -24,6 +25,7 @@ class Notifier final : public Feature, public NotificationSink {
   void finish(Job done) override { is_used() ? sharing_.flush(std::move(done)) : done(); }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override;
   [[nodiscard]] std::map<std::string, WallTime> muted_machines() const override;
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override;
 
   [[nodiscard]] Result<void> report(const FailedWork& work) override;
   [[nodiscard]] std::vector<std::string> receivers_of(const std::string& runbook) const override;
@@ -59,7 +61,11 @@ class Notifier final : public Feature, public NotificationSink {
   template <class In, class Out>
   [[nodiscard]] Route audited(const char* action, void (Notifier::*handler)(const RouteChange<In, Out>&),
                               Route route);
-  [[nodiscard]] Result<NotifyListing> list();
+  [[nodiscard]] Result<NotifyListing> list(const Caller& reader);
+  [[nodiscard]] std::vector<RuleMachine> machines() const;
+  [[nodiscard]] std::vector<Rule> mute_rules(const Caller& user) const;
+  /// Narrows the mute of a user who is not an administrator to one of their rules.
+  [[nodiscard]] Result<void> admit_mute(MuteRequest& asked, ChangeCall& call) const;
   void set(const RouteChange<NotifyReceiver, ReceiverRow>& change);
   void remove(const RouteChange<NoBody, RemovedReceiver>& change);
   void test(const RouteChange<NoBody, TestedReceiver>& change);

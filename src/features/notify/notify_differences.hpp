@@ -1,4 +1,4 @@
-// The old and new values of a dry run of /notify. No URL gets into them. Pure. Threads: any.
+// The old and new values of a change of /notify, for its dry run and its audit record. No URL gets into them. Pure. Threads: any.
 #pragma once
 
 #include "model/differences.hpp"

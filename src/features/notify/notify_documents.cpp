@@ -60,8 +60,11 @@ constexpr std::array mute_row_fields{embedded<&MuteRow::mute>(),
                                      lacking_coordinators_field<MuteRow>};
 constinit const DocumentType MuteRow::document = document_type<MuteRow>(mute_row_fields, {"Mute"});
 
-constexpr std::array notify_listing_fields{field<&NotifyListing::receivers>("receivers"),
-                                           field<&NotifyListing::mutes>("mutes")};
+constexpr std::array notify_listing_fields{
+    field<&NotifyListing::receivers>("receivers"), field<&NotifyListing::mutes>("mutes"),
+    field<&NotifyListing::is_limited>(
+        "limited", "By a rule: it has no receivers, and only the mutes of the rule's machines")
+        .omit_empty()};
 constinit const DocumentType NotifyListing::document =
     document_type<NotifyListing>(notify_listing_fields, {"Receivers"});
 

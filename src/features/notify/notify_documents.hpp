@@ -44,6 +44,7 @@ struct MuteRow {
 struct NotifyListing {
   std::vector<ReceiverRow> receivers{};
   std::vector<MuteRow> mutes{};
+  bool is_limited = false;
   static const DocumentType document;
 };
 

@@ -46,7 +46,8 @@ constinit const DocumentType NotifyMute::document = document_type<NotifyMute>(mu
 
 constexpr std::array notify_table_fields{field<&NotifyTable::version>("version").required(),
                                          field<&NotifyTable::receivers>("receivers").required(),
-                                         field<&NotifyTable::mutes>("mutes").required()};
+                                         field<&NotifyTable::mutes>("mutes").required(),
+                                         field<&NotifyTable::authors>("receiver_authors").omit_empty()};
 constinit const DocumentType NotifyTable::document = document_type<NotifyTable>(notify_table_fields);
 
 bool NotifyReceiver::wants(Event event) const { return on && std::ranges::count(*on, event) > 0; }

@@ -3,6 +3,7 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "base/clock.hpp"
@@ -57,6 +58,8 @@ struct NotifyTable {
   std::uint64_t version = 0;
   RowList<NotifyReceiver> receivers{};  ///< sorted by name
   RowList<NotifyMute> mutes{};
+  /// Who has set each receiver, unless an earlier release did. Release 1.3.0 would reject a receiver with such a member.
+  std::map<std::string, std::string> authors{};
   UnknownMembers unknown{};
   std::vector<std::string> written{};  ///< see TableCopy
 

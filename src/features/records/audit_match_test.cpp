@@ -36,5 +36,27 @@ TEST(AuditMatch, an_action_is_found_by_its_name_or_by_the_method_that_was_called
   EXPECT_FALSE(AuditMatch("bob", "deploy*")(record("alice", "deploy", "web")));
 }
 
+TEST(AuditMatch, commands_that_share_an_action_are_told_apart) {
+  const auto line = [](const std::string& action, const std::string& object, const std::string& params) {
+    return R"({"seq":7,"action":")" + action + R"(","object":")" + object + R"(","params":)" + params + '}';
+  };
+  const std::vector<std::pair<std::string, std::string>> caused{
+      {"reboot", line("job.start", "j", R"({"reboot":{}})")},
+      {"reboot", line("job.end", "j", R"({"kind":"reboot"})")},
+      {"patch", line("job.start", "j", R"({"patch":{"reboot":true}})")},
+      {"upgrade rollback", line("job.start", "j", R"({"command":"p2p_admin __upgrade rollback"})")},
+      {"upgrade finish", line("job.start", "j", R"({"command":"p2p_admin __upgrade finish"})")},
+      {"jobs retry", line("job.start", "j", R"({"command":"true","retry_of":"i"})")},
+      {"config set", line("job.start", "j", R"({"config":{"log.level":"warn"}})")},
+      {"config unset", line("config.change", "j", R"({"log.level":null,"change_count":1})")},
+      {"unit stop", line("job.start", "j", R"({"unit":{"action":"stop"}})")},
+      {"unit restart", line("rpc", "system/service_action@web-1", R"({"action":"restart"})")},
+      {"cache invalidate", line("broadcast", "system/invalidate_results@3", "{}")},
+      {"audit verify", line("rpc", "system/verify_audit@web-1", "{}")}};
+  for (const auto& [command, ignored] : caused)
+    for (const auto& [cause, text] : caused)
+      EXPECT_EQ(AuditMatch("", command)(text), command == cause) << command << ": " << text;
+}
+
 }  // namespace
 }  // namespace p2p

@@ -53,6 +53,7 @@ struct PageRows {
               {"nodes", Value(std::move(accounts))},
               {"next_cursor", std::move(next)}};
     for (const auto& [name, value] : page.further_members.as_object()) all.set(name, value);
+    if (page.amend) page.amend(all);
     return all;
   }
 

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,7 @@ struct ClusterPage {
   std::string_view limit_parameter = "limit";  ///< its name in `method`
   std::chrono::milliseconds timeout = cluster_read_timeout;
   Value further_members = Value::object();  ///< of the response
+  std::function<void(Value& response)> amend{};
 
   /// Reads limit=, cursor= and fields=. `list` tells the cursors of this list from others.
   [[nodiscard]] static Result<ClusterPage> read(const Query& query, const ListShape& shape,

@@ -65,11 +65,27 @@ class UnfinishedCalls {
     if (action == "node.start") {
       node_start_ = std::max(node_start_, number_of_audit_line(line));
       ended_.clear();
+      ended_later_.clear();
     }
     const std::uint64_t call = call_of_audit_line(line);
+    if (action == audit_start_action && ended_later_.erase(call) > 0)
+      starts_of_later_ends_.insert(number_of_audit_line(line));
     if (action == audit_start_action) return ended_.erase(call) == 0;
     if (call != 0) ended_.insert(call);
     return true;
+  }
+  /// For a record after the end of the wanted time. A call that was running then appears by its start.
+  void pass_over(std::string_view line) {
+    const std::uint64_t call = call_of_audit_line(line);
+    if (action_of_audit_line(line) == audit_start_action)
+      ended_later_.erase(call);
+    else if (call != 0)
+      ended_later_.insert(call);
+    else
+      (void)is_shown(line);
+  }
+  [[nodiscard]] bool has_ended_later(std::string_view line) const {
+    return starts_of_later_ends_.contains(number_of_audit_line(line));
   }
   /// Of a start that is shown: a call from before the node's last start will never get the record of its end.
   [[nodiscard]] std::string_view state_of(std::string_view line) const {
@@ -77,7 +93,8 @@ class UnfinishedCalls {
   }
 
  private:
-  std::unordered_set<std::uint64_t> ended_;
+  std::unordered_set<std::uint64_t> ended_, ended_later_;   // numbers of calls
+  std::unordered_set<std::uint64_t> starts_of_later_ends_;  // numbers of records
   std::uint64_t node_start_ = 0;
 };
 
@@ -110,12 +127,16 @@ std::vector<Value> OwnRecords::read_audit(const system_service::AuditFilter& fil
   AuditQuery query;
   query.text = lower_case(filter.text);
   std::function<bool(std::string_view line)> matches;
-  if (!filter.user.empty() || !filter.action.empty()) matches = AuditMatch(filter.user, filter.action, true);
-  if (!filter.since.empty()) {
-    const Result<WallTime> since = read_since(filter.since, sources_.clock.wall());
-    if (!since) throw Error(Errc::invalid_params, since.error().message());
-    query.since = rfc3339(*since);
-  }
+  const std::string& action = filter.command.empty() ? filter.action : filter.command;
+  if (!filter.user.empty() || !action.empty() || !filter.about.empty())
+    matches = AuditMatch(filter.user, action, true, filter.about);
+  const auto time_of = [now = sources_.clock.wall()](std::string_view name, const std::string& text) {
+    const Result<std::string> time = text.empty() ? std::string() : read_audit_time(name, text, now);
+    if (!time) throw Error(Errc::invalid_params, time.error().message());
+    return *time;
+  };
+  query.since = time_of("since", filter.since);
+  const std::string until = time_of("until", filter.until);
   const std::optional<PageEnd> end = end_of_page(filter.before);
   const std::string end_time = end ? end->key["ts"].get<std::string>() : std::string();
   const auto is_after_end = [&](std::string_view line) {
@@ -126,9 +147,13 @@ std::vector<Value> OwnRecords::read_audit(const system_service::AuditFilter& fil
   };
   UnfinishedCalls calls;
   query.filter = [&](std::string_view line) {
+    if (!until.empty() && time_of_audit_line(line) > until) {
+      calls.pass_over(line);
+      return false;
+    }
     // exec.end sums up the commands that have ended. One playbook would otherwise fill many pages.
     return calls.is_shown(line) && is_after_end(line) && (!matches || matches(line)) &&
-           (!filter.action.empty() || action_of_audit_line(line) != audit_exec_command_action);
+           (!action.empty() || action_of_audit_line(line) != audit_exec_command_action);
   };
   query.limit = static_cast<std::size_t>(filter.limit);
   const Result<std::vector<std::string>> lines = sources_.audit.read_latest(query);
@@ -138,7 +163,8 @@ std::vector<Value> OwnRecords::read_audit(const system_service::AuditFilter& fil
     Result<Value> row = json::parse(line);
     if (!row) continue;
     row->set("position", std::to_string((*row)["seq"].as_int()));
-    if (action_of_audit_line(line) == audit_start_action) row->set("state", calls.state_of(line));
+    if (action_of_audit_line(line) == audit_start_action && !calls.has_ended_later(line))
+      row->set("state", calls.state_of(line));
     rows.push_back(*std::move(row));
   }
   return rows;

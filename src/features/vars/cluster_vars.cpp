@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "fleet/table_preview.hpp"
+#include "model/selection_arguments.hpp"
 #include "model/value_text.hpp"
 #include "model/var_name.hpp"
 #include "vars/cluster_files.hpp"
@@ -44,6 +45,20 @@ std::vector<FeatureProblem> ClusterVars::problems() const {
       if (entry.is_secret && id != "*" && !id.starts_with('!') &&
           (view->find(id) == nullptr || view->find(id)->is_dropped))
         all.push_back(make_problem(ProblemCode::secret_for_unknown_machine, {id, entry.key()}));
+  return all;
+}
+
+std::vector<LeftBehind> ClusterVars::left_by(const std::string& user) const {
+  VarEntries entries(table_.snapshot().entries.begin(), table_.snapshot().entries.end());
+  if (const VarChange* const change = table_.snapshot().running();
+      change != nullptr && change->phase == VarChange::Phase::trying)
+    for (const VarEntry& tried : change->entries)
+      if (!tried.is_removed && is_actor(tried.set_by, user)) put_var(entries, tried);
+  std::vector<LeftBehind> all;
+  for (const VarEntry& entry : entries)
+    if (!entry.is_removed && is_actor(entry.set_by, user))
+      all.push_back({entry.is_secret ? "secret" : "variable", entry.key(),
+                     "p2p_admin var rm " + entry.name + ' ' + selection_arguments(entry.selection)});
   return all;
 }
 
@@ -218,7 +233,8 @@ Result<void> ClusterVars::check_reload_known(const Selection& selection) const {
                   .with("hint", "upgrade those nodes, or omit --reload and reload the service afterwards"));
 }
 
-void ClusterVars::change(const VarRequest& request, const CallerPtr& by, const Preview& preview, Shown done) {
+void ClusterVars::change(const VarRequest& request, const CallerPtr& by,
+                         const std::shared_ptr<Differences>& differences, Shown done) {
   if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
   if (auto known = request.reloads ? check_reload_known(request.selection) : Result<void>(); !known)
     return done(fail(known.error()));
@@ -226,34 +242,36 @@ void ClusterVars::change(const VarRequest& request, const CallerPtr& by, const P
   for (const RuleMachine& machine : machines())
     if (!machine.is_older && request.selection.selects(machine)) ids.push_back(machine.id);
   ask(std::move(ids), Value::object(),
-      [this, request, by, preview, done = std::move(done)](VarReports reports) mutable {
+      [this, request, by, differences, done = std::move(done)](VarReports reports) mutable {
         if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
         const auto now = std::chrono::floor<std::chrono::milliseconds>(node_.clock.wall()).time_since_epoch();
         start(request,
               {machines(), std::move(reports), now.count(), by->subject,
                by->credential ? by->credential->to_value() : Value()},
-              preview, std::move(done));
+              *differences, std::move(done));
       });
 }
 
-void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cluster, const Preview& preview,
-                        Shown done) {
+void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cluster,
+                        Differences& differences, Shown done) {
   if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
   const auto page = std::make_shared<VarChangePage>();
   const auto edit = [&](VarTable& table) -> Result<void> {
+    const VarEntries before(table.entries.begin(), table.entries.end());
     const auto warnings = request.plan(table, cluster);
     if (!warnings) return fail(warnings.error());
     *page = {table.changes.back(), *warnings};
     page->change.is_only_planned = request.is_dry_run;
+    VarTable after = table;
+    if (after.running() != nullptr && after.running()->phase == VarChange::Phase::trying) after.decide({});
+    differences = {};
+    for (const VarEntry& entry : request.entries)
+      add_var_differences(differences, find_var(before, entry), find_var(after.entries, entry));
     return {};
   };
-  if (preview) {
+  if (request.is_dry_run) {
     VarTable copy = table_.snapshot();
     if (const Result<void> planned = edit(copy); !planned) return done(fail(planned.error()));
-    if (copy.running() != nullptr && copy.running()->phase == VarChange::Phase::trying) copy.decide({});
-    for (const VarEntry& entry : request.entries)
-      add_var_differences(*preview, find_var(table_.snapshot().entries, entry),
-                          find_var(copy.entries, entry));
     return done(*page);
   }
   const std::uint64_t before = table_.snapshot().version;

@@ -23,6 +23,7 @@ class ClusterVars final : public Variables {
 
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const;
   /// The response of `own_vars_route`.
   [[nodiscard]] Result<Value> serve(const std::string& machine, const Value& request);
 
@@ -30,7 +31,9 @@ class ClusterVars final : public Variables {
   using Listed = std::move_only_function<void(const Result<VarListing>&)>;
   using Shown = std::move_only_function<void(const Result<VarChangePage>&)>;
   void list(const std::string& machine, const std::string& service, Listed done);
-  void change(const VarRequest& request, const CallerPtr& by, const Preview& preview, Shown done);
+  /// `differences` gets the old and new values, also unless it is a dry run.
+  void change(const VarRequest& request, const CallerPtr& by, const std::shared_ptr<Differences>& differences,
+              Shown done);
   void show(const std::string& id, Shown done);
   void cancel(const std::string& id, const std::string& user, const Preview& preview, Shown done);
 
@@ -50,7 +53,7 @@ class ClusterVars final : public Variables {
   /// Asks those of `ids` that are on.
   void ask(std::vector<std::string> ids, const Value& request, Reported done);
   [[nodiscard]] Result<void> check_reload_known(const Selection& selection) const;
-  void start(const VarRequest& request, const VarRequest::Cluster& cluster, const Preview& preview,
+  void start(const VarRequest& request, const VarRequest::Cluster& cluster, Differences& differences,
              Shown done);
   void drive();
   void advance(const VarReports& reports);

@@ -1,4 +1,5 @@
-// The old and new values that a dry run of a change of variables shows. It does not even tell whether two secrets are equal.
+// The old and new values of a change of variables, for its dry run and its audit record.
+// It does not even tell whether two secrets are equal.
 //
 // Pure. Threads: any.
 #pragma once

@@ -1,4 +1,4 @@
-// The routes of /vars. None returns a secret, and the audit log gets only names, selectors and versions.
+// The routes of /vars. Neither their responses nor the audit log get the value of a secret.
 #include "service_layer/dry_run.hpp"
 #include "vars/cluster_vars.hpp"
 
@@ -31,8 +31,12 @@ Result<void> audit_var_removal(const VarRequest& request, ChangeCall& call) {
 }
 
 void change_vars(ClusterVars* vars, const RouteChange<VarRequest, VarChangePage>& change) {
-  const Preview preview = preview_of(change.call());
-  vars->change(change.body(), change.call().request.caller, preview, var_change_responder(change, preview));
+  const auto differences = std::make_shared<Differences>();
+  vars->change(change.body(), change.call().request.caller, differences,
+               [change, differences](const Result<VarChangePage>& page) {
+                 if (page) differences->record_in(change.call().event.params);
+                 var_change_responder(change, change.call().is_dry_run ? differences : nullptr)(page);
+               });
 }
 
 void show_var_change(ClusterVars& vars, ApiContext& api, const Request& request, HttpExchange& exchange) {

@@ -24,6 +24,9 @@ class VarsFeature final : public Feature {
     for (FeatureProblem& problem : cluster_.problems()) all.push_back(std::move(problem));
     return all;
   }
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override {
+    return cluster_.left_by(user);
+  }
 
  private:
   VarsContext& node_;

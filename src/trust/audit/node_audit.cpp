@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -210,6 +211,10 @@ void NodeAudit::run_recorded(AuditEvent event, const std::function<void(Done)>& 
     event.call = record_start(event, has_room() ? AuditLog::OnDone() : AuditLog::OnDone([](bool) {}));
   command([this, event = std::move(event), done = std::move(done)](Result<Value> result) mutable {
     event.outcome = result ? "ok" : errc_name(result.error().code());
+    // A command reports its old and new values with Differences::record_in.
+    if (result && result->find("change_count") != nullptr)
+      for (const char* name : {"changes", "change_count"})
+        event.params.set(name, std::as_const(*result)[name]);
     record(event, [this, result = std::move(result), done = std::move(done)](bool written) mutable {
       done(written ? std::move(result) : fail(not_recorded("the command was run")));
     });

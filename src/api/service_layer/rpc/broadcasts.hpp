@@ -68,9 +68,10 @@ class Broadcasts {
 };
 
 /// For those who call `start_broadcast`, which checks the rules.
-inline constexpr RoutePolicy broadcast_with_rules{.min_role = policies::broadcast.min_role,
-                                                  .scope = policies::broadcast.scope,
-                                                  .rules = actions_of(Action::unit, Action::call)};
+inline constexpr RoutePolicy broadcast_with_rules{
+    .min_role = policies::broadcast.min_role,
+    .scope = policies::broadcast.scope,
+    .rules = actions_of(Action::unit, Action::call, Action::audit)};
 
 /// GET and DELETE of /admin/broadcast/{id}. The feature `jobs` installs them, because the id may be that of a unit job.
 [[nodiscard]] std::vector<Route> broadcast_id_routes();

@@ -55,7 +55,10 @@ class ConfigCall final : public MachineCall {
       lines.push_back(Value{{"stream", "stdout"}, {"text", text_in(line)}});
     job_.on_output(where_.index, Value{{"lines", std::move(lines)}});
     const auto took = std::chrono::ceil<std::chrono::milliseconds>(calls_.loop.clock().now() - began_);
-    return {.status = JobNodeStatus::done, .return_code = 0, .duration_ms = took.count()};
+    return {.status = JobNodeStatus::done,
+            .return_code = 0,
+            .duration_ms = took.count(),
+            .changes = (*response)["changes"]};
   }
 
   CommandCalls& calls_;

@@ -20,6 +20,7 @@ struct RunbookOutcome {
   std::map<std::string, std::string> when{};
   bool is_dry_run = false;
   Confirmations copies{};
+  Differences recorded{};  ///< for the audit log
 
   [[nodiscard]] bool is_made() const { return !is_dry_run; }
   static const DocumentType document;

@@ -153,14 +153,33 @@ Value compared_runbook(const StoredRunbook* row) {
   return members;
 }
 
+/// Removes the job's environment, which may hold secrets, from such members, and returns it.
+Value take_runbook_env(Value& members) {
+  Value job = std::as_const(members)["job"];
+  Value env = std::as_const(job)["env"];
+  if (env.is_null()) return env;
+  std::erase_if(job.make_object(), [](const Member& each) { return each.first == "env"; });
+  members.set("job", std::move(job));
+  return env;
+}
+
 }  // namespace
 
-void Runbooks::compare(const RunbookTable& next, const RunbookOutcome& outcome,
+void Runbooks::compare(const RunbookTable& next, const RunbookOutcome& outcome, bool masks_env,
                        Differences& differences) const {
   for (const auto* names : {&outcome.added, &outcome.changed, &outcome.removed})
-    for (const std::string& name : *names)
-      differences.compare("runbook " + name, compared_runbook(table_.snapshot().find(name)),
-                          compared_runbook(next.find(name)));
+    for (const std::string& name : *names) {
+      Value before = compared_runbook(table_.snapshot().find(name)),
+            after = compared_runbook(next.find(name));
+      const Value old_env = masks_env ? take_runbook_env(before) : Value(),
+                  env = masks_env ? take_runbook_env(after) : Value();
+      differences.compare("runbook " + name, before, after);
+      Differences::Action action = Differences::Action::change;
+      if (before.is_null()) action = Differences::Action::add;
+      if (after.is_null()) action = Differences::Action::remove;
+      if (old_env != env)
+        differences.add_secret("runbook " + name, "job.env", !old_env.is_null(), !env.is_null(), action);
+    }
 }
 
 void Runbooks::review(const RunbookTable& next, RunbookOutcome& outcome) const {
@@ -196,7 +215,7 @@ std::vector<std::string> Runbooks::rule_warnings(const RunbookOutcome& outcome) 
   std::vector<std::string> warnings;
   for (const auto& [user, holder] : node_.peers.rights().holders())
     for (const Rule& rule : holder.rules) {
-      if (rule.kind() != Action::runbook) continue;
+      if (rule.kind() != Action::runbook || (!rule.group.empty() && rule.group != user)) continue;
       const std::string name = rule.action.substr(rule.action.find(':') + 1);
       if (std::ranges::count(outcome.added, name) > 0)
         warnings.emplace_back(fmt::format("rule {} already lets {} run {}", rule.id, user, name));

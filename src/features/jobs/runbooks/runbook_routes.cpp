@@ -124,6 +124,7 @@ void apply_runbooks(Runbooks* runbooks, const RouteChange<RunbookChange, Runbook
                                              {"changed", string_array(outcome->changed)},
                                              {"removed", string_array(outcome->removed)},
                                              {"runbooks", change.body().set.as_sent}};
+        if (outcome) outcome->recorded.record_in(change.call().event.params);
         finish(outcome);
       });
 }
@@ -131,7 +132,10 @@ void apply_runbooks(Runbooks* runbooks, const RouteChange<RunbookChange, Runbook
 void remove_runbook(Runbooks* runbooks, const RouteChange<NoBody, RunbookOutcome>& change) {
   const Preview preview = preview_of(change.call());
   runbooks->change({.remove = change.name(), .is_dry_run = change.call().is_dry_run, .preview = preview},
-                   change.call().request.caller, finishing(change, preview));
+                   change.call().request.caller, [change, preview](const Result<RunbookOutcome>& outcome) {
+                     if (outcome) outcome->recorded.record_in(change.call().event.params);
+                     finishing(change, preview)(outcome);
+                   });
 }
 
 void pause_runbook(Runbooks* runbooks, bool pauses, const RouteChange<NoBody, ScheduleStatus>& change) {

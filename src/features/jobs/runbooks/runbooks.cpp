@@ -8,6 +8,7 @@
 #include "jobs/cluster_files.hpp"
 #include "jobs/schedules/cron.hpp"
 #include "model/protocol_level.hpp"
+#include "model/value_text.hpp"
 #include "service_layer/lists/selection.hpp"
 
 namespace p2p {
@@ -74,8 +75,20 @@ Result<Scheduler::Schedules> Runbooks::schedules() {
 std::vector<std::string> Runbooks::schedules_of(const std::string& user) const {
   std::vector<std::string> names;
   for (const StoredRunbook* row : table_.snapshot().all())
-    if (row->definition.schedule && row->updated_by == user) names.push_back(row->name());
+    if (row->definition.schedule && is_actor(row->updated_by, user)) names.push_back(row->name());
   return names;
+}
+
+std::vector<LeftBehind> Runbooks::left_by(const std::string& user) const {
+  std::vector<LeftBehind> all;
+  for (const StoredRunbook* row : table_.snapshot().all()) {
+    if (!is_actor(row->updated_by, user)) continue;
+    const std::vector<std::string> services = row->definition.grantees();
+    all.push_back({row->definition.schedule ? "schedule" : "runbook",
+                   row->name() + (services.empty() ? "" : ", granted to " + names_text(services, all_names)),
+                   "p2p_admin runbook rm " + row->name()});
+  }
+  return all;
 }
 
 // ---------------------------------------------------------------- changes
@@ -165,7 +178,7 @@ Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   if (auto known = check_new_grants(change); !known) return fail(known.error());
   if (auto known = check_extended_parts(change, *outcome); !known) return fail(known.error());
   review(trial, *outcome);
-  if (change.preview) compare(trial, *outcome, *change.preview);
+  compare(trial, *outcome, !change.preview, change.preview ? *change.preview : outcome->recorded);
   for (const auto& [name, runbook] : change.set)
     if (runbook.schedule) outcome->when.emplace(name, runbook.schedule->in_words());
   outcome->next = std::move(next);

@@ -24,6 +24,7 @@ class Runbooks {
   /// Runbook::expand. It does not check rights.
   [[nodiscard]] Result<JobSpec> expand(const JobSpec& request);
   [[nodiscard]] std::vector<std::string> schedules_of(const std::string& user) const;
+  [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const;
   /// `done` runs when the other coordinators have the change, or were found out of reach.
   void change(RunbookChange change, CallerPtr by, Done done);
   [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
@@ -43,7 +44,8 @@ class Runbooks {
                                                   const RunbookOutcome& outcome) const;
   /// Adds `warnings` and `differences` to the result of RunbookChange::apply.
   void review(const RunbookTable& next, RunbookOutcome& outcome) const;
-  void compare(const RunbookTable& next, const RunbookOutcome& outcome, Differences& differences) const;
+  void compare(const RunbookTable& next, const RunbookOutcome& outcome, bool masks_env,
+               Differences& differences) const;
   [[nodiscard]] std::vector<std::string> rule_warnings(const RunbookOutcome& outcome) const;
   void commit(const RunbookChange& change, const std::string& user, Done done);
 

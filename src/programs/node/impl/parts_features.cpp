@@ -74,7 +74,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return provide(wiring->vars, install_vars(wiring->for_vars)); },
       [&] { return provide(wiring->jobs, install_jobs(wiring->for_jobs, node_methods)); },
       [&] { return install_gateway(*context); },
-      [&] { return install_files(*context); },
+      [&] { return install_files(*context, loop); },
       [&] { return install_shell(*context); },
       [&] { return install_exec(*context, loop); },
       [&] { return install_control(wiring->for_control, node_methods); },

@@ -1,4 +1,5 @@
 // allow, allow ls, allow rm: the rules that add to the roles of users.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,6 +30,7 @@ constexpr Column rule_columns[] = {
     {.title = "PORTS", .member = "ports"},
     {.title = "MACHINES", .member = "machines", .cell = Cell::count, .drop_order = 1},
     {.title = "EXPIRES", .member = "expires", .hides_if_empty = true},
+    {.title = "GROUP", .member = "group", .hides_if_empty = true},
 };
 
 std::string rule_summary(const Value& document) { return quantity(document["rules"].size(), "rule"); }
@@ -40,7 +42,9 @@ std::string rule_sentence(const Value& rule, std::string_view verb) {
   std::string text = fmt::format("{} {} {}", cell_text(rule["user"]), verb, cell_text(rule["action"]));
   if (!rule["as"].is_null()) text += " as " + cell_text(rule["as"]);
   if (rule["ports"].size() > 0) text += " to port " + cell_text(rule["ports"]);
-  if (rule["machines"].size() > 0)
+  if (rule["action"] == Value("rights"))
+    text += " in the whole cluster";
+  else if (rule["machines"].size() > 0)
     text += " on " + cell_text(names_text(rule["machines"].get<std::vector<std::string>>()));
   return rule["expires"].is_null() ? text : text + " until " + cell_text(rule["expires"]);
 }
@@ -97,14 +101,16 @@ Result<int> add_rule(const Invocation& args, CliContext& cli) {
       differences_text(*response) + outcome + (lacks_last_line ? "\ndry run: nothing was changed" : ""));
 }
 
-/// A user who is not an administrator gets her own.
+/// A user who is not an administrator gets their own, unless one of those is for `rights`.
 Result<Value> fetch_rules(const Invocation& args, P2PClient& client, bool only_counts) {
   QueryBuilder query("/admin/rules");
   if (args.has("USER")) {
     query.add("user", args.text("USER"));
   } else if (const Result<Value> session = client.get("/auth/session");
              !session || (*session)["role"] != Value("admin")) {
-    return session ? client.get("/auth/rules") : session;
+    Result<Value> own = session ? client.get("/auth/rules") : session;
+    const auto reads_rights = [](const Value& rule) { return rule["action"] == Value("rights"); };
+    if (!own || std::ranges::none_of((*own)["rules"].as_array(), reads_rights)) return own;
   }
   if (!only_counts) return client.get(query.text());
   const Result<Value> counted = client.get(QueryBuilder(query).add("counts", "1").text());
@@ -141,15 +147,17 @@ Result<int> remove_rule(const Invocation& args, CliContext& cli, NodeSession& se
 }  // namespace
 
 Command allow_command() {
-  const Command ls{.name = "ls",
-                   .purpose = "list the rules; a user who is not an administrator sees only their own",
-                   .run = &connected<list_rules>,
-                   .arguments = {{.name = "USER",
-                                  .purpose = "list only this user's rules",
-                                  .value_kind = ValueKind::user}},
-                   .option_sets = request_options,
-                   .examples = {"p2p_admin allow ls"},
-                   .prints_list = true};
+  const Command ls{
+      .name = "ls",
+      .purpose = "list the rules; without the admin role or a rule for rights, only your own",
+      .run = &connected<list_rules>,
+      .arguments = {{.name = "USER",
+                     .purpose =
+                         "list only the rules of this user, with those of their groups, or of this group",
+                     .value_kind = ValueKind::user}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin allow ls"},
+      .prints_list = true};
   const Command rm{
       .name = "rm",
       .purpose = "remove a rule and stop the running jobs and sessions that it allowed",
@@ -165,8 +173,9 @@ Command allow_command() {
       .name = "allow",
       .purpose = "let a user do one action on some machines (also ls, rm)",
       .run = &add_rule,
-      .arguments = user_and_action("run, shell, cp, forward, reboot, logs, unit:GLOB, call:SERVICE/METHOD, "
-                                   "deploy:SERVICE or runbook:NAME"),
+      .arguments = user_and_action(
+          "run, shell, cp, forward, reboot, logs, audit, rights, mute, unit:GLOB, call:SERVICE/METHOD, "
+          "deploy:SERVICE or runbook:NAME"),
       .options =
           {{.names = "--node",
             .value = "GLOB",
@@ -193,11 +202,15 @@ Command allow_command() {
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin allow eve unit:nginx --label team=shop",
                    "p2p_admin allow dan shell --node 'db-*' --as postgres",
-                   "p2p_admin allow dan forward --node db-1 --port 5432 --expires 8h"},
+                   "p2p_admin allow dan forward --node db-1 --port 5432 --expires 8h",
+                   "p2p_admin allow group:auditors audit --node '*'", "p2p_admin allow eve rights"},
       .subcommands = {ls, rm},
       .description =
           "A rule grants a right in addition to those of the user's role. It also applies to machines that "
           "get a matching name or label later. Warns if the rule would let the user gain root access.\n"
+          "audit allows reading and verifying the machines' audit logs, and mute allows muting their "
+          "notifications. rights allows reading the users and rules of the whole cluster, and takes no "
+          "machines.\n"
           "Exits with status 7 if a machine is off or unreachable; that machine gets the rule when it "
           "reconnects."};
 }

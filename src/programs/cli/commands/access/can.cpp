@@ -72,8 +72,9 @@ Command can_command() {
       .name = "can",
       .purpose = "show whether a user may do an action on some machines, and why",
       .run = &connected<ask_can>,
-      .arguments = user_and_action("run, shell, cp, forward, reboot, logs, unit:NAME, call:SERVICE/METHOD, "
-                                   "deploy:SERVICE or runbook:NAME"),
+      .arguments = user_and_action(
+          "run, shell, cp, forward, reboot, logs, audit, rights, mute, unit:NAME, call:SERVICE/METHOD, "
+          "deploy:SERVICE or runbook:NAME"),
       .options = {{"--as", "ACCOUNT", "the Unix account that the user would act as, for run, shell and cp"},
                   {"--port", "PORT", "the port, for forward"}},
       .option_sets = request_options | selector_options,
@@ -81,7 +82,8 @@ Command can_command() {
       .description =
           "Prints yes or no for the selected machines, with the role or the rule that decides. Unless "
           "you select "
-          "nodes, all machines are checked. Asking about another user requires the admin role.\n"
+          "nodes, all machines are checked. Asking about another user requires the admin role, or a rule for "
+          "rights.\n"
           "Exits with status 0 if the action is allowed on every selected machine, and with status 1 if "
           "it is not.",
       .prints_list = true};

@@ -10,9 +10,11 @@ namespace p2p {
 
 /// USER and ACTION. `actions` is the help of the second, and must outlive the command.
 [[nodiscard]] inline std::vector<Argument> user_and_action(std::string_view actions) {
-  return {
-      {.name = "USER", .purpose = "the name of the user", .required = true, .value_kind = ValueKind::user},
-      {.name = "ACTION", .purpose = actions, .required = true}};
+  return {{.name = "USER",
+           .purpose = "the name of the user, or group:NAME",
+           .required = true,
+           .value_kind = ValueKind::user},
+          {.name = "ACTION", .purpose = actions, .required = true}};
 }
 
 }  // namespace p2p

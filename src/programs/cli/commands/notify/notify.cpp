@@ -30,7 +30,10 @@ std::string mute_line(const Value& mute) {
 }
 
 std::string receiver_summary(const Value& document) {
-  std::string text = quantity(document["receivers"].size(), "receiver");
+  std::string text = document["limited"] == Value(true)
+                         ? quantity(document["mutes"].size(), "mute") +
+                               " of your machines; only administrators see the receivers"
+                         : quantity(document["receivers"].size(), "receiver");
   for (const Value& mute : document["mutes"].as_array())
     text += '\n' + cell_text(mute["by"]) + ' ' + mute_line(mute);
   return text;
@@ -69,6 +72,9 @@ constexpr ListLayout receiver_list{"receivers",       "notify ls",    receiver_c
 Result<int> list_receivers(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = session.client().get("/notify");
   if (!document) return fail(document.error());
+  if (args.has("NAME") && (*document)["limited"] == Value(true))
+    return fail(Errc::forbidden,
+                "notify ls NAME: showing a receiver requires the admin role; omit NAME to list your mutes");
   if (args.has("NAME")) return show_row(cli, receiver_list, *document, "receiver", args.text("NAME"));
   print_list(cli, receiver_list, *document);
   return 0;
@@ -212,7 +218,10 @@ Command notify_command() {
   const Command unmute{.name = "unmute",
                        .purpose = "end the mute that was set with these selectors",
                        .run = &unmute_machines,
-                       .options = {node, label, {"--all", {}, "end all mutes"}, dry_run_option},
+                       .options = {node,
+                                   label,
+                                   {"--all", {}, "end all mutes, or all that your rules allow you to end"},
+                                   dry_run_option},
                        .option_sets = changing,
                        .examples = {"p2p_admin notify unmute --node db-1"}};
   return {.name = "notify",

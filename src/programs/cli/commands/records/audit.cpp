@@ -1,6 +1,7 @@
 // audit: who did what, on all nodes. audit verify: whether their audit logs are complete and unchanged.
 // audit acknowledge: accepts what verify has found.
 #include <algorithm>
+#include <array>
 #include <map>
 #include <span>
 
@@ -29,7 +30,7 @@ constexpr std::chrono::minutes acknowledge_timeout{10};  // the node reads its w
 QueryBuilder audit_query(const Invocation& args) {
   QueryBuilder query("/cluster/audit");
   add_selectors(args, query);
-  for (const char* filter : {"user", "action"})
+  for (const char* filter : {"user", "about", "action"})
     if (args.has(filter)) query.add(filter, args.text(filter));
   return query;
 }
@@ -242,7 +243,31 @@ Result<int> verify_file(CliContext& cli, const std::string& file) {
   return verdict->broken ? 1 : 0;
 }
 
+/// Earlier releases have no code for this.
+Error explained_audit_error(const Error& error) {
+  for (const std::string name : {"until", "about"})
+    if (error.message() == "unknown query parameter " + name)
+      return {Errc::conflict, "--" + name + ": the node runs an earlier release, which lacks it",
+              Value{{"hint", "upgrade the node, or connect to another one"}}};
+  return error;
+}
+
+void warn_of_action(const Invocation& args, CliContext& cli, const Value& warnings) {
+  for (std::size_t i = 0; i < warnings.size(); ++i)
+    cli.terminal.err("warning: " + cell_text(warnings[i]) + '\n');
+  if (warnings.is_array() || !args.has("action")) return;
+  constexpr std::array<std::string_view, 7> released{"run",       "unit", "call",   "deploy",
+                                                     "broadcast", "rpc",  "request"};
+  const std::string action = args.text("action");
+  if (action.find_first_of("./*?[") == std::string::npos && std::ranges::count(released, action) == 0)
+    cli.terminal.err(
+        "warning: --action: the node runs an earlier release, which does not know the names of commands, so "
+        "records may be missing; give an action such as user.remove or channel.files\n");
+}
+
 Result<int> show_audit(const Invocation& args, CliContext& cli) {
+  if (args.has("until") && args.has("follow"))
+    return fail(Errc::invalid_params, "--until: it cannot be combined with --follow; omit one of them");
   const auto tail = args.number("tail", args.has("since") ? max_records : default_records, 0, max_records);
   if (!tail) return fail(tail.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, !args.has("follow"));
@@ -251,11 +276,12 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
   if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
     return fail(checked.error());
   QueryBuilder query = audit_query(args);
-  if (args.has("since")) query.add("since", args.past_time("since", cli.clock.wall()));
+  for (const char* limit : {"since", "until"})
+    if (args.has(limit)) query.add(limit, args.past_time(limit, cli.clock.wall()));
   const bool counts_lines = cli.output == OutputFormat::table && *tail > 0;
   Result<Value> document = counts_lines ? fetch_audit_lines(client, query, *tail)
                                         : fetch_audit(client, query, std::max<std::int64_t>(*tail, 1));
-  if (!document) return fail(document.error());
+  if (!document) return fail(explained_audit_error(document.error()));
   if (*tail == 0) document->set("audit", Value::array());
   const bool whole = cli.output == OutputFormat::json || cli.output == OutputFormat::yaml;
   AuditPrinter printer(cli);
@@ -276,6 +302,7 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
   const bool complete = note_missing(cli, (*document)["nodes"]);
   if ((*document)["audit"].size() == 0 && *tail > 0 && (*document)["nodes"].size() > 0)
     cli.terminal.note("no record matches\n");
+  warn_of_action(args, cli, std::as_const(*document)["warnings"]);
   if (args.has("follow") && !whole) return follow_audit(args, cli, client, printer);
   if ((*document)["nodes"].size() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   return complete ? 0 : exit_partial;
@@ -382,31 +409,41 @@ Command audit_command() {
           "Adds a record to the node's audit log with your name, the reason and the problems that were "
           "found. After that, `audit verify` passes and mentions the acknowledgement. It fails again if more "
           "records are changed or removed."};
-  return {.name = "audit",
-          .purpose = "show who did what on all nodes (also: verify, acknowledge)",
-          .run = &show_audit,
-          .options = {{.names = "-f,--follow", .purpose = "keep printing new records until Ctrl-C"},
-                      {"--since", "DUR|TIME",
-                       "show records since this time: 30m, 2d, today or '2026-11-22 14:30'"},
-                      {.names = "--user",
-                       .value = "NAME",
-                       .purpose = "show only the actions of this user; globs such as 'al*' are allowed",
-                       .value_kind = ValueKind::user},
-                      {"--action", "GLOB",
-                       "show only these actions, such as 'deploy*', token.issue or system.execute_command"},
-                      {"--tail", "N", "show the last N lines; N records with -o json or csv",
-                       "50, or all with --since"}},
-          .option_sets = request_options | selector_options,
-          .examples = {"p2p_admin audit --since 2h --user alice",
-                       "p2p_admin audit --action 'deploy*' --node web-1 -o json", "p2p_admin audit verify"},
-          .subcommands = {verify, acknowledge},
-          .description =
-              "Prints one line for each action that requires the operator or admin role, such as running a "
-              "command or restarting a unit. The newest record is last. -o wide adds the user's role and "
-              "address, and the trace id. An Ansible play has one line for each machine; to list its "
-              "commands, add --action exec.command.\n"
-              "Exits with status 7 if the records of a selected node could not be fetched.",
-          .prints_list = true};
+  return {
+      .name = "audit",
+      .purpose = "show who did what on all nodes (also: verify, acknowledge)",
+      .run = &show_audit,
+      .options = {{.names = "-f,--follow", .purpose = "keep printing new records until Ctrl-C"},
+                  {"--since", "DUR|TIME",
+                   "show records since this time: 30m, 2d, today or '2026-11-22 14:30'"},
+                  {"--until", "DUR|TIME", "show records up to this time; a date means its first moment"},
+                  {.names = "--user",
+                   .value = "NAME",
+                   .purpose = "show only the actions of this user; globs such as 'al*' are allowed",
+                   .value_kind = ValueKind::user},
+                  {.names = "--about",
+                   .value = "NAME",
+                   .purpose =
+                       "show only this user's or group's logins, and changes to their role, rules and keys",
+                   .value_kind = ValueKind::user},
+                  {"--action", "GLOB",
+                   "show only this command or these actions, such as cp, 'user rm', 'deploy*' or "
+                   "system.execute_command"},
+                  {"--tail", "N", "show the last N lines; N records with -o json or csv",
+                   "50, or all with --since"}},
+      .option_sets = request_options | selector_options,
+      .examples = {"p2p_admin audit --since 2h --user alice",
+                   "p2p_admin audit --about eve --since 30d --until 1d",
+                   "p2p_admin audit --action 'deploy*' --node web-1 -o json", "p2p_admin audit verify"},
+      .subcommands = {verify, acknowledge},
+      .description =
+          "Prints one line for each action that requires the operator or admin role, such as running a "
+          "command or restarting a unit. The newest record is last. Changes show their old and new values. "
+          "-o wide shows whole lines, and adds the user's role and "
+          "address, and the trace id. An Ansible play has one line for each machine; to list its "
+          "commands, add --action exec.command.\n"
+          "Exits with status 7 if the records of a selected node could not be fetched.",
+      .prints_list = true};
 }
 
 }  // namespace p2p

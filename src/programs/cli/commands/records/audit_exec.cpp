@@ -84,11 +84,11 @@ class ExecGroup {
     for (const auto& [text, channel, is_relay] : outcomes_) {
       const bool is_unfinished = text == "started" || text == "unknown";
       if (is_relay && is_unfinished && known_to_machine_.contains(channel)) continue;
-      const int weight = text == "closed"    ? 0
-                         : text == "revoked" ? 2
-                         : text == "started" ? 3
-                         : text == "unknown" ? 4
-                                             : 1;
+      const int weight = text == "closed"                               ? 0
+                         : text == "revoked" || text == "login_expired" ? 2
+                         : text == "started"                            ? 3
+                         : text == "unknown"                            ? 4
+                                                                        : 1;
       if (weight < best_weight) continue;
       best_weight = weight;
       best = text;

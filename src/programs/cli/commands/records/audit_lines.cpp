@@ -1,6 +1,7 @@
 #include "cli/commands/records/audit_lines.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -118,6 +119,82 @@ std::string text_of_shell(const Value& record) {
   return parameters["reason"].is_string() ? text + " (ended: " + cell_text(parameters["reason"]) + ')' : text;
 }
 
+std::string text_of_changed_value(const Value& row, const char* side) {
+  const Value& value = row[side];
+  if (value.is_null()) return "(none)";
+  if (row["secret"] == Value(true)) return cell_text(value);
+  return escape_control(value.is_string() ? shell_quote(value.as_string()) : json::dump(value));
+}
+
+/// What precedes the members of an object. Nothing for the one that the record is about.
+std::string heading_of_change(const Value& row, const Value& record) {
+  const std::string object = cell_text(row["object"]);
+  if (!row["member"].is_null() && object.substr(object.find(' ') + 1) == cell_text(record["object"]))
+    return {};
+  const char* const verb = row["action"] == Value("add")      ? "added "
+                           : row["action"] == Value("remove") ? "removed "
+                                                              : "";
+  return verb + object + (row["member"].is_null() ? "" : ", ");
+}
+
+/// "  role: viewer -> admin; removed rule 3fa9c210, action: logs -> (none)". Empty without changes.
+std::string text_of_changes(const Value& record) {
+  const Value &rows = record["params"]["changes"], &count = record["params"]["change_count"];
+  if (!rows.is_array() || count.kind() != Value::Kind::integer || record["action"] == Value("rpc")) return {};
+  std::string text;
+  for (std::size_t at = 0; at < rows.size(); ++at) {
+    const Value& row = rows[at];
+    const bool is_same_object = at > 0 && row.is_object() && rows[at - 1]["object"] == row["object"];
+    text += at == 0 ? "  " : is_same_object ? ", " : "; ";
+    if (!row.is_object()) {  // it was too long for the record
+      text += cell_text(row);
+      continue;
+    }
+    if (!is_same_object) text += heading_of_change(row, record);
+    if (row["member"].is_null()) continue;
+    text += cell_text(row["member"]) + ": ";
+    if (row["action"] != Value("add")) text += text_of_changed_value(row, "old") + " -> ";
+    text += text_of_changed_value(row, "new");
+  }
+  if (std::cmp_greater(count.as_int(), rows.size()))
+    text += fmt::format("; {} changes in all", count.as_int());
+  return with_short_hashes(std::move(text));
+}
+
+/// "3 files: /etc/a /etc/b and 1 more"
+std::string text_of_paths(const Value& listed, const Value& count, const std::string& account) {
+  const auto total = count.get<std::size_t>(0);
+  std::string text = quantity(total, "file") + account;
+  if (!listed.is_array() || listed.size() == 0) return text;
+  text += ':';
+  for (const Value& path : listed.as_array())
+    text += ' ' + escape_control(shell_quote(string_or_empty(path)));
+  return total > listed.size() ? fmt::format("{} and {} more", text, total - listed.size()) : text;
+}
+
+std::string text_of_copy(const Value& parameters, const char* verb) {
+  const std::string account = parameters["as"].is_string() ? " as " + cell_text(parameters["as"]) : "";
+  std::string text =
+      fmt::format("cp {} {}", verb, text_of_paths(parameters["files"], parameters["file_count"], account));
+  if (parameters["failed_count"].is_null()) return text;
+  return text + "; failed for " + text_of_paths(parameters["failed"], parameters["failed_count"], {});
+}
+
+std::string text_of_login(const Value& record) {
+  const Value& parameters = record["params"];
+  std::string text =
+      "user.login " + cell_text(parameters["user"].is_string() ? parameters["user"] : record["object"]);
+  if (record["amr"] == Value("sso")) text += " by single sign-on";
+  for (const auto& [member, label] : {std::pair{"invited_by", "invited by"},
+                                      {"role", "role"},
+                                      {"groups", "in"},
+                                      {"device", "on the device"},
+                                      {"refusal", "refused:"}})
+    if (parameters[member].is_string() || parameters[member].size() > 0)
+      text += fmt::format(", {} {}", label, cell_text(parameters[member]));
+  return text;
+}
+
 std::string text_of_outcome(const Value& record) {
   std::string text = cell_text(record["outcome"]);
   if (record["state"] == Value("unknown")) text += ", outcome unknown";
@@ -143,11 +220,12 @@ std::string text_or_none(const Value& value) {
   return text.empty() ? "-" : text;
 }
 
-}  // namespace
-
-std::string text_of_act(const Value& record) {
+std::string text_without_changes(const Value& record) {
   const std::string action = cell_text(record[record["starts"].is_string() ? "starts" : "action"]),
                     object = cell_text(record["object"]);
+  if (action == "files.write") return text_of_copy(record["params"], "wrote");
+  if (action == "files.read") return text_of_copy(record["params"], "read");
+  if (action == "user.login") return text_of_login(record);
   if (action == "job.read") return "read the output of job " + object;
   if (action == "token.issue" && record["jti"].is_string())
     return fmt::format("token.issue {}, id {}", object, cell_text(record["jti"]));
@@ -177,12 +255,19 @@ std::string text_of_act(const Value& record) {
   return object.empty() || object == "-" ? action : action + ' ' + with_short_hashes(object) + why;
 }
 
+}  // namespace
+
+std::string text_of_act(const Value& record) {
+  return text_without_changes(record) + text_of_changes(record);
+}
+
 std::string AuditLines::what(const Value& record) const {
   const bool is_end = record["action"] == Value("job.end");
   const auto job = jobs_.find(cell_text(is_end ? record["object"] : record["params"]["job"]));
   const bool is_of_job = is_end || cell_text(record["object"]).starts_with("system/start_command@");
   if (job == jobs_.end() || !is_of_job) return text_of_act(record);
-  return (is_end ? text_of_job_end(record["params"]) : "") + job->second;
+  return (is_end ? text_of_job_end(record["params"]) : "") + job->second +
+         (is_end ? text_of_changes(record) : "");
 }
 
 bool AuditLines::is_told_by_job(const Value& record) const {
@@ -219,7 +304,8 @@ Array AuditLines::entries(const Value& records) {
   remember_jobs(records);
   Array merged = merge_shell_records(merge_exec_records(records.as_array()));
   std::erase_if(merged, [this](const Value& entry) {
-    const bool is_end = entry["outcome"] == Value("ended") || entry["outcome"] == Value("revoked");
+    const bool is_end = entry["outcome"] == Value("ended") || entry["outcome"] == Value("revoked") ||
+                        entry["outcome"] == Value("login_expired");
     return is_told_by_job(entry) || (!is_end && shells_.contains(shell_key(entry)));
   });
   return merged;
@@ -265,7 +351,8 @@ std::string AuditLines::text(const Value& all_records, const TableStyle& style, 
                        in_column(cell_text(record["node"]), node_) +
                        in_column(text_of_outcome(record), outcome_) + what(record);
     if (style.wide)
-      line += fmt::format("  (role {}, from {}, trace {})", text_or_none(record["role"]),
+      line += fmt::format("  (role {}{}, from {}, trace {})", text_or_none(record["role"]),
+                          record["rule"].is_string() ? ", rule " + cell_text(record["rule"]) : "",
                           text_or_none(record["peer"]), text_or_none(record["trace_id"]));
     add(std::move(line));
   }

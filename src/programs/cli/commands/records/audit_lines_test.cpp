@@ -18,6 +18,30 @@ Value record(const char* action, const char* object, Value params = {}) {
           {"outcome", "ok"}};
 }
 
+TEST(AuditLines, a_change_shows_its_old_and_new_values_and_how_many_are_missing) {
+  const auto row = [](const char* object, const char* action, const char* member, Value before, Value after) {
+    return Value{{"object", object},
+                 {"action", action},
+                 {"member", member},
+                 {"old", std::move(before)},
+                 {"new", std::move(after)}};
+  };
+  const Array rows{row("user eve", "change", "role", "viewer", "admin"),
+                   row("rule 3f", "add", "as", {}, "a; \x1b")};
+  const std::string text = text_of_act(record("user.set", "eve", {{"changes", rows}, {"change_count", 101}}));
+  EXPECT_THAT(text, testing::StartsWith("user.set eve  role: viewer -> admin; added rule 3f, as: 'a; "));
+  EXPECT_THAT(text, testing::EndsWith("'; 101 changes in all"));
+  EXPECT_FALSE(text.contains('\x1b'));
+}
+
+TEST(AuditLines, a_login_says_how_the_user_got_in) {
+  EXPECT_EQ(text_of_act(record("user.login", "1f", {{"user", "eve"}, {"invited_by", "alice"}})),
+            "user.login eve, invited by alice");
+  EXPECT_EQ(
+      text_of_act(record("user.login", "eve", {{"groups", Value::array({"group:ops"})}}).set("amr", "sso")),
+      "user.login eve by single sign-on, in group:ops");
+}
+
 TEST(AuditLines, the_end_of_a_job_tells_a_failure_from_a_command_that_did_not_run) {
   const Value end{{"nodes", 3},
                   {"ok", 1},

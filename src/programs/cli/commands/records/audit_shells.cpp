@@ -18,7 +18,7 @@ std::string shell_record_time(const Value& record) {
 int shell_outcome_weight(const Value& record) {
   const std::string outcome = cell_text(record["outcome"]);
   if (outcome == "ended") return 4;
-  if (outcome == "revoked") return 3;
+  if (outcome == "revoked" || outcome == "login_expired") return 3;
   if (record["state"] == Value("running")) return 2;
   return outcome == "closed" || outcome == "started" ? 1 : 0;
 }
