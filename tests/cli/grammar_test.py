@@ -12,7 +12,7 @@ VERBS = {"new", "setup", "upgrade", "ansible"}
 
 WITHOUT_LS = {
     "keys": "they are secrets, and there are always the same three",
-    "ca": "there is one",
+    "ca sso": "there is one",
 }
 WITHOUT_SHOW = {
     "audit logs": "a record has no name; -o json shows all of it",
@@ -28,7 +28,7 @@ WITHOUT_RM = {
 WITHOUT_DRY_RUN = {
     "call bench client mcp shell forward": "what changes is up to the method, the assistant or the person",
     "coordinator worker": "they run a node",
-    "login logout": "they change who you are on this machine",
+    "logout": "it changes who you are on this machine",
     "token_issue": "a token is signed, not stored",
     "notify_test": "it only sends a message",
     "test new_service lint stubs ansible_init backup context_add context_use context_rm config_init": LOCAL,
@@ -39,7 +39,7 @@ WITHOUT_NODE = {
     "deploy_ls deploy_watch deploy_rollback deploy_rm upgrade_watch var_cancel": "the rollout has chosen the machines",
     "jobs_show jobs_attach jobs_cancel jobs_retry jobs_log": "the job has chosen the machines",
     "store runbook_apply runbook_export runbook_ls runbook_pause runbook_resume runbook_rm notify_ls notify_set notify_rm "
-    "notify_test user allow_ls allow_rm keys ca token cache hub coordinators": "its objects belong to the cluster",
+    "notify_test user sso allow_ls allow_rm keys ca token cache hub coordinators": "its objects belong to the cluster",
     "coordinator worker test new lint stubs setup ansible backup restore doctor context config_init config_check config_path "
     "completions capabilities cheat version help": LOCAL,
 }

@@ -15,7 +15,7 @@ import time
 from .address import Address
 from .config_files import checked_token, read_token
 from .coordinators import Coordinators
-from .credentials import Login, SavedToken, Token, api_key_in
+from .credentials import ApiKey, Login, SavedToken, Token, api_key_in, role_in
 from .dialer import Dialer, is_on_this_machine
 from .documents import Document, dump, member, number
 from .errors import ConfigError, ConnectionLost, P2PError, Timeout, Unauthenticated, UntrustedServer
@@ -32,6 +32,7 @@ _RENEW_SECONDS = 60  # before a token expires
 _BRIEF_TOKEN_SECONDS = 60  # a node issues such a token even if it cannot write its audit log
 _DISCOVERY_SECONDS = 1  # at least, between two requests for the addresses of the coordinators
 _DISCOVERY_RETRY_SECONDS = 10  # after one without a response
+_FRESH_TOKEN_SECONDS = 1  # such a token is trusted to have the user's role
 _LOCK_POLL_SECONDS = 0.005
 
 
@@ -55,7 +56,7 @@ class Endpoint:
         self._token: Token | None = None
         credential, cache_dir = settings.credential, settings.cache_dir
         self._saved = SavedToken(cache_dir, credential, str(address)) if credential and cache_dir else None
-        self._discover_at = 0.0
+        self._discover_at = self._fresh_until = 0.0
         self._idle: list[tuple[Wire, float]] = []
         self._pid, self._token_lock = os.getpid(), threading.Lock()
 
@@ -139,6 +140,21 @@ class Endpoint:
         except P2PError:
             return False
 
+    async def finds_other_role(self, token: str, deadline: float) -> bool:
+        """A promotion leaves older tokens valid, with the old role. Replaces such a token, and tells whether its role differs."""
+        held = self._token
+        if not self._settings.credential or not held or role_in(token) in ("admin", ""):
+            return False
+        if held.text == token and time.monotonic() < self._fresh_until:
+            return False
+        await self.discard_token(token)
+        try:
+            wire, newest = await self._open(deadline, NEVER)
+        except P2PError:
+            return False
+        wire.close()
+        return role_in(newest) != role_in(token)
+
     async def discard_token(self, refused: str) -> bool:
         """Whether the next attempt has another token."""
         if not self._given_token:
@@ -177,23 +193,26 @@ class Endpoint:
         saved = self._saved
         if saved and not self._token and (found := await blocking(saved.read)) and found.is_good_for(wire.identity):
             return found
+        credential = self._settings.credential
+        if isinstance(credential, Login) and credential.sso_file:
+            credential = await blocking(credential.current)
         try:
-            issued = await self._request_token(wire, {}, deadline)
+            issued = await self._request_token(wire, credential, {}, deadline)
         except P2PError as error:
             if error.code != "audit_unavailable":
                 raise
-            issued = await self._request_token(wire, {"ttl_seconds": _BRIEF_TOKEN_SECONDS}, deadline)
+            issued = await self._request_token(wire, credential, {"ttl_seconds": _BRIEF_TOKEN_SECONDS}, deadline)
         seconds = number(issued, "expires_in")
         token = Token(checked_token(member(issued, "access_token", str), f"the response of {self.address}"), wire.identity.uri,
                       time.time() + max(seconds - _RENEW_SECONDS, seconds / 2))
         issuer = self.address if wire.identity.role == "coordinator" else None  # it may be a host name
         await blocking(lambda: self._coordinators.add(issued.get("coordinators"), issuer))
-        if saved:
+        self._fresh_until = after(_FRESH_TOKEN_SECONDS)
+        if saved and credential == self._settings.credential:  # `logout` deletes only the tokens of the current key
             await blocking(functools.partial(saved.write, token))
         return token
 
-    async def _request_token(self, wire: Wire, body: Document, deadline: float) -> Document:
-        credential = self._settings.credential
+    async def _request_token(self, wire: Wire, credential: Login | ApiKey | None, body: Document, deadline: float) -> Document:
         # For "cli", the node fills in the name of the local user, or of the owner of the API key.
         body |= {"node_id": credential.user if isinstance(credential, Login) else "cli", "for_command": True}
         if self._settings.login_name:
@@ -201,5 +220,7 @@ class Endpoint:
         proof = await blocking(lambda: credential.proof_for(wire.identity) if credential else "")
         response = await exchange(wire, Request("POST", "/auth/token", dump(body)), proof, deadline)
         if error := response.error():
+            if error.detail.get("reason") == "login_expired":
+                error.hint = error.hint.replace("HOST:PORT", str(self.address))
             raise error
         return response.document

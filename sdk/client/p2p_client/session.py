@@ -189,7 +189,8 @@ class Session:
         # The node's own refusal has `token_given`. A method could pass that on, or outlive its token, but hardly both.
         is_refused = error.code == "unauthenticated" and (effect is Effect.NONE or (
             error.detail.get("token_given") is True and await endpoint.refuses(token, wire.identity, deadline)))
-        raise _Failure(error, effect, token if is_refused else "")
+        is_outdated = error.code == "forbidden" and await endpoint.finds_other_role(token, deadline)
+        raise _Failure(error, effect, token if is_refused or is_outdated else "")
 
 
 class Client:

@@ -39,7 +39,8 @@ Error connection_error(const std::string& address, const std::string& cause, con
   if (cause.starts_with(rejected))
     return error(Errc::unauthenticated, " belongs to another cluster",
                  "check the address; to log in there: p2p_admin login " + address +
-                     " --claim TOKEN; if the cluster's CA was replaced, you need a new login or API key");
+                     " --claim TOKEN; if the cluster's CA was replaced, you need a new login or API key; for "
+                     "single sign-on, an administrator can print the new command with 'p2p_admin sso show'");
   if (is_plain_text_error(cause))
     return error(Errc::node_unreachable, " does not use TLS, so it is not a node in network mode",
                  "check the address and the port");

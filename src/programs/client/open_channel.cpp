@@ -4,6 +4,7 @@
 #include "base/interrupted.hpp"
 #include "base/json.hpp"
 #include "channel/sockets.hpp"
+#include "client/own_token.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
 #include "net/fd_watch.hpp"
@@ -59,6 +60,9 @@ Result<Channel> open_channel(const ChannelAccess& access, const ChannelAddress& 
     const Result<std::string> token = access.fetch_token();
     if (!token) return fail(token.error());
     response = request_channel(access, *token, to);
+  } else if (response && response->status == 403 && access.fetch_token && is_below_admin(access.token)) {
+    const Result<std::string> token = access.fetch_token();  // the user may have been promoted
+    if (token && !have_same_role(access.token, *token)) response = request_channel(access, *token, to);
   }
   if (!response) return fail(response.error());
   if (response->status == 101) {

@@ -7,6 +7,7 @@
 #include "client/connection_error.hpp"
 #include "client/line_buffer.hpp"
 #include "client/liveness_probe.hpp"
+#include "client/own_token.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
 #include "net/dial_host.hpp"
@@ -21,6 +22,7 @@ std::string_view field_of(std::string_view fields, std::string_view name) {
 }
 
 constexpr int brief_token_seconds = 60;  // a node issues such a token also when it cannot record it
+constexpr std::chrono::seconds fresh_token_age{1};  // such a token is trusted to have the user's role
 
 /// Which node is at the address, and which one the token or credential is for: the URIs in their certificates. Empty:
 /// not known.
@@ -251,7 +253,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   }
 
   /// Sends a request with a token, if it needs one. It is repeated with a new token when the node refuses the old one, or
-  /// was replaced by another node. What it leaves to the coordinator is sent there.
+  /// was replaced by another node, or when the user was promoted. What it leaves to the coordinator is sent there.
   Result<ClientResponse> send(const ClientRequest& request, std::string_view media_type = {},
                               const LineHandler& take = {}) {
     const bool may_have_expired = !settings.token.empty() && !request.without_token;
@@ -261,10 +263,20 @@ struct P2PClient::Impl final : HttpResponseListener {
       settings.token = Secret();
       identity->token_issuer.clear();
       result = send_once(request, media_type, take);
+    } else if (result && result->status == 403 && may_have_expired && finds_other_role()) {
+      result = send_once(request, media_type, take);
     }
     P2PClient* const other = result ? connect_to_coordinator(*result) : nullptr;
     was_sent_to_coordinator = other != nullptr;
     return other == nullptr ? std::move(result) : other->impl_->send(request, media_type, take);
+  }
+
+  /// A promotion leaves older tokens valid, with the old role. Replaces such a token, and returns whether its role differs.
+  bool finds_other_role() {
+    const bool is_fresh = has_fetched_token && loop.clock().now() - token_fetched_at < fresh_token_age;
+    if (!settings.make_credential || is_fresh || !is_below_admin(settings.token.reveal())) return false;
+    const Secret old = settings.token.clone();
+    return fetch_token() && !have_same_role(old.reveal(), settings.token.reveal());
   }
 
   Result<ClientResponse> send_once(const ClientRequest& request, std::string_view media_type,
@@ -303,10 +315,12 @@ struct P2PClient::Impl final : HttpResponseListener {
     if (!document && document.error().code() == Errc::audit_unavailable) {  // its disk may be full
       wants_brief_token = true;
       document = obtain();
+      wants_brief_token = false;  // later it might outlive a single sign-on
     }
     if (!document) return fail(document.error());
     settings.token = Secret((*document)["access_token"].as_string());
     has_fetched_token = true;
+    token_fetched_at = loop.clock().now();
     if (settings.make_credential && settings.on_nodes) report_nodes();
     if (const auto request = settings.follow_up ? settings.follow_up(*document, identity->uri) : std::nullopt)
       (void)send_once(*request, {}, {});  // the next token brings it again
@@ -431,7 +445,7 @@ struct P2PClient::Impl final : HttpResponseListener {
   HttpFetch clock_request;  // when the dates in the node's certificate are wrong
   std::chrono::milliseconds limit{};
   std::optional<Instant> deadline;
-  Instant heard_at{};
+  Instant heard_at{}, token_fetched_at{};
   Executor::TimerId silence_timer = 0;
   ClientResponse response;
   std::string wanted_type;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json.hpp"
+#include "client/own_token.hpp"
 #include "model/error_table.hpp"
 #include "net/server_clock.hpp"
 
@@ -86,7 +87,7 @@ Result<Value> parse_response(const ClientResponse& response, const std::string& 
     if (refusal.code() == Errc::tls_required && refusal.detail()["hint"].is_null())
       refusal.with("hint", "log in: p2p_admin login " + address +
                                " --claim TOKEN; an administrator creates the token: p2p_admin user add NAME");
-    return fail(compare_clocks(std::move(refusal), response, address));
+    return fail(compare_clocks(with_login_address(std::move(refusal), address), response, address));
   }
   return document;
 }

@@ -10,8 +10,10 @@
 #include "base/units.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/connection/node_selection.hpp"
+#include "cli/connection/saved_sso.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/connection/transport.hpp"
+#include "client/own_token.hpp"
 #include "net/host_port.hpp"
 #include "state/network_files.hpp"
 
@@ -151,6 +153,11 @@ std::vector<std::string> other_coordinators(const Invocation& args, const NodeTa
   return std::erase(addresses, target.coord) > 0 ? addresses : std::vector<std::string>();
 }
 
+/// These commands show the role, which a saved token may have from before a promotion. Others learn of one when they are refused.
+bool shows_own_role(const Invocation& args) {
+  return args.command != nullptr && (args.command->name == "whoami" || args.command->name == "ui");
+}
+
 /// The hint for a node that does not respond; for an address on this machine it includes how to start a node.
 std::string unreachable_hint(const std::string& coord) {
   std::string doctor = "p2p_admin doctor --coord " + coord;
@@ -218,6 +225,8 @@ Result<P2PClient::Settings> connection_settings(const NodeTarget& target, const 
                                            : credential->tokens().tls_sessions(target.coord)};
   if (auto chosen = choose_transport(settings, trust, cli.environment); !chosen) return fail(chosen.error());
   if (credential != nullptr) use_credential(settings, credential, cli.clock);
+  if (credential != nullptr && credential == target.login)
+    use_saved_sso(settings, cli.environment.config_dir, target.context, cli.clock);
   if (credential == nullptr) settings.token = target.token.clone();
   // A node that other machines can reach gives nothing without a login.
   const bool is_remote = settings.tls != nullptr || host_kind(target.coord) == HostKind::remote;
@@ -363,6 +372,10 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open_at(const Invocation& args
   session->account_ = target.account;
   Result<P2PClient::Settings> settings = connection_settings(target, cli);
   if (!settings) return fail(settings.error());
+  if (session->credential_ != nullptr && shows_own_role(args) && is_below_admin(settings->token.reveal())) {
+    settings->token = Secret();
+    settings->token_issuer.clear();
+  }
   settings->timeout = limited || session->deadline_ ? *timeout : std::chrono::milliseconds(0);
   if (args.has("verbose"))
     settings->on_response = [&terminal = cli.terminal](const ClientRequest& request, int status,
@@ -385,6 +398,7 @@ void NodeSession::follow_to_coordinator(P2PClient::Settings& settings, const Nod
                                         const CliContext& cli) {
   if (!target.token.empty() || target.login == nullptr) return;  // a token is for the node that was named
   const auto coordinator = std::make_shared<NodeTarget>();
+  coordinator->context = target.context;
   coordinator->ca = target.ca;
   coordinator->login = target.login;
   settings.connect_to_coordinator = [this, &cli, from = target.coord, coordinator](

@@ -8,6 +8,7 @@
 
 #include "auth/jwt.hpp"
 #include "base/digest.hpp"
+#include "cli/connection/saved_sso.hpp"
 
 namespace p2p {
 namespace {
@@ -45,6 +46,14 @@ TEST_F(LoginFile, is_private_and_survives_a_round_trip) {
   EXPECT_EQ((*read)->user, "eve");
   EXPECT_EQ((*read)->cluster_id, cluster);
   EXPECT_EQ((*read)->seed.reveal(), login.seed.reveal());
+}
+
+TEST_F(LoginFile, tells_a_single_sign_on_from_a_local_user) {
+  ASSERT_TRUE(write_saved_sso(folder, "prod", {eve(), 9019}, "PEM"));
+  EXPECT_EQ(read_saved_sso(folder, "prod").value_or(SavedSso()).port, 9019);
+  EXPECT_TRUE(read_login(folder, "prod").value().has_value());
+  ASSERT_TRUE(write_login(folder, "prod", eve(), "PEM"));
+  EXPECT_FALSE(read_saved_sso(folder, "prod"));
 }
 
 TEST_F(LoginFile, is_gone_after_a_logout) {

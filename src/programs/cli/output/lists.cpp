@@ -111,7 +111,17 @@ std::string service_note(const Value& row) {
   return "update failed: " + refused;
 }
 
-std::string user_summary(const Value& document) { return count_summary(document["users"], "user", "role"); }
+std::string user_summary(const Value& document) {
+  Value users = Value::array(), groups = Value::array();
+  const Value& rows = document["users"];
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    (rows[i]["kind"] == Value("group") ? groups : users).push_back(rows[i]);
+  std::string text = count_summary(users, "user", "role");
+  if (groups.size() > 0) text += "; " + count_summary(groups, "group", "role");
+  if (document["blocked"].size() > 0)
+    text += "\nblocked from single sign-on: " + cell_text(document["blocked"]);
+  return text;
+}
 
 std::string token_summary(const Value& document) {
   return count_summary(document["tokens"], "token", "purpose");
@@ -136,6 +146,17 @@ std::string api_key_note(const Value& row) {
   return text;
 }
 
+/// These are not columns, because in CSV a new one would move the note.
+std::string user_note(const Value& row) {
+  const bool is_group = row["kind"] == Value("group");
+  if (!is_group && row["kind"] != Value("sso")) return api_key_note(row);
+  std::string text = is_group ? quantity(row["members"].size(), "member") : "single sign-on";
+  if (row["has_logged_in"] == Value(false)) text += "; has not logged in yet";
+  if (row["groups"].size() > 0) text += "; in " + cell_text(row["groups"]);
+  for (std::size_t i = 0; i < row["warnings"].size(); ++i) text += "; " + cell_text(row["warnings"][i]);
+  return text;
+}
+
 }  // namespace
 
 bool is_unwell(const Value& node) {
@@ -147,7 +168,7 @@ constinit const ListLayout node_list{"nodes", "nodes", node_columns, &node_summa
 constinit const ListLayout service_list{"services", "services", service_columns, &service_summary,
                                         &service_note};
 constinit const ListLayout method_list{"methods", "methods", method_columns, &method_summary};
-constinit const ListLayout user_list{"users", "user ls", user_columns, &user_summary, &api_key_note, false};
+constinit const ListLayout user_list{"users", "user ls", user_columns, &user_summary, &user_note, false};
 constinit const ListLayout token_list{"tokens",       "token ls",  token_columns,
                                       &token_summary, &token_note, false};
 

@@ -24,12 +24,24 @@ class Login:
     user: str
     cluster: str
     secret: bytes = field(repr=False)
+    sso_file: str = ""  # of a single sign-on; empty for a local user
+
+    def current(self) -> Login:
+        """Each single sign-on has a new key. A program that is still running continues with the same user's next one."""
+        with contextlib.suppress(ConfigError):
+            saved = _read_login_file(self.sso_file) if self.sso_file else None
+            if saved and saved.sso_file and (saved.user, saved.cluster) == (self.user, self.cluster):
+                return saved
+        return self
 
     def proof_for(self, node: Identity) -> str:
         """A signature that only this node accepts."""
         if node.cluster != self.cluster:
             raise UntrustedServer(f"{self.user} is logged in to the cluster {self.cluster[:8]}, but the node that responded "
                                   f"belongs to {node.cluster[:8] or 'no cluster'}", "check the address and the context")
+        if self.sso_file and node.role != "coordinator":
+            raise UntrustedServer(f"{node.node} is not a coordinator; only coordinators accept a single sign-on",
+                                  "connect to a coordinator, which reaches all nodes")
         try:  # only here, because the import is slow, and other credentials work without the package
             from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
             from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
@@ -40,7 +52,7 @@ class Login:
         public_key = key.public_key().public_bytes(Encoding.Raw, PublicFormat.Raw)
         header = {"alg": "EdDSA", "typ": "at+jwt", "kid": base64url(hashlib.sha256(public_key).digest())[:16]}
         claims = {"iss": f"p2p://{self.cluster}", "aud": node.uri, "sub": self.user, "iat": now, "nbf": now,
-                  "exp": now + _SIGNATURE_SECONDS, "jti": base64url(os.urandom(16)), "amr": ["key"],
+                  "exp": now + _SIGNATURE_SECONDS, "jti": base64url(os.urandom(16)), "amr": ["sso" if self.sso_file else "key"],
                   "role": "viewer"}  # required, but ignored: the node looks up the role of this user
         text = f"{base64url(dump(header))}.{base64url(dump(claims))}"
         return f"{text}.{base64url(key.sign(text.encode()))}"
@@ -69,14 +81,25 @@ def api_key_in(token: str) -> ApiKey | None:
 
 
 def read_login(config_dir: str, context: str) -> Login | None:
-    path = f"{config_dir}/logins/{context}.toml"
+    return _read_login_file(f"{config_dir}/logins/{context}.toml")
+
+
+def _read_login_file(path: str) -> Login | None:
     table = read_toml(path)
     if table is None:
         return None
     user, cluster, key = (value if isinstance(value := table.get(name), str) else "" for name in ("user", "cluster", "key"))
     if not user or not cluster or not re.fullmatch(r"[\w-]{43}", key, re.ASCII):
         raise ConfigError(f"{path}: is damaged, so nobody is logged in", "log in again: p2p_admin login HOST:PORT --claim TOKEN")
-    return Login(user, cluster, base64.urlsafe_b64decode(key + "="))
+    return Login(user, cluster, base64.urlsafe_b64decode(key + "="), path if "sso_port" in table else "")
+
+
+def role_in(token: str) -> str:
+    """What the client's own access token says; empty if it cannot be read."""
+    try:
+        return member(parse(base64.urlsafe_b64decode(token.split(".")[1] + "==")), "role", str)
+    except (P2PError, IndexError, ValueError):
+        return ""
 
 
 @dataclass(frozen=True)

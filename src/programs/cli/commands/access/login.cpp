@@ -1,4 +1,6 @@
 // login, logout, whoami: the user's access to a cluster.
+#include "cli/commands/access/login.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
@@ -7,26 +9,28 @@
 
 #include <fmt/format.h>
 
-#include "access/node_tls.hpp"
 #include "auth/access_table.hpp"
 #include "auth/jwt_parts.hpp"
-#include "base/json.hpp"
+#include "base/log_line.hpp"
+#include "base/read_text.hpp"
 #include "base/result.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/access/first_contact.hpp"
 #include "cli/connection/node_session.hpp"
+#include "cli/connection/saved_sso.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/connection/transport.hpp"
 #include "cli/connection/user_login.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/details.hpp"
+#include "client/own_token.hpp"
 #include "client/p2p_client.hpp"
-#include "client/response_error.hpp"
 #include "net/host_port.hpp"
 #include "pki/ca_bundle.hpp"
-#include "pki/certificate.hpp"
 #include "pki/enrolment_token.hpp"
+#include "state/network_files.hpp"
 
 namespace p2p {
 namespace {
@@ -41,61 +45,6 @@ struct ClaimOrder {
   std::chrono::milliseconds timeout{30'000};
 };
 
-struct ClaimedAccess {
-  std::string address;  ///< HOST:PORT of the coordinator
-  UserLogin login;
-  std::string role;
-  std::string ca_certificate;  ///< PEM
-};
-
-/// The cluster's nodes, as seen by somebody who has nothing but a claim token.
-class Claim {
- public:
-  Claim(const ClaimOrder& order, TlsClientPtr tls, const Clock& clock)
-      : order_(order), tls_(std::move(tls)), loop_(clock, nullptr) {}
-
-  /// The response of the coordinator at `address`. When a worker is there, `is_worker` becomes true and nothing is sent.
-  Result<Value> send(const std::string& address, const Value& body, bool& is_worker) {
-    return post(address, body, [&is_worker, address](const TlsPeer& peer) -> Result<void> {
-      const Result<CertificateIdentity> node = CertificateIdentity::parse(peer.uri);
-      if (node && node->role == "coordinator") return {};
-      is_worker = node.has_value();
-      return fail(Errc::unavailable, address + " is a worker; users must log in at the coordinator",
-                  Value{{"hint", "ask an administrator for the coordinator's address, and log in there"}});
-    });
-  }
-
-  /// Where the coordinator is, according to the worker at `address`; empty when it does not know. Sends no secret.
-  std::string find_coordinator(const std::string& address) {
-    const Result<Value> refusal = post(address, Value::object(), [](const TlsPeer& peer) -> Result<void> {
-      const Result<CertificateIdentity> node = CertificateIdentity::parse(peer.uri);
-      return node ? Result<void>() : fail(node.error());
-    });
-    return refusal ? std::string() : string_or_empty(refusal.error().detail()["coordinator"]);
-  }
-
- private:
-  Result<Value> post(const std::string& address, const Value& body,
-                     std::function<Result<void>(const TlsPeer&)> check_server) {
-    P2PClient::Settings settings{.address = address, .tls = tls_, .timeout = order_.timeout};
-    settings.check_server = std::move(check_server);
-    settings.unreachable_hint = "check the address, and whether a firewall blocks this TCP port";
-    const auto client = P2PClient::make(loop_, std::move(settings));
-    if (!client) return fail(client.error());
-    const Result<ClientResponse> response = (*client)->send(
-        {.method = "POST", .target = "/auth/claim", .body = json::dump(body), .without_token = true});
-    if (response) return parse_response(*response, address);
-    if (response.error().code() != Errc::unauthenticated) return fail(response.error());
-    return fail(
-        Error(response.error())
-            .with("hint", "check the address; a claim token works only in the cluster that issued it"));
-  }
-
-  const ClaimOrder& order_;
-  const TlsClientPtr tls_;
-  Loop loop_;
-};
-
 Result<EnrolmentToken> parse_claim(const Secret& text) {
   Result<EnrolmentToken> token = EnrolmentToken::parse(text.reveal());
   if (!token || token->purpose == EnrolmentToken::Purpose::claim) return token;
@@ -103,28 +52,10 @@ Result<EnrolmentToken> parse_claim(const Secret& text) {
               Value{{"hint", "ask an administrator to create a claim token with: p2p_admin user add NAME"}});
 }
 
-Result<ClaimedAccess> read_access(const Value& response, const EnrolmentToken& token, std::string address,
-                                  UserLogin login) {
-  login.user = string_or_empty(response["user"]);
-  login.cluster_id = string_or_empty(response["cluster_id"]);
-  ClaimedAccess access{
-      std::move(address), std::move(login), string_or_empty(response["role"]),
-      string_or_empty(
-          response[response["ca_certificates"].is_string() ? "ca_certificates" : "ca_certificate"])};
-  const bool is_same_ca = has_ca_key(access.ca_certificate, token.ca_key_hash);
-  if (is_same_ca && !access.login.user.empty() && !access.login.cluster_id.empty()) return access;
-  return fail(Errc::unavailable, access.address +
-                                     " sent an invalid response; your single-use claim token may have been "
-                                     "consumed, so you may need a new one");
-}
-
 /// Makes a key and exchanges the token for access with it. The errors say what to do.
-Result<ClaimedAccess> claim_access(const ClaimOrder& order, CliContext& cli) {
+Result<GrantedAccess> claim_access(const ClaimOrder& order, CliContext& cli) {
   const Result<EnrolmentToken> token = parse_claim(order.token);
   if (!token) return fail(token.error());
-  Result<TlsClientPtr> tls = TlsClient::make(
-      {.server_name = node_server_name, .ca_key_hash = token->ca_key_hash, .checks_name = false});
-  if (!tls) return fail(std::move(tls.error()));
   SystemRandom random;
   UserLogin login = UserLogin::make(random);
   const Result<std::string> public_key = login.public_key();
@@ -132,20 +63,17 @@ Result<ClaimedAccess> claim_access(const ClaimOrder& order, CliContext& cli) {
   const Value request{{"token_id", token->id},
                       {"secret", std::string(token->secret.reveal())},
                       {"public_key", *public_key},
-                      {"name", order.user_name}};
-  Claim claim(order, *std::move(tls), cli.clock);
-  std::string address = order.address;
-  bool is_worker = false;
-  Result<Value> response = claim.send(address, request, is_worker);
-  if (is_worker)
-    if (const std::string coordinator = claim.find_coordinator(address); !coordinator.empty()) {
-      cli.terminal.note(
-          fmt::format("{} is a worker; logging in at the coordinator ({}) instead\n", address, coordinator));
-      address = coordinator;
-      response = claim.send(address, request, is_worker);
-    }
+                      {"name", order.user_name},
+                      {"device", own_device_name()}};
+  FirstContact node(cli, {order.address, token->ca_key_hash, order.timeout,
+                          "check the address; a claim token works only in the cluster that issued it"});
+  const Result<Value> response = node.post("/auth/claim", request);
   if (!response) return fail(response.error());
-  return read_access(*response, *token, std::move(address), std::move(login));
+  if (std::optional<GrantedAccess> access = node.read_access(*response, std::move(login)))
+    return *std::move(access);
+  return fail(Errc::unavailable, node.address() +
+                                     " sent an invalid response; your single-use claim token may have been "
+                                     "consumed, so you may need a new one");
 }
 
 /// --claim, --claim-file, P2P_CLAIM, P2P_CLAIM_FILE; empty when there is none.
@@ -178,7 +106,8 @@ Result<std::string> login_address(const Invocation& args, const ClientEnvironmen
   if (const auto saved = contexts.find(args.text("context")); saved) return (*saved)->coord;
   if (!environment.coord.empty()) return full_address(environment.coord);
   return fail(Errc::invalid_params, "login: HOST:PORT of the coordinator is missing",
-              Value{{"hint", "p2p_admin login HOST:PORT --claim TOKEN"}});
+              Value{{"hint", args.has("sso") ? "p2p_admin login HOST:PORT --sso CA_HASH"
+                                             : "p2p_admin login HOST:PORT --claim TOKEN"}});
 }
 
 /// An existing context gets a login only for its own address: it may have been made for another cluster.
@@ -193,26 +122,6 @@ Result<void> check_context_option(const Invocation& args, const Contexts& contex
   if (!saved || (*saved)->coord == address) return {};
   return fail(Errc::conflict, fmt::format("context '{}' is for {}", name, (*saved)->coord),
               Value{{"hint", "choose another name, or remove it first: p2p_admin context rm " + name}});
-}
-
-/// Writes key, certificate and context, and makes the context current.
-Result<void> save_access(CliContext& cli, Contexts contexts, const std::string& name,
-                         const ClaimedAccess& access) {
-  if (auto old = delete_login(cli.environment, name); !old) return fail(old.error());
-  const std::string& folder = cli.environment.config_dir;
-  Result<std::string> ca = write_login(folder, name, access.login, access.ca_certificate);
-  if (!ca) return fail(ca.error());
-  auto context = std::ranges::find(contexts.all, name, &SavedContext::name);
-  if (context == contexts.all.end()) {
-    context = contexts.all.emplace(context);
-    context->name = name;
-  }
-  context->coord = access.address;
-  context->ca = *std::move(ca);
-  context->token = Secret();  // it would be used instead of the key
-  context->token_file.clear();
-  contexts.current = name;
-  return write_contexts(folder, contexts);
 }
 
 /// Who the user of this session is, from the token that the node has just accepted.
@@ -235,6 +144,7 @@ Result<Value> identify(NodeSession& session) {
             {"node", (*status)["self_node_id"]},
             {"address", session.address()}};
   if (!session.context().empty()) who.set("context", session.context());
+  if (const std::optional<WallTime> end = login_end_of(token)) who.set("login_expires_at", rfc3339(*end));
   return who;
 }
 
@@ -309,33 +219,51 @@ Result<int> check_login(const Invocation& args, CliContext& cli) {
   return shown;
 }
 
+Result<void> check_login_method(const Invocation& args) {
+  const bool is_sso = args.has("sso");
+  for (const char* option : {"claim", "claim-file", "name"})
+    if (is_sso && args.has(option))
+      return fail(Errc::invalid_params,
+                  fmt::format("--sso and --{} cannot be combined: use one of them", option));
+  for (const char* option : {"port", "no-browser", "dry-run"})
+    if (!is_sso && args.has(option))
+      return fail(Errc::invalid_params,
+                  fmt::format("--{} works only with --sso; nothing was changed", option));
+  return {};
+}
+
 Result<int> log_in(const Invocation& args, CliContext& cli) {
-  Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
+  if (auto valid = check_login_method(args); !valid) return fail(valid.error());
+  if (args.has("sso")) return log_in_by_sso(args, cli);
+  const Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
   if (!contexts) return fail(contexts.error());
   Result<Secret> claim = read_claim(args, cli.environment);
   if (!claim) return fail(claim.error());
   if (claim->empty()) return check_login(args, cli);
-  const Result<std::string> address = login_address(args, cli.environment, *contexts);
-  if (!address) return fail(address.error());
   const auto timeout = args.duration("timeout", std::chrono::seconds(30));
   if (!timeout) return fail(timeout.error());
-  if (auto fits = check_context_option(args, *contexts, *address); !fits) return fail(fits.error());
-  // Before the token is used up: whether the result can be saved.
-  if (auto writable = write_contexts(cli.environment.config_dir, *contexts); !writable)
-    return fail(writable.error());
-  const Result<ClaimedAccess> access =
+  const Result<std::string> address = prepare_login(args, cli, *contexts);
+  if (!address) return fail(address.error());
+  const Result<GrantedAccess> access =
       claim_access({*address, *std::move(claim), user_name(args, cli.environment), *timeout}, cli);
   if (!access) return fail(with_own_login(access.error(), cli.environment, *contexts, *address));
   const std::string name =
       args.has("context") ? args.text("context") : context_name_for(*contexts, access->address);
-  if (auto saved = save_access(cli, *std::move(contexts), name, *access); !saved) return fail(saved.error());
-  cli.terminal.note(fmt::format("logged in as {}, role {}; context '{}' is saved and used by default\n",
-                                access->login.user, access->role, name));
-  if (!cli.environment.coord.empty())
-    cli.terminal.note(
-        "the environment variable P2P_COORD is set, so commands use that address instead of the saved "
-        "context; unset it to use the context\n");
-  return run_whoami(args, cli, {}, name);
+  const auto write = [&] {
+    return write_login(cli.environment.config_dir, name, access->login, access->ca_certificate);
+  };
+  if (auto saved = replace_login(cli, name, access->address, write); !saved) return fail(saved.error());
+  return report_login(args, cli, name, access->login.user, access->role);
+}
+
+/// How the user of this context logs in after a logout.
+std::string next_login_text(const ClientEnvironment& environment, const SavedContext& context) {
+  if (!read_saved_sso(environment.config_dir, context.name))
+    return "to log in again you need a new claim token";
+  const std::vector<std::string> hashes =
+      ca_key_hashes(read_text(login_certificate(environment.config_dir, context.name), max_pem_bytes));
+  return fmt::format("to log in again: p2p_admin login {} --sso {}", context.coord,
+                     hashes.empty() ? "CA_HASH" : hashes.front());
 }
 
 Result<int> log_out(const Invocation& args, CliContext& cli) {
@@ -351,6 +279,7 @@ Result<int> log_out(const Invocation& args, CliContext& cli) {
   if (!context) return fail(context.error());
   const std::string certificate = login_certificate(cli.environment.config_dir, name);
   const bool was_made_by_login = (*context)->ca == certificate;
+  const std::string next_login = next_login_text(cli.environment, **context);
   const Result<bool> removed = delete_login(cli.environment, name);
   if (!removed) return fail(removed.error());
   if (was_made_by_login) {
@@ -361,9 +290,8 @@ Result<int> log_out(const Invocation& args, CliContext& cli) {
     std::filesystem::remove(certificate, ignored);
   }
   cli.terminal.note(*removed ? fmt::format("logged out of '{}': your login key was deleted from this "
-                                           "machine; to log in again you need a "
-                                           "new claim token\n",
-                                           name)
+                                           "machine; {}\n",
+                                           name, next_login)
                              : fmt::format("nobody is logged in with context '{}'\n", name));
   if (was_made_by_login && !local_authority(cli.environment).empty())
     cli.terminal.note("commands now connect to the node on this machine again\n");
@@ -387,36 +315,88 @@ Result<int> show_user(const Invocation& args, CliContext& cli) {
 
 }  // namespace
 
+Result<std::string> prepare_login(const Invocation& args, CliContext& cli, const Contexts& contexts) {
+  Result<std::string> address = login_address(args, cli.environment, contexts);
+  if (!address) return address;
+  if (auto fits = check_context_option(args, contexts, *address); !fits) return fail(fits.error());
+  if (args.has("dry-run")) return address;
+  if (auto writable = write_contexts(cli.environment.config_dir, contexts); !writable)
+    return fail(writable.error());
+  return address;
+}
+
+Result<void> replace_login(CliContext& cli, const std::string& name, const std::string& address,
+                           const std::function<Result<std::string>()>& write) {
+  const std::string& folder = cli.environment.config_dir;
+  Result<Contexts> contexts = read_contexts(folder);  // again: a login in a browser may have taken minutes
+  if (!contexts) return fail(contexts.error());
+  if (auto old = delete_login(cli.environment, name); !old) return fail(old.error());
+  Result<std::string> ca = write();
+  if (!ca) return fail(ca.error());
+  auto context = std::ranges::find(contexts->all, name, &SavedContext::name);
+  if (context == contexts->all.end()) {
+    context = contexts->all.emplace(context);
+    context->name = name;
+  }
+  context->coord = address;
+  context->ca = *std::move(ca);
+  context->token = Secret();  // it would be used instead of the key
+  context->token_file.clear();
+  contexts->current = name;
+  return write_contexts(folder, *contexts);
+}
+
+Result<int> report_login(const Invocation& args, CliContext& cli, const std::string& name,
+                         const std::string& user, const std::string& role) {
+  cli.terminal.note(
+      fmt::format("logged in as {}, role {}; context '{}' is saved and used by default\n", user, role, name));
+  if (!cli.environment.coord.empty())
+    cli.terminal.note(
+        "the environment variable P2P_COORD is set, so commands use that address instead of the saved "
+        "context; unset it to use the context\n");
+  return run_whoami(args, cli, {}, name);
+}
+
 Command login_command() {
-  return {
-      .name = "login",
-      .purpose = "log in to a cluster from this machine",
-      .run = &log_in,
-      .arguments = {{.name = "HOST:PORT", .purpose = "the address of the coordinator"}},
-      .options =
-          {{"--claim", "TOKEN",
-            "the single-use claim token from `user add`; visible in ps, so prefer --claim-file or env "
-            "P2P_CLAIM"},
-           {.names = "--claim-file",
-            .value = "FILE",
-            .purpose = "read the claim token from a file, or - for standard input",
-            .value_kind = ValueKind::file},
-           {"--name", "USER",
-            "the user name to create, when you log in as the cluster's first administrator (env USER)"},
-           {.names = "--context",
-            .value = "NAME",
-            .purpose = "save the login under this name, which later commands accept in --context",
-            .default_value = "default",
-            .value_kind = ValueKind::context},
-           {"--timeout", "DUR", "time limit for the login", "30s"}},
-      .option_sets = message_options | output_options,
-      .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod", "p2p_admin login"},
-      .description =
-          "Creates a login key on this machine and uses the claim token to register it with the cluster. "
-          "Later commands use this cluster by default. An administrator creates claim tokens with `user "
-          "add`.\n"
-          "Without a claim token, `login` shows who you are. If you give another address of your cluster, "
-          "later commands use that address."};
+  return {.name = "login",
+          .purpose = "log in to a cluster from this machine",
+          .run = &log_in,
+          .arguments = {{.name = "HOST:PORT", .purpose = "the address of the coordinator"}},
+          .options =
+              {{"--claim", "TOKEN",
+                "the single-use claim token from `user add`; visible in ps, so prefer --claim-file or env "
+                "P2P_CLAIM"},
+               {.names = "--claim-file",
+                .value = "FILE",
+                .purpose = "read the claim token from a file, or - for standard input",
+                .value_kind = ValueKind::file},
+               {"--name", "USER",
+                "the user name to create, when you log in as the cluster's first administrator (env USER)"},
+               {"--sso", "CA_HASH",
+                "log in at the cluster's identity provider; `sso show` prints the hash, which verifies the "
+                "cluster"},
+               {"--port", "N",
+                "with --sso: the port of 127.0.0.1 to which the browser returns; 0 chooses a free one",
+                "that of your last login, or 8019"},
+               {.names = "--no-browser", .purpose = "with --sso: only print the provider's address"},
+               {.names = "--dry-run", .purpose = "with --sso: show your claims and rights, and save nothing"},
+               {.names = "--context",
+                .value = "NAME",
+                .purpose = "save the login under this name, which later commands accept in --context",
+                .default_value = "default",
+                .value_kind = ValueKind::context},
+               {"--timeout", "DUR", "time limit for each request to the cluster", "30s"}},
+          .option_sets = message_options | output_options,
+          .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod",
+                       "p2p_admin login ctl.example.com:8001 --sso CA_HASH", "p2p_admin login"},
+          .description =
+              "Creates a login key on this machine and uses the claim token to register it with the cluster. "
+              "Later commands use this cluster by default. An administrator creates claim tokens with `user "
+              "add`.\n"
+              "With --sso, you log in at your organisation's identity provider instead, for 12 hours. If the "
+              "browser runs on another machine, paste the address at which it ends.\n"
+              "Without either, `login` shows who you are. If you give another address of your cluster, "
+              "later commands use that address."};
 }
 
 Command logout_command() {

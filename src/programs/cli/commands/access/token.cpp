@@ -50,7 +50,8 @@ Result<Value> revocation(const Invocation& args) {
         Errc::invalid_params, "token revoke: specify exactly one of: a token, a token's id, or --user NAME",
         Value{{"hint",
                "'p2p_admin token ls' shows the ids of join and claim tokens, 'p2p_admin user ls' those of "
-               "API keys, and 'p2p_admin audit --action token.issue' those of access tokens"}});
+               "API keys, 'p2p_admin user show NAME' those of devices, and 'p2p_admin audit --action "
+               "token.issue' those of access tokens"}});
   if (args.has("user")) return Value{{"subject", args.text("user")}};
   const std::string text = args.text("ID");
   const Result<Secret> token = text == "-" ? read_token_file(text) : without_white_space(text);
@@ -305,6 +306,14 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
   if (!revoked) return fail(revoked.error());
   if (const std::string doubt = doubt_about(args, *revoked); !doubt.empty())
     cli.terminal.err("warning: " + doubt + '\n');
+  for (std::size_t i = 0; i < (*revoked)["warnings"].size(); ++i)
+    cli.terminal.err("warning: " + cell_text((*revoked)["warnings"][i]) + '\n');
+  if (const Value& owner = (*revoked)["device_of"]; owner.is_string())
+    return report_change(
+        cli, *revoked,
+        fmt::format("the device {} of {} is removed; the user's tokens and running work have ended, and "
+                    "their other devices stay logged in",
+                    cell_text((*revoked)["revoked"]), cell_text(owner)));
   return report_change(cli, *revoked, what + (args.has("user") ? " are" : " is") + " no longer accepted");
 }
 
@@ -351,11 +360,12 @@ Command token_command() {
                    .prints_list = true};
   const Command revoke{
       .name = "revoke",
-      .purpose = "revoke a join, claim or access token, or an API key",
+      .purpose = "revoke a join, claim or access token, an API key, or a device",
       .run = &revoke_token,
-      .arguments = {{.name = "ID",
-                     .purpose = "the token or API key, or its id; - reads it from standard input",
-                     .value_kind = ValueKind::token}},
+      .arguments =
+          {{.name = "ID",
+            .purpose = "the token or API key, its id, or the id of a device; - reads it from standard input",
+            .value_kind = ValueKind::token}},
       .options = {{.names = "--user",
                    .value = "NAME",
                    .purpose = "revoke all current access tokens of this user",
@@ -366,7 +376,9 @@ Command token_command() {
                    "p2p_admin token revoke --user eve"},
       .description =
           "Revoking a user's tokens does not lock the user out: the user can get new tokens until you remove "
-          "the user with `user rm`.\n"
+          "the user with `user rm`. An SSO user must first log in at the provider again.\n"
+          "`user show NAME` lists the ids of a user's devices. Revoking one deletes its login key, and ends "
+          "the user's tokens and running work; the other devices stay logged in.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   const Command issue{
       .name = "issue",

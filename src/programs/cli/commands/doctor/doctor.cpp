@@ -194,8 +194,14 @@ Result<int> run_doctor(const Invocation& args, CliContext& cli) {
   const auto link = NodeSession::open(args, cli);
   if (!link) return fail(link.error());
   const std::size_t max_names = cli.terminal.info().out_is_terminal ? names_on_screen : all_names;
-  if (!check_node((*link)->client(), report) || !check_cluster((*link)->client(), report, max_names))
+  P2PClient& client = (*link)->client();
+  const bool responds = check_node(client, report);
+  if (!responds || !check_cluster(client, report, max_names))
     check_redis(config.cache.redis_url, config.cache.redis_ca, report);
+  const bool is_here = !client.server().socket_path.empty() || client.server().endpoint.is_loopback();
+  if (const Value offer = responds && is_here ? client.get("/auth/sso", true).value_or(Value()) : Value();
+      offer["enabled"] == Value(true))
+    check_libcjose(report);
   print_report(report, cli);
   return report.count(DoctorLine::Level::fail) == 0 ? 0 : 1;
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "access/sso/id_token_signature.hpp"
 #include "base/clock.hpp"
 #include "cache/redis_check.hpp"
 #include "cli/output/cells.hpp"
@@ -85,6 +86,13 @@ void check_libcurl(DoctorReport& report) {
     report.warn("libcurl",
                 loaded.error().message() + ": webhooks and traces use a simpler client, without HTTP/2",
                 "apt install libcurl4");
+}
+
+void check_libcjose(DoctorReport& report) {
+  if (const Result<void> loaded = load_cjose(); !loaded)
+    report.warn("libcjose",
+                loaded.error().message() + ": single sign-on fails while this coordinator is the writer",
+                "apt install libcjose0");
 }
 
 void report_redis_of_node(const Value& cache, DoctorReport& report) {

@@ -18,6 +18,8 @@ void check_compiler(Loop& loop, const std::string& program, DoctorReport& report
 
 /// Reports only a libcurl that is missing or unusable.
 void check_libcurl(DoctorReport& report);
+/// The same for libcjose, on a coordinator with single sign-on.
+void check_libcjose(DoctorReport& report);
 
 /// Runs a program and returns its output; not_found when it is not installed.
 [[nodiscard]] Result<std::string> output_of(Loop& loop, std::vector<std::string> command,

@@ -121,6 +121,9 @@ constexpr Recipe recipes[] = {
   p2p_admin user add ci --api-key > ci.key                  create an API key for a program
   p2p_admin allow eve unit:nginx --label team=shop          allow one action on some machines
   p2p_admin can eve unit:nginx --node web-1
+  p2p_admin user set eve --role admin                       change the role, and keep eve's keys
+  p2p_admin user add group:ops --role operator              admit a group of the identity provider
+  p2p_admin sso show                                        print the command for single sign-on
   p2p_admin user rm eve                                     revoke eve's keys and tokens
   p2p_admin token join --uses 40 --ttl 24h                  create a join token for 40 machines
   p2p_admin forget web-1 --remove                           also revoke the machine's certificate

@@ -10,6 +10,7 @@
 #include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
+#include "client/own_token.hpp"
 #include "client/response_error.hpp"
 #include "jobs/job_watcher.hpp"
 #include "model/byte_rows.hpp"
@@ -189,6 +190,8 @@ Result<Value> JobReader::follow(NodeSession& session) {
       client.set_timeout({});
       continue;
     }
+    if (auto ended = is_revoked_ ? find_ended_login(client.unchecked_channel_access()) : std::nullopt)
+      return fail(ended->code(), ended->message() + "; that has cancelled the job " + id_, ended->detail());
     if (is_revoked_)
       return fail(
           Errc::unauthenticated, "your token was revoked, which cancels the jobs that were started with it",

@@ -13,6 +13,7 @@
 #include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/log_lines.hpp"
+#include "client/own_token.hpp"
 #include "client/response_error.hpp"
 
 namespace p2p {
@@ -79,12 +80,7 @@ class EventFollower {
       if (!response && response.error().code() == Errc::timeout)
         return fail(Errc::timeout, "stopped after --timeout");
       if (!response && !may_come_back(response.error())) return fail(response.error());
-      if (end_ == "token_expired" || end_ == "token_revoked")
-        return fail(Errc::unauthenticated,
-                    end_ == "token_expired" ? "the token has expired" : "the token was revoked",
-                    Value{{"hint",
-                           "run the command again; if you set --token, --token-file or P2P_API_TOKEN, supply "
-                           "a new access token"}});
+      if (end_ == "token_expired" || end_ == "token_revoked") return fail(token_error());
       if (!std::exchange(lost_, true))
         cli_.terminal.note("--- " + place() + (end_ == "node_stops" ? " is stopping" : " is not reachable") +
                            ", reconnecting ---\n");
@@ -99,6 +95,16 @@ class EventFollower {
 
  private:
   const std::string& place() const { return session_.client().address(); }
+
+  Error token_error() const {
+    return find_ended_login(session_.client().unchecked_channel_access())
+        .value_or(
+            Error(Errc::unauthenticated,
+                  end_ == "token_expired" ? "the token has expired" : "the token was revoked",
+                  Value{{"hint",
+                         "run the command again; if you set --token, --token-file or P2P_API_TOKEN, supply "
+                         "a new access token"}}));
+  }
 
   /// Reconnects only to a node that has responded before.
   bool may_come_back(const Error& error) const { return error.code() == Errc::node_unreachable && seen_any_; }

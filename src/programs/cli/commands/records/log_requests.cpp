@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "client/own_token.hpp"
 #include "client/response_error.hpp"
 
 namespace p2p {
@@ -68,6 +69,8 @@ Result<int> follow_log_rows(const Invocation& args, CliContext& cli, NodeSession
   if (!response) return fail(response.error());
   if (response->status >= 400) return fail(parse_response(*response, session.client().address()).error());
   if (broken) return fail(*broken);
+  if (auto ended = find_ended_login(session.client().unchecked_channel_access()))
+    return fail(*std::move(ended));
   if (is_revoked && asks_for_journal(args))
     return fail(Errc::unauthenticated,
                 "the token was revoked, or the rule that allowed you to read the journal was removed; ask an "

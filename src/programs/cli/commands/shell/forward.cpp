@@ -18,6 +18,7 @@
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/one_node.hpp"
 #include "cli/output/errors.hpp"
+#include "client/own_token.hpp"
 #include "gateway/forwarded_bytes.hpp"
 #include "net/fd_watch.hpp"
 #include "net/host_port.hpp"
@@ -102,7 +103,8 @@ Result<int> forward_standard_streams(CliContext& cli, P2PClient& client, const C
   });
   client.run_loop([interrupt] { (void)::eventfd_write(interrupt, 1); });
   copying.join();
-  return done ? Result<int>(0) : fail(done.error());
+  if (done) return 0;
+  return fail(client.cancelled() ? done.error() : find_ended_login(*access).value_or(done.error()));
 }
 
 /// The connections of a local port, each with a thread. Destroying it breaks them.
@@ -130,12 +132,15 @@ class ForwardedConnections {
         });
   }
 
+  [[nodiscard]] bool take_failure() { return has_failed_.exchange(false); }
+
  private:
   struct Running {
     std::atomic<bool> is_done = false;
     std::jthread thread;
   };
   void warn(const Error& error) {
+    has_failed_ = true;
     const std::scoped_lock lock(terminal_mutex_);
     terminal_.err("warning: a forwarded connection failed: " + escape_control(error.message()) + '\n');
   }
@@ -144,9 +149,23 @@ class ForwardedConnections {
   std::mutex terminal_mutex_;
   const ChannelAddress to_;
   const int interrupt_;
+  std::atomic<bool> has_failed_ = false;
   ChannelWatch watch_;
   std::list<Running> running_;
 };
+
+constexpr std::chrono::seconds login_check_interval{1};
+
+/// `is_brief`: it also returns after login_check_interval.
+void wait_for_connection(P2PClient& client, int listener, bool is_brief) {
+  Loop& loop = client.loop();
+  const auto stop = [&loop] { loop.stop(); };
+  const FdWatch watch(loop, listener, stop);
+  const Executor::TimerId timer =
+      is_brief ? loop.post_at(loop.clock().now() + login_check_interval, stop) : 0;
+  client.run_loop(stop);
+  loop.cancel(timer);
+}
 
 /// Runs until Ctrl-C, or until the user may no longer open channels.
 Result<int> forward_local_port(const Invocation& args, CliContext& cli, NodeSession& session,
@@ -165,12 +184,16 @@ Result<int> forward_local_port(const Invocation& args, CliContext& cli, NodeSess
   cli.terminal.note(fmt::format("forwarding to {} on {}; press Ctrl-C to stop\n",
                                 escape_control(args.text("PORT")), to.node));
   ForwardedConnections connections(cli, to, interrupt);
+  std::optional<WallTime> checked_end;
   while (true) {
-    {
-      const FdWatch watch(client.loop(), listener->socket.get(), [&client] { client.loop().stop(); });
-      client.run_loop([&client] { client.loop().stop(); });
-    }
+    const std::optional<WallTime> login_end = login_end_of(client.unchecked_channel_access().token);
+    wait_for_connection(client, listener->socket.get(), login_end.has_value());
     if (client.cancelled()) return 0;
+    const bool is_due =
+        login_end && login_end != checked_end && cli.clock.wall() > *login_end + login_check_interval;
+    if (is_due) checked_end = login_end;
+    if (is_due || connections.take_failure())
+      if (auto ended = find_ended_login(client.unchecked_channel_access())) return fail(*std::move(ended));
     UniqueFd accepted = accept_connection(listener->socket.get());
     if (!accepted || ::fcntl(accepted.get(), F_SETFL, O_NONBLOCK) != 0) continue;
     Result<ChannelAccess> access = session.channel_access(to.node, session.timeout());

@@ -8,6 +8,8 @@
 #include <poll.h>
 
 #include "base/file_io.hpp"
+#include "cli/output/cells.hpp"
+#include "client/own_token.hpp"
 #include "shell/recording_files.hpp"
 
 namespace p2p {
@@ -214,6 +216,10 @@ void ShellClient::explain_end(const Error& why) {
         to_.node, id_);
   if (terminal_.is_raw()) terminal_.reset_screen();
   terminal_.say(text);
+  if (why.code() == Errc::cancelled || reconnection_) return;  // a reconnection is still using the session
+  const std::optional<Error> ended =
+      is_ended_login(why) ? why : find_ended_login(session_.client().unchecked_channel_access());
+  if (ended) terminal_.say(string_or_empty(ended->detail()["hint"]));
 }
 
 }  // namespace p2p
