@@ -175,7 +175,7 @@ Command sso_command() {
                   dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin sso set --issuer https://id.example.com --client-id p2p --url "
-                   "https://ctl.example.com:8001",
+                   "https://10.0.0.5:8001",
                    "p2p_admin sso set --client-secret-file - < secret.txt"},
       .description =
           "Nobody has access until you add a group or a user with `user add`. The provider must respond.\n"
