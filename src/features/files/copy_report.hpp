@@ -47,7 +47,7 @@ class CopyReporter {
 };
 
 /// The node's end.
-class CopyReport {
+class ReportedCopy {
  public:
   void take(const Value& message);
 

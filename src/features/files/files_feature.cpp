@@ -18,7 +18,7 @@ struct WatchedCopy {
   Channel task;
   FdWatch watch;
   AuditEvent event;
-  CopyReport report;
+  ReportedCopy report;
 };
 
 class FilesFeature final : public Feature {
