@@ -73,7 +73,8 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # a sanitizer would be what is me
 endif()
 foreach(part tests/api tests/host tests/cli tests/guide tests/compile_fail tests/sdk_budget tests/instructions
     tests/allocations tests/scenarios tests/simulation tests/gossip tests/interop tests/load tests/namespaces tests/network
-    tests/openapi tests/package tests/browser tests/mcp tests/releases tests/machines tests/portable tests/example_feature)
+    tests/openapi tests/package tests/browser tests/mcp tests/releases tests/machines tests/portable tests/example_feature
+    tests/sso)
   add_subdirectory(${part})
 endforeach()
 include(cmake/Install.cmake)

@@ -27,7 +27,7 @@ from changes import changed_files, default_base
 
 AREAS = "tests/schedule/areas.toml"
 CHOSEN_LABELS = {"slow", "machines", "cost"}
-SET_UP_LABELS = {"package", "portable", "releases", "limits", "windows"}   # they need what their part installs or builds
+SET_UP_LABELS = {"package", "portable", "releases", "limits", "windows", "provider"}   # they need what their part sets up
 PARALLEL = 4   # tests at a time on two cores
 UNLISTED_SECONDS = 100   # for a test that schedule.cmake does not list
 ROUND_SHARE = 2 / 3   # of the time left, so that a round may take 50% longer than estimated

@@ -26,7 +26,7 @@ import urllib.parse
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / "api"), str(HERE.parent / "network")]
-import npm_packages  # noqa: E402
+import npm_packages
 
 DEFAULTS = {
     "accounts": {},  # by login: its claims, and `disabled`
