@@ -19,16 +19,19 @@ import pathlib
 import shutil
 import subprocess
 import sys
+import unittest
 
 sys.dont_write_bytecode = True
 from machines import HERE, NFT, PATH, WHY_NOT
+import npm_packages
 from seeded.situations import SEEN_PREFIX, Seen
 
 # Each with the situations that it is here for.
 FIXED_SEEDS = {
     6: [Seen.FREEZE, Seen.FAILED_OVER, Seen.CLOCK_STEP, Seen.SAVED_WHOLE],
     43: [Seen.STALL, Seen.OUTLASTED_STALL, Seen.MOVED, Seen.DRAINED, Seen.TOLD_FAILURE, Seen.SERVICE_STARTED],
-    137: [Seen.TWICE, Seen.STANDBY_RUNNING, Seen.STANDBY_RETURNED, Seen.TAKEN_BACK, Seen.SUPERSEDED, Seen.FULL_DISK],
+    137: [Seen.TWICE, Seen.STANDBY_RUNNING, Seen.STANDBY_RETURNED, Seen.TAKEN_BACK, Seen.SUPERSEDED, Seen.FULL_DISK,
+          Seen.LOGGED_IN, Seen.LOGIN_ENDED],
     343: [Seen.RECOVERED_OUTDATED, Seen.REPORTED_LOSS],  # three coordinators
 }
 SKIPPED = 77
@@ -47,6 +50,10 @@ def seeds_in(text: str) -> list[int]:
 def why_not() -> str | None:
     if not NFT or not shutil.which("etcd", path=PATH):
         return "nft and etcd are needed (Debian: apt install nftables etcd-server)"
+    try:
+        npm_packages.install(HERE.parent / "sso")  # the identity provider; a seed's own network reaches no registry
+    except unittest.SkipTest as reason:
+        return str(reason)
     return WHY_NOT or subprocess.run([*ISOLATED, "unshare", "--user", "true"], capture_output=True, text=True, check=False).stderr
 
 

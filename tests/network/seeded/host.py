@@ -23,6 +23,7 @@ from seeded.situations import Seen
 from wire import Answer, exchange
 
 DISK_SIZE, REFUSES_TO_START, NOBODY = "1g", 78, 65534
+ANONYMOUS = "anonymous"
 BUILD_ROOT = """
 set -e; cd "$1"; echo "$0" > /proc/sys/kernel/hostname
 for folder in /usr /bin /sbin /lib* /etc /dev /proc /sys $5; do mkdir -p ".$folder"; mount --rbind "$folder" ".$folder"; done
@@ -142,7 +143,7 @@ class Host(Machine):
         return self.finish(reply, " ".join(args), quiet)
 
     def request(self, method: str, path: str, body: object = None, token: str | None = None, quiet: bool = False) -> Reply:
-        """Asks its node, as the local administrator unless there is a token."""
+        """Asks its node, as the local administrator unless there is a token. ANONYMOUS sends none."""
         reply = Reply()
         if self.is_frozen:
             return self.finish(reply, "", quiet=True)
@@ -155,7 +156,8 @@ class Host(Machine):
             reply.text = repr(error)
         return self.finish(reply, f"{method} {path} {json.dumps(body) if body else ''}", quiet or method == "GET")
 
-    def send(self, method: str, path: str, body: object, token: str) -> Answer:
+    def send(self, method: str, path: str, body: object, token: str | None) -> Answer:
+        token = None if token == ANONYMOUS else token
         to = http.client.HTTPSConnection("127.0.0.1", 8001, timeout=15, context=ANY_CERTIFICATE)
         if method == "GET":  # saves most handshakes; only a read may be sent twice
             with contextlib.suppress(IndexError, OSError, http.client.HTTPException):

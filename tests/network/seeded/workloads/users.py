@@ -5,10 +5,11 @@ import re
 from collections.abc import Iterator
 from random import Random
 
+from seeded.access import AccessWorkload
 from seeded.host import Host
 from seeded.ledger import Reply
 from seeded.situations import Seen
-from seeded.workload import ENDED, SELECTED, Workload
+from seeded.workload import ENDED, SELECTED
 from seeded.world import World
 
 NOT_FOUND = 5
@@ -24,7 +25,7 @@ class User:
     removals: list[Reply] = dataclasses.field(default_factory=list)
 
 
-class Users(Workload):
+class Users(AccessWorkload):
     share = 0.9
 
     def __init__(self, world: World) -> None:
@@ -51,11 +52,6 @@ class Users(Workload):
     def endings(self, user: User) -> list[Reply]:
         with_ca = [finish for start, finish in self.ledger.ended_cas if user.added.ok and user.added.end < start.begin]
         return [reply for reply in user.removals + with_ca if reply.ok]
-
-    def is_kept(self, change: Reply) -> bool:
-        """A change survives a restore or `recover` on the workers that have confirmed it."""
-        return change.ok and (not self.losses.was_warned_of(change) or
-                              any(host.role == "worker" for host in self.world.confirmers(change)))
 
     @staticmethod
     def log_in(host: Host, user: User) -> Reply:
