@@ -64,7 +64,8 @@ TEST_F(AccessControlTest, a_removed_user_is_refused_by_all_who_can_be_reached) {
   const auto removed =
       run([&](AccessControl& control, auto done) { control.remove_user("eve", false, done); });
   ASSERT_TRUE(removed) << removed.error().message();
-  EXPECT_EQ(json::dump(*removed), R"({"name":"eve","confirmed":1,"unreachable":["web3"]})");
+  EXPECT_EQ(json::dump(*removed),
+            R"({"name":"eve","confirmed":1,"unreachable":["web3"],"old_role":"viewer"})");
   EXPECT_FALSE(node("web2").control->authenticate(assertion('e', "eve", "web2")));
   EXPECT_TRUE(node("web2").store->table()->is_revoked({"eve", "x", clock.wall(), 0}));
   node("web3").is_reachable = true;

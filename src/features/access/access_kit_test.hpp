@@ -8,6 +8,8 @@
 
 #include "access/access_control.hpp"
 #include "auth/authenticator.hpp"
+#include "auth/sso_admission.hpp"
+#include "auth/token_endpoint.hpp"
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "fleet/fleet_kit_test.hpp"
@@ -156,7 +158,15 @@ class Cluster {
                     EXPECT_TRUE(state.write("seed", seed.reveal()));
                     return authenticator->replace_keys(signing_keys());
                   },
-              .drop_machine = [](const std::string&) { return Result<void>(); }};
+              .drop_machine = [](const std::string&) { return Result<void>(); },
+              .sso = {.logins_of = [this](const std::string& user) { return sso_logins_of(user); }}};
+    }
+
+    [[nodiscard]] std::vector<SsoLogin> sso_logins_of(const std::string& user) const {
+      std::vector<SsoLogin> logins;
+      for (const auto& [key, login] : cluster.sso.logins)
+        if (login.user == user) logins.push_back(login);
+      return logins;
     }
   };
 
@@ -198,12 +208,14 @@ class Cluster {
     Backup backup;
     for (const char* file : {"access.json", "enrolment.json", "seed"})
       if (const Result<Secret> text = node("web1").state.read(file)) backup[file] = text->reveal();
+    backup["sso.json"] = json::dump(to_stored(sso));
     return backup;
   }
   /// The coordinator starts without asking the workers, as when they are off.
   void restore(const Backup& backup) {
     std::filesystem::remove(node("web1").state.path() / "enrolment.json");
     for (const auto& [file, text] : backup) EXPECT_TRUE(node("web1").state.write(file, text));
+    sso = from_stored<SsoTable>(json::parse(backup.at("sso.json")).value()).value();
     node("web1").start();
   }
 
@@ -223,6 +235,28 @@ class Cluster {
   }
   Result<Value> remove_user(const std::string& name) {
     return run([&](AccessControl& control, auto done) { control.remove_user(name, true, done); });
+  }
+  Result<Value> set_role(const std::string& name, Role role) {
+    return run(
+        [&](AccessControl& control, auto done) { control.set_user(name, {.role = role}, true, done); });
+  }
+  /// As SsoLogins, once the provider has vouched for `name`. A user who has lost all rights gets no login, and no error.
+  Result<Value> log_in_with_sso(const std::string& name, const std::vector<std::string>& groups, char key) {
+    const WallTime now = node("web1").clock.wall();
+    const auto admit = [&](AccessTable& table) -> Result<void> {
+      const auto admitted =
+          admit_identity(table, {identity_of("https://id.example.com", name), name, groups}, now);
+      if (!admitted) return fail(admitted.error());
+      return {};
+    };
+    Result<Value> changed = run([&](AccessControl& control, auto done) { control.revoke(admit, {}, done); });
+    const AccessTablePtr table = node("web1").table();
+    if (const User* const user = table->find_user(name);
+        changed && user != nullptr && user->effective_role() != Role::none)
+      sso.add_login({user_keys(key).public_key(), name, user->id(), table->login_epoch(*user), now,
+                     now + SsoLogin::lifetime},
+                    {}, *table, now);
+    return changed;
   }
   Result<Value> revoke(const Value& request) {
     return run([&](AccessControl& control, auto done) {
@@ -253,12 +287,12 @@ class Cluster {
 
   static KeyRing user_keys(char seed) { return KeyRing::from_seed(Secret(std::string(32, seed))).value(); }
   std::string assertion(char seed, const std::string& user, const std::string& to,
-                        std::chrono::seconds clock_error = {}) {
+                        std::chrono::seconds clock_error = {}, std::string_view amr = "key") {
     TokenClaims claims;
     claims.subject = user;
     claims.jti = std::to_string(random.next());
     claims.role = Role::viewer;
-    claims.amr = "key";
+    claims.amr = amr;
     claims.issued = claims.not_before =
         std::chrono::floor<std::chrono::seconds>(node(to).clock.wall() + clock_error);
     claims.expires = claims.issued + std::chrono::seconds(60);
@@ -269,7 +303,11 @@ class Cluster {
   bool logs_in(char seed, const std::string& user, const std::string& at) {
     return node(at).control->authenticate(assertion(seed, user, at)).has_value();
   }
+  Result<CallerPtr> sso_caller(char seed, const std::string& user, const std::string& at = "web1") {
+    return node(at).control->authenticate(assertion(seed, user, at, {}, sso_amr));
+  }
 
+  SsoTable sso;  ///< of the coordinator
   ManualClock clock;
   ManualExecutor loop{clock};
   SeededRandom random;

@@ -200,5 +200,41 @@ TEST(TokenEndpoint, a_derived_token_does_not_outlive_the_original) {
   EXPECT_FALSE(with_token(holder(Role::viewer, {}, std::chrono::seconds(-10)), {{"node_id", "alice"}}));
 }
 
+/// An administrator whose login ends in an hour: with her login key, or with a token that she got for it.
+std::vector<CallerPtr> sso_administrators() {
+  Caller login = *holder(Role::admin, {}, std::chrono::hours(1)), token = login;
+  login.amr = sso_amr;
+  token.amr = "token";
+  token.credential = TokenOrigin{.subject = token.subject, .id = "first", .login_ends = login.expires};
+  return {std::make_shared<const Caller>(login), std::make_shared<const Caller>(token)};
+}
+
+TEST(TokenEndpoint, no_token_of_an_administrator_outlives_her_single_sign_on) {
+  for (const CallerPtr& caller : sso_administrators()) {
+    const auto grant = with_token(caller, {{"node_id", "alice"}, {"role", "viewer"}});
+    ASSERT_TRUE(grant) << problem(grant);
+    EXPECT_EQ(grant->lifetime, std::chrono::hours(1));
+    EXPECT_EQ(grant->login_ends, caller->expires);
+    EXPECT_EQ(token_response(*grant, {})["login_expires_at"], Value(rfc3339(caller->expires)));
+    EXPECT_TRUE(problem(with_token(caller, {{"node_id", "alice"}, {"ttl_seconds", 3601}}))
+                    .starts_with("forbidden: the new token would outlive"));
+  }
+}
+
+TEST(TokenEndpoint, a_short_token_still_names_the_end_of_the_login) {
+  for (const CallerPtr& caller : sso_administrators()) {
+    const auto grant = with_token(caller, {{"node_id", "alice"}, {"ttl_seconds", 60}});
+    EXPECT_EQ(grant.value().lifetime, std::chrono::seconds(60));
+    EXPECT_EQ(grant->login_ends, caller->expires);
+  }
+}
+
+TEST(TokenEndpoint, single_sign_on_gives_no_token_for_another_name) {
+  for (const CallerPtr& caller : sso_administrators()) {
+    const auto grant = with_token(caller, just_client);
+    EXPECT_TRUE(!grant || grant->subject == "alice");
+  }
+}
+
 }  // namespace
 }  // namespace p2p
