@@ -178,11 +178,20 @@ ROUTES = [
     ("GET", "/peer/traces/0af7651916cd43dd8448eb211c80319c", "node"),
     ("POST", "/auth/join", "open"),
     ("POST", "/auth/claim", "open"),
+    ("GET", "/auth/sso", "open"),
+    ("POST", "/auth/sso/start", "open"),
+    ("POST", "/auth/sso/finish", "open"),
+    ("GET", "/admin/sso", "admin"),
+    ("POST", "/admin/sso", "admin"),
+    ("DELETE", "/admin/sso", "admin"),
+    ("GET", "/peer/sso", "node"),
+    ("POST", "/peer/sso", "node"),
     ("GET", "/admin/join-tokens", "admin"),
     ("POST", "/admin/join-tokens", "admin"),
     ("DELETE", "/admin/join-tokens/0", "admin"),
     ("GET", "/admin/users", "admin"),
     ("POST", "/admin/users", "admin"),
+    ("POST", "/admin/users/eve", "admin"),
     ("DELETE", "/admin/users/eve", "admin"),
     ("POST", "/admin/tokens/revoke", "admin"),
     ("POST", "/admin/keys/rotate", "admin"),
@@ -271,7 +280,8 @@ DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/ad
                        "/cluster/coordinators", "/admin/coordinators/recover", "/admin/coordinators/handover",
                        "/admin/ca", "/admin/ca/rotate", "/admin/ca/finish", "/auth/ca",
                        "/admin/hubs/nobody", "/admin/hubs/nobody/remove", "/admin/coordinators/dismiss",
-                       "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can"), 503)
+                       "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can",
+                       "/auth/sso/start", "/auth/sso/finish", "/admin/sso"), 503)
 RANK = {"open": 0, "viewer": 1, "operator": 2, "admin": 3}
 
 

@@ -106,6 +106,7 @@ class OpenApi(NodeCase):
         if reason := why_not():
             print(self.check(self.document, exchanges))
             self.skipTest(f"only a single node was checked: {reason}")
+        npm_packages.install(HERE.parent / "sso")  # the identity provider; the tour reaches no registry
         exchanges += json.loads(subprocess.check_output([*ISOLATED, sys.executable, "-B", HERE / "tour.py"]))
         print(self.check(self.document, exchanges))
         used = {(one["path"], one["verb"]) for one in exchanges if one["status"] < 300}

@@ -9,9 +9,11 @@ import re
 import signal
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("network", "sso")]
 
-from machines import Machines  # noqa: E402
+from login_key import LoginKey  # noqa: E402
+from machines import IP, Machines, done  # noqa: E402
+from provider import Provider  # noqa: E402
 from seeded.host import Host  # noqa: E402
 from seeded.ledger import Ledger  # noqa: E402
 from wire import expect_status, until  # noqa: E402
@@ -88,9 +90,9 @@ class Tour:
         return job
 
     def jobs(self):
-        done = {kind: self.run_job("done", select=WEB, **{kind: work}) for kind, work in JOBS.items()}
-        self.use("getJobPackages", done["patch"])
-        self.use("retryJob", done["command"])
+        ended = {kind: self.run_job("done", select=WEB, **{kind: work}) for kind, work in JOBS.items()}
+        self.use("getJobPackages", ended["patch"])
+        self.use("retryJob", ended["command"])
         self.use("startJob", upgrade={"action": "rollback"}, select=WEB, dry_run=True)
         failed = self.run_job("failed", script="exit $1", arguments=["3"], name="fail.sh", env={"A": "b"}, batch="50%",
                               key="once", select={"labels": ["env=prod"], "where": ["os.id!=none"]}, **{"as": "root"})
@@ -177,6 +179,36 @@ class Tour:
         self.use("addHub", "web", address=f"{self.web.address}:8443")
         self.use("planRemoval", **WEB)
 
+    def log_in(self, provider, account, **options):
+        key = LoginKey("laptop")
+        address = provider.walk(self.use("startSso", **key.start())["authorization_url"], account)
+        return key, self.use("finishSso", **options, **key.finish(address))
+
+    def team(self):
+        self.use("createUser", name="group:ops", role="admin")
+        self.use("createUser", name="bob@example.com", sso=True, role="none")
+        self.use("addRule", user="group:ops", action="audit", nodes=["*"])
+        done(IP, "link", "set", "lo", "up")  # of the tour's own network
+        with Provider(machines=[self.ctl]) as provider:
+            provider.account("alice", groups=["ops"])
+            provider.account("bob")
+            for query in ("dry_run=1", ""):
+                self.use("setSso", query=query, issuer=provider.issuer, client_id="p2p", urls=["https://ctl:8001"])
+            for account in ("alice", "bob"):
+                self.log_in(provider, account, query="dry_run=1")
+            key, login = self.log_in(provider, "alice")
+        own, self.ctl.token = self.ctl.token, key.assertion(login, "ctl", "sso")
+        self.ctl.token = self.use("createToken", node_id="cli", ttl_seconds=600)["access_token"]
+        self.use("createUser", name="deployer", role="admin", api_key=True)
+        self.ctl.token = own
+        for query in ("dry_run=1", ""):
+            self.use("updateUser", "group:ops", query=query, role="operator")
+        for operation in ("getSsoOffer", "getSso", "listUsers", "listRules"):
+            self.use(operation)
+        self.use("deleteUser", "alice@example.com")
+        for query in ("dry_run=1", ""):
+            self.use("removeSso", query=query)
+
     def lists(self):
         for operation, (verb, path) in self.routes.items():
             if verb == "get" and "{" not in path and operation not in ("followEvents", "getOpenApi", "getSession"):
@@ -206,6 +238,7 @@ class Tour:
 if __name__ == "__main__":
     with Machines("ctl", "web", "off") as machines:
         tour = Tour(machines)
-        for step in (tour.join, tour.jobs, tour.runbooks, tour.services, tour.variables, tour.access, tour.lists, tour.removals):
+        for step in (tour.join, tour.jobs, tour.runbooks, tour.services, tour.variables, tour.access, tour.team, tour.lists,
+                     tour.removals):
             step()
     json.dump(tour.exchanges, sys.stdout)
