@@ -42,7 +42,8 @@ await build({
   jsxImportSource: 'preact',
   legalComments: 'none',
 });
-await copyFile(join(here, 'src/index.html'), join(to, 'index.html'));
+// The identity provider returns to callback.html. It is the same page, which tells the two apart by its address.
+for (const name of ['index.html', 'callback.html']) await copyFile(join(here, 'src/index.html'), join(to, name));
 
 const licences = await Promise.all(
   inside.map(async (name) => `${name}\n\n${(await readFile(join(here, 'node_modules', name, 'LICENSE'), 'utf8')).trim()}\n`),

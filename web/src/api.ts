@@ -77,7 +77,7 @@ export async function send(verb: string, path: string, body?: unknown, options: 
     if (options.signal?.aborted) throw error;
     throw noResponse(error);
   }
-  const isLogin = /^\/auth\/(session|claim)/.test(path);
+  const isLogin = /^\/auth\/(session|claim|sso)/.test(path);
   if (response.ok && isLogin && verb === 'POST') logins++;
   if (response.ok) return response;
   const problem = await problemOf(response);

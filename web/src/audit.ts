@@ -71,6 +71,10 @@ export function textOfAct(entry: AuditEntry): string {
     return [`used a shell, see: shell ${object} --replay ${shell}`, ...notes.filter(Boolean).map((note) => `(${note})`)].join(' ');
   }
   if (action === 'recording.removed') return `removed the recording ${object}: ${String(params['reason'])}`;
+  if (action === 'files.write' || action === 'files.read') {
+    const count = Number(params['file_count'] ?? 0);
+    return `cp ${action === 'files.write' ? 'wrote' : 'read'} ${count} ${count === 1 ? 'file' : 'files'} on ${object}`;
+  }
   const at = object.lastIndexOf('@');
   const name = at < 0 ? object : object.slice(0, at); // system/ping@web-1, or of a broadcast system/ping@3
   const method = name.replace('/', '.');

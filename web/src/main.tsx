@@ -10,6 +10,7 @@ import { Access } from './pages/access.tsx';
 import { Api } from './pages/api.tsx';
 import { Audit } from './pages/audit.tsx';
 import { Broadcast } from './pages/broadcast.tsx';
+import { Callback, takeResponse } from './pages/callback.tsx';
 import { DeploymentPage, Deployments } from './pages/deployments.tsx';
 import { JobPage } from './pages/job.tsx';
 import { JobsPage } from './pages/jobs.tsx';
@@ -36,22 +37,23 @@ import { Empty } from './parts/problem.tsx';
 import { problems } from './problems.ts';
 import { link, parameter, route, setParameters } from './route.ts';
 import { begin, session } from './session.ts';
+import { callbackPath } from './sso.ts';
 import { chosenLanguage, language, texts } from './texts.ts';
 import { pageTitle } from './title.ts';
-import { clock } from './units.ts';
+import { clock, dateAndTime, hourAndMinute } from './units.ts';
 
 const t = texts({
   en: {
     overview: 'Overview', nodes: 'Nodes', services: 'Services', broadcast: 'Broadcast', logs: 'Logs', traces: 'Traces', access: 'Access', settings: 'Settings', api: 'API',
     jobs: 'Jobs', notifications: 'Notifications', run: 'Run', runbooks: 'Runbooks', units: 'Units', patch: 'Updates', reboot: 'Reboot', deployments: 'Deployments', audit: 'Audit', look: 'View', act: 'Manage', setUp: 'Configure',
-    menu: 'Menu', logIn: 'Log in', connecting: 'connecting', filterHint: 'Filter',
+    menu: 'Menu', logIn: 'Log in', until: 'login ends at {time}', connecting: 'connecting', filterHint: 'Filter',
     skip: 'Skip to content', filter: 'Filter tables ( / )', live: 'live', lost: 'Disconnected; showing data from {time}', pages: 'Pages', unknown: 'This page does not exist.', keys: 'Keyboard shortcuts', close: 'Close',
     slash: 'filter tables', question: 'show this list', go: 'go to a page: overview, nodes, services, logs, traces, audit, run, units, deployments, broadcast', trouble: { one: '{n} problem', other: '{n} problems' },
   },
   ru: {
     overview: 'Обзор', nodes: 'Узлы', services: 'Сервисы', broadcast: 'Рассылка', logs: 'Логи', traces: 'Трассировка', access: 'Доступ', settings: 'Настройки', api: 'API',
     jobs: 'Задания', notifications: 'Уведомления', run: 'Команды', runbooks: 'Сценарии', units: 'Юниты', patch: 'Обновления', reboot: 'Перезагрузка', deployments: 'Развёртывания', audit: 'Журнал', look: 'Просмотр', act: 'Управление', setUp: 'Настройка',
-    menu: 'Меню', logIn: 'Вход', connecting: 'подключение', filterHint: 'Фильтр',
+    menu: 'Меню', logIn: 'Вход', until: 'вход до {time}', connecting: 'подключение', filterHint: 'Фильтр',
     skip: 'К содержанию', filter: 'Фильтр таблиц ( / )', live: 'на связи', lost: 'Нет связи, данные на {time}', pages: 'Страницы', unknown: 'Такой страницы нет.', keys: 'Горячие клавиши', close: 'Закрыть',
     slash: 'фильтр таблиц', question: 'этот список', go: 'перейти: обзор, узлы, сервисы, логи, трассировка, журнал, команды, юниты, развёртывания, рассылка',
     trouble: { one: '{n} проблема', few: '{n} проблемы', many: '{n} проблем', other: '{n} проблемы' },
@@ -160,6 +162,7 @@ function App() {
   const main = useRef<HTMLElement>(null);
   const filter = useRef<HTMLInputElement>(null);
   const place = route.value.parts.join('/');
+  const loginEnds = session.value?.login_expires_at;
   const showsKeys = parameter('keys') === '1';
   const [showsMenu, setShowsMenu] = useState(false);
   const closeMenu = () => setShowsMenu(false);
@@ -218,6 +221,7 @@ function App() {
         <input ref={filter} type="search" aria-label={t('filter')} placeholder={t('filterHint')} value={parameter('q')} onInput={(event) => setParameters({ q: event.currentTarget.value })} />
         {session.value && <Connection />}
         {session.value && <a class="account" href={hrefOf('access')} onClick={closeMenu}>{session.value.subject} ({session.value.role})</a>}
+        {loginEnds && <small class="login-ends" title={dateAndTime(loginEnds)}>{t('until', { time: hourAndMinute(Date.parse(loginEnds)) })}</small>}
       </header>
       <div class={showsMenu ? 'body open' : 'body'}>
         <Navigation onChosen={closeMenu} />
@@ -234,11 +238,14 @@ effect(() => {
   document.documentElement.style.colorScheme = theme.value || 'light dark';
   document.documentElement.lang = chosenLanguage.value || language();
 });
+const isCallback = location.pathname === callbackPath;
 effect(() => {
   const [page = 'overview'] = route.value.parts;
   const section = ['overview' as const, ...groups.flatMap(([, pages]) => pages)].find((one) => one === page);
-  document.title = `${session.value === null ? t('logIn') : pageTitle(section && t(section))} · P2P Admin`;
+  document.title = `${isCallback || session.value === null ? t('logIn') : pageTitle(section && t(section))} · P2P Admin`;
 });
-start();
-begin();
-render(<App />, document.getElementById('app')!);
+if (!isCallback) {
+  start();
+  begin();
+}
+render(isCallback ? <Callback response={takeResponse()} /> : <App />, document.getElementById('app')!);

@@ -1,6 +1,6 @@
 // Who uses this page. On the node's own machine that needs no secret. Elsewhere the browser's login key or a pasted token
 // gets a cookie that scripts cannot read.
-import { computed, signal } from '@preact/signals';
+import { computed, effect, signal } from '@preact/signals';
 
 import { ApiError, get, post, send, whenUnauthenticated, type Schemas } from './api.ts';
 import { claim, deleteKey, isInvitation, type LoginKey, openSession, savedKey } from './login_key.ts';
@@ -15,6 +15,9 @@ export const session = signal<Session | null | undefined>(undefined);
 /** Why the last attempt to log in has failed. */
 export const loginError = signal<unknown>(null);
 
+/** Whether this page had a login that has ended without the user's doing. */
+export const hasEnded = signal(false);
+
 /** Whether the cluster runs on one machine alone. */
 export const isLocal = (): boolean => !(session.value?.network_mode ?? location.protocol === 'https:');
 
@@ -26,7 +29,7 @@ export function may(needed: string): boolean {
 
 /** How this browser has logged in, `yes`: with a token. Then it has a cookie, unless that has expired. */
 const remembered = 'logged_in';
-/** Whether this browser has a login key, which logging out deletes. */
+/** Whether this browser has the login key of an invitation, which logging out deletes. */
 export const hasKey = signal(false);
 const isOut = (error: unknown) => error instanceof ApiError && error.problem.status === 401;
 
@@ -37,12 +40,9 @@ async function logInLocally(): Promise<Session> {
 }
 
 async function logInWithKey(key: LoginKey): Promise<Session> {
-  const known = await openSession<Session>(key).catch((error: unknown) => {
-    loginError.value = error;
-    throw error;
-  });
+  const known = await openSession<Session>(key);
   store(remembered, 'key');
-  hasKey.value = true;
+  hasKey.value = !key.sso;
   return known;
 }
 
@@ -50,38 +50,49 @@ async function logInWithKey(key: LoginKey): Promise<Session> {
 async function findSession(): Promise<Session | null> {
   const how = stored(remembered, ['yes', 'key', 'local', '']);
   const key = await savedKey();
-  hasKey.value = key !== undefined;
+  hasKey.value = key !== undefined && !key.sso;
+  const explain = (error: unknown) => {
+    loginError.value = error;
+    throw error;
+  };
+  // A token keeps the role with which it was issued, so a page that has just been loaded prefers a new one.
+  if (key && how === 'key' && session.peek() === undefined) return logInWithKey(key).catch((error: unknown) => get<Session>('/auth/session').catch(() => explain(error)));
   try {
     if (how) return await get<Session>('/auth/session');
   } catch (error) {
     if (how === 'yes' || !isOut(error)) throw error;
   }
-  if (key) return logInWithKey(key);
+  if (key) return logInWithKey(key).catch(explain);
   // A node on a network would refuse a login without a secret, and record that in its audit log.
   return location.protocol === 'https:' && how !== 'local' ? null : logInLocally();
 }
 
-export async function begin(): Promise<void> {
-  await findSession().then(
-    (known) => {
-      if (!known) store(remembered, '');
-      session.value = known;
-    },
-    (error: unknown) => {
-      if (session.value && !isOut(error)) return; // the node is away: the login may still be good when it returns
-      store(remembered, '');
-      session.value = null;
-    },
-  );
+/** The next page that is loaded ignores the cookie. */
+export const forgetSession = (): void => store(remembered, '');
+
+function setSession(known: Session | null): void {
+  if (known) loginError.value = null;
+  else forgetSession();
+  hasEnded.value = !known && (hasEnded.value || Boolean(session.value));
+  session.value = known;
 }
+
+export async function begin(): Promise<void> {
+  await findSession().then(setSession, (error: unknown) => {
+    if (!session.value || isOut(error)) setSession(null); // else the node is away: the login may still be good when it returns
+  });
+}
+
+/** Whether a single sign-on has ended, which also ends its shells. */
+export const hasSsoEnded = (): boolean => session.peek() === null && (loginError.peek() as ApiError | null)?.problem?.reason === 'login_expired';
 
 /** `text`: an invitation or an access token. */
 export async function logIn(text: string): Promise<void> {
   if (isInvitation(text)) {
-    session.value = await logInWithKey(await claim(text));
+    setSession(await logInWithKey(await claim(text)));
     return;
   }
-  session.value = await post<Session>('/auth/session', { token: text });
+  setSession(await post<Session>('/auth/session', { token: text }));
   store(remembered, 'yes');
 }
 
@@ -89,15 +100,29 @@ export async function logOut(): Promise<void> {
   if (await savedKey()) await deleteKey();
   hasKey.value = false;
   await send('DELETE', '/auth/session');
-  store(remembered, '');
+  forgetSession();
   loginError.value = session.value = null;
 }
 
 let renewal: Promise<void> | undefined;
-whenUnauthenticated(async () => {
+/** Asks the node whether the login is still good, and renews its token if necessary. */
+export async function checkSession(): Promise<void> {
   if (!session.value) return;
   renewal ??= begin().finally(() => {
     renewal = undefined;
   });
   await renewal;
+}
+whenUnauthenticated(checkSession);
+
+effect(() => {
+  const left = Date.parse(session.value?.login_expires_at ?? '') - Date.now();
+  if (!(left > 0)) return;
+  const timer = setTimeout(checkSession, left + 1000);
+  return () => clearTimeout(timer);
+});
+
+// Another tab has logged in.
+addEventListener('storage', ({ key, newValue }) => {
+  if (key === `p2p.${remembered}` && newValue && session.value === null) begin();
 });

@@ -3,13 +3,17 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { getExact } from '../api.ts';
 import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid, withMergedShells } from '../audit.ts';
+import { nodes } from '../live.ts';
+import { AuditFacts, factsOf } from '../parts/audit_facts.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing, Reasons } from '../parts/missing.tsx';
+import { Names } from '../parts/names.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { link, parameter, setParameters } from '../route.ts';
+import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { clockOrDate } from '../units.ts';
@@ -17,34 +21,40 @@ import { clockOrDate } from '../units.ts';
 const t = texts({
   en: {
     retired: 'the records of retired machines are missing ({total} in all)',
-    title: 'Audit log', role: 'Viewing the audit log requires the admin role.', user: 'User', action: 'Action', node: 'Node', since: 'Since', show: 'Show', when: 'Time', who: 'User', outcome: 'Outcome', what: 'Action',
-    none: 'No records match.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', replay: 'replay', records: 'Records', hint: 'User, action and node accept wildcards, such as deploy*, system.* or web-*. Since accepts 2h, 7d or a date.', loading: 'Loading records from the nodes …',
+    title: 'Audit log', role: 'Viewing the audit log requires the admin role or a rule.', user: 'User', action: 'Action', node: 'Node', since: 'Since', until: 'Until', about: 'About', limited: 'Your rules allow reading the records of:', show: 'Show', when: 'Time', who: 'User', outcome: 'Outcome', what: 'Action',
+    none: 'No records match.', earlier: 'Show earlier records', denied: 'denied', unknown: 'outcome unknown', times: '{n} times', trace: 'trace', replay: 'replay', records: 'Records', hint: 'User is who acted, and About is the user or group whose access is concerned. Action also accepts a command, such as user rm or cp. Names accept wildcards, such as web-*. Since and Until accept 2h, 7d or a date.', loading: 'Loading records from the nodes …',
   },
   ru: {
     retired: 'записи выведенных из кластера машин отсутствуют (всего машин: {total})',
-    title: 'Журнал аудита', role: 'Действия других видят только администраторы: нужна роль admin.', user: 'Пользователь', action: 'Действие', node: 'Узел', since: 'С', show: 'Показать', when: 'Время', who: 'Кто', outcome: 'Итог', what: 'Что',
-    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', replay: 'запись', records: 'Записи', hint: 'В пользователе, действии и узле можно писать *: deploy*, system.*, web-*. С: 2h, 7d или дата.', loading: 'Загрузка записей с узлов …',
+    title: 'Журнал аудита', role: 'Для просмотра журнала нужна роль admin или правило.', user: 'Пользователь', action: 'Действие', node: 'Узел', since: 'С', until: 'По', about: 'О ком', limited: 'Ваши правила разрешают читать записи машин:', show: 'Показать', when: 'Время', who: 'Кто', outcome: 'Итог', what: 'Что',
+    none: 'Нет подходящих записей.', earlier: 'Показать более ранние', denied: 'отказано', unknown: 'итог неизвестен', times: 'раз: {n}', trace: 'трассировка', replay: 'запись', records: 'Записи', hint: 'Пользователь — кто действовал; «О ком» — чей доступ затронут. Действием может быть команда: user rm, cp. В именах можно писать *: web-*. «С» и «По»: 2h, 7d или дата.', loading: 'Загрузка записей с узлов …',
   },
 });
 
-const filters = ['user', 'action', 'node', 'since'] as const;
+const filters = ['user', 'about', 'action', 'node', 'since', 'until'] as const;
 type Filter = Record<(typeof filters)[number], string>;
-const placeholders: Filter = { user: 'alice', action: 'deploy*', node: 'web-*', since: '2h' };
+const placeholders: Filter = { user: 'alice', about: 'eve', action: 'deploy*', node: 'web-*', since: '2h', until: '1h' };
 const pageSize = 200;
 
 export function Audit() {
   return (
     <>
       <h1>{t('title')}</h1>
-      {may('admin') ? <Viewer /> : <p class="note warn">{t('role')}</p>}
+      {mayByRoleOrRule('admin', 'audit') ? (may('admin') || nodes.value) && <Viewer /> : <p class="note warn">{t('role')}</p>}
     </>
   );
 }
 
 function Details({ entry }: { entry: AuditEntry }) {
   const recording = recordingOf(entry);
-  if (recording) return <a href={link(['recordings', entry.object, recording])}>{t('replay')}</a>;
+  if (recording) return may('admin') && <a href={link(['recordings', entry.object, recording])}>{t('replay')}</a>;
   return entry.action === 'rpc' && entry.trace_id ? <a href={link(['traces', entry.trace_id])}>{t('trace')}</a> : null;
+}
+
+/** The machines whose records the user's rules open; null if that is all of them. */
+function ownMachines(): string[] | null {
+  const allowed = allowedMachines('admin', 'audit');
+  return allowed && nodes.value?.some((node) => !allowed.has(node.node_id)) ? [...allowed] : null;
 }
 
 function Viewer() {
@@ -54,7 +64,9 @@ function Viewer() {
   const [entries, setEntries] = useState<AuditEntry[] | null>(null);
   const [last, setLast] = useState<AuditList | null>(null);
   const [error, setError] = useState<unknown>(null);
-  const chosen = new URLSearchParams(Object.entries(given).filter(([, value]) => value)).toString();
+  const own = ownMachines();
+  const asked = { ...given, node: given.node || (own?.join(',') ?? '') };
+  const chosen = new URLSearchParams(Object.entries(asked).filter(([, value]) => value)).toString();
 
   const load = (before: AuditEntry[], cursor: string, signal?: AbortSignal) =>
     getExact<AuditList>(`/cluster/audit?limit=${pageSize}&${chosen}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`, signal ? { signal } : {}).then(
@@ -80,27 +92,29 @@ function Viewer() {
     {
       id: 'what',
       title: t('what'),
-      value: textOfAct,
-      cell: (entry) => <span class="wrap"><code>{textOfAct(entry)}</code> <Details entry={entry} /></span>,
+      value: (entry) => [textOfAct(entry), ...factsOf(entry)].join('\n'),
+      cell: (entry) => <span class="wrap"><code>{textOfAct(entry)}</code> <Details entry={entry} /><AuditFacts entry={entry} /></span>,
     },
   ];
   const show = (event: Event) => {
     event.preventDefault();
-    setParameters(typed);
+    setParameters(Object.fromEntries(filters.map((name) => [name, typed[name].trim()])));
     setTimes(times + 1);
   };
-  const options = filters.filter((name) => given[name]).map((name) => `--${name} ${quoted(given[name])}`);
+  const options = filters.filter((name) => asked[name]).map((name) => `--${name} ${quoted(asked[name])}`);
   return (
     <>
       <form class="row" onSubmit={show}>
         {filters.map((name) => (
           <label key={name}>
-            {t(name)} <input class="word" value={typed[name]} placeholder={placeholders[name]} aria-describedby="filter-hint" onInput={(event) => setTyped({ ...typed, [name]: event.currentTarget.value.trim() })} />
+            {t(name)} <input class="word" value={typed[name]} placeholder={placeholders[name]} aria-describedby="filter-hint" onInput={(event) => setTyped({ ...typed, [name]: event.currentTarget.value })} />
           </label>
         ))}
         <button class="primary">{t('show')}</button>
       </form>
       <p class="mute" id="filter-hint">{t('hint')}</p>
+      {own && <p class="mute">{t('limited')} <Names of={own} /></p>}
+      {last?.warnings?.map((warning) => <p key={warning} class="note warn"><Sentence text={warning} /></p>)}
       {error !== null && <ProblemBox error={error} />}
       <Missing nodes={last?.nodes} />
       {last?.retired && <Reasons reasons={last.retired.map(({ node_id }) => [node_id, t('retired', { total: last.retired_total ?? 0 })])} />}

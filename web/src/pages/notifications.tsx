@@ -8,7 +8,7 @@ import { ask } from '../parts/dialog.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { may } from '../session.ts';
+import { mayByRoleOrRule } from '../rules.ts';
 import { texts } from '../texts.ts';
 import { clock, duration } from '../units.ts';
 import { Mutes } from './notification_mutes.tsx';
@@ -16,7 +16,7 @@ import { type Changed, formatNames, ReceiverForm } from './receiver_form.tsx';
 
 const t = texts({
   en: {
-    title: 'Notifications', role: 'Viewing and changing notifications requires the admin role.', worker: 'Only coordinators send notifications. Open this page on a coordinator.',
+    title: 'Notifications', role: 'Viewing and changing notifications requires the admin role. A rule can allow muting machines.', limited: 'Your rules allow muting some machines. Receivers require the admin role.', worker: 'Only coordinators send notifications. Open this page on a coordinator.',
     none: 'There are no receivers, so nobody is told about problems.', add: 'Add a receiver', lacking: 'The change is saved, but these coordinators do not have it yet: {names}',
     format: 'Format', runbook: 'Runbook', gets: 'Gets', failed: 'failed jobs and rollouts', unwatched: 'failed jobs and rollouts, except watched jobs', problem: 'problems that last {time}', heartbeat: 'a heartbeat every {time}',
     waiting: 'Waiting events', dropped: 'Dropped events', answer: 'Last answer', error: 'The last delivery failed', refusal: 'A message was refused, and a short substitute was sent',
@@ -24,7 +24,7 @@ const t = texts({
     remove: 'Remove', effect: 'The receiver {name} will get no more messages. Its undelivered events ({n}) are discarded.',
   },
   ru: {
-    title: 'Уведомления', role: 'Для просмотра и настройки уведомлений нужна роль admin.', worker: 'Уведомления отправляют только координаторы. Откройте эту страницу на координаторе.',
+    title: 'Уведомления', role: 'Для просмотра и настройки уведомлений нужна роль admin. Правило может разрешить заглушать машины.', limited: 'Ваши правила разрешают заглушать некоторые машины. Для работы с получателями нужна роль admin.', worker: 'Уведомления отправляют только координаторы. Откройте эту страницу на координаторе.',
     none: 'Получателей нет, поэтому о проблемах никто не узнает.', add: 'Добавить получателя', lacking: 'Изменение сохранено, но ещё не дошло до координаторов: {names}',
     format: 'Формат', runbook: 'Сценарий', gets: 'Получает', failed: 'сбои заданий и развёртываний', unwatched: 'сбои развёртываний и заданий, за которыми не следили', problem: 'проблемы дольше {time}', heartbeat: 'контрольный сигнал раз в {time}',
     waiting: 'Событий в очереди', dropped: 'Событий потеряно', answer: 'Последний ответ', error: 'Последняя доставка не удалась', refusal: 'Сообщение отклонено, вместо него отправлено короткое',
@@ -40,10 +40,11 @@ const isBehind = (queue: Tested) => Boolean(queue.error || queue.waiting || queu
 
 export function Notifications() {
   const isWorker = nodes.value?.some((node) => node.self && node.role === 'worker');
+  const isAllowed = mayByRoleOrRule('admin', 'mute');
   return (
     <>
       <h1>{t('title')}</h1>
-      {may('admin') && !isWorker ? <Listing /> : <p class="note warn">{t(may('admin') ? 'worker' : 'role')}</p>}
+      {isAllowed && !isWorker ? <Listing /> : <p class="note warn">{t(isAllowed ? 'worker' : 'role')}</p>}
     </>
   );
 }
@@ -64,9 +65,9 @@ function Listing() {
     <>
       {failure}
       {lacking.length > 0 && <p class="note warn" role="status">{t('lacking', { names: lacking.join(', ') })}</p>}
-      {receivers.length === 0 && <Empty title={t('none')} />}
+      {data.limited ? <p class="note">{t('limited')}</p> : receivers.length === 0 && <Empty title={t('none')} />}
       {receivers.map((to) => <ReceiverCard key={to.name} to={to} changed={changed} reload={reload} />)}
-      <p><button type="button" class="primary" onClick={() => setAdding(true)}>{t('add')}</button></p>
+      {!data.limited && <p><button type="button" class="primary" onClick={() => setAdding(true)}>{t('add')}</button></p>}
       {isAdding && <ReceiverForm title={t('add')} taken={receivers.map((to) => to.name)} changed={changed} close={() => setAdding(false)} />}
       <Mutes mutes={data.mutes} changed={changed} />
       <CommandLine command="p2p_admin notify ls" />

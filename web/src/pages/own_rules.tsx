@@ -8,8 +8,8 @@ import { texts } from '../texts.ts';
 import { dateAndTime } from '../units.ts';
 
 const t = texts({
-  en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', until: 'until {time}', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open' },
-  ru: { title: 'Ваши правила', as: 'от имени {account}', ports: 'порты {ports}', on: 'машины:', until: 'до {time}', nowhere: 'сейчас ни одной', commandLine: 'через p2p_admin {command}', unit: 'Имя юнита', open: 'Открыть' },
+  en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', until: 'until {time}', group: 'through {group}', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open' },
+  ru: { title: 'Ваши правила', as: 'от имени {account}', ports: 'порты {ports}', on: 'машины:', until: 'до {time}', group: 'от группы {group}', nowhere: 'сейчас ни одной', commandLine: 'через p2p_admin {command}', unit: 'Имя юнита', open: 'Открыть' },
 });
 
 const isGlob = (text: string): boolean => /[*?[]/.test(text);
@@ -26,6 +26,9 @@ function pageOf({ action, machines, as }: Rule, node: string): string | null {
     case 'shell': return machines.length === 1 ? link(['nodes', machines[0]!, 'shell'], { as: as ?? '' }) : link(['nodes']);
     case 'deploy': return link(['deployments']);
     case 'call': return link(['services', ...(isGlob(object) ? [] : object.split('/'))]);
+    case 'audit': return link(['audit']);
+    case 'rights': return link(['access']);
+    case 'mute': return link(['notifications'], { nodes: node });
     default: return null;
   }
 }
@@ -44,6 +47,7 @@ export function OwnRules({ rules, node = '' }: { rules: Rule[]; node?: string })
               {href ? <a href={href}>{rule.action}</a> : <b>{rule.action}</b>} {rule.as && t('as', { account: rule.as })} {rule.ports.length > 0 && t('ports', { ports: rule.ports.join(', ') })}{' '}
               {t('on')} {rule.machines.length > 0 ? <Names of={rule.machines} /> : t('nowhere')}{' '}
               {rule.expires && t('until', { time: dateAndTime(rule.expires) })}{' '}
+              {rule.group && <small>({t('group', { group: rule.group })})</small>}{' '}
               {!href && !rule.action.startsWith('unit:') && <small>({t('commandLine', { command: rule.action })})</small>}
             </li>
           );

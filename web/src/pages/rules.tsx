@@ -1,4 +1,4 @@
-// The rules of all users, for administrators. Before a rule is added, a dry run shows its machines and its warnings.
+// The rules of all users and groups. Before a rule is added, a dry run shows its machines and its warnings.
 import { useState } from 'preact/hooks';
 
 import { path, post, type Schemas } from '../api.ts';
@@ -14,28 +14,31 @@ import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import type { Rule } from '../rules.ts';
 import { optionsOf, termsOf } from '../selection.ts';
+import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import type { User } from '../tokens.ts';
 import { dateAndTime } from '../units.ts';
 
 const t = texts({
   en: {
-    title: 'Rules', about: 'A rule lets a user do one thing on some machines, in addition to what the user’s role allows.', none: 'There are no rules.', user: 'User', action: 'Action', account: 'Account', ports: 'Ports',
+    title: 'Rules', about: 'A rule lets a user, or the members of a group, do one thing on some machines, in addition to what their role allows.', none: 'There are no rules.', user: 'User or group', action: 'Action', account: 'Account', ports: 'Ports',
     selects: 'Selects', machines: 'Machines now', warnings: 'Warnings', nodes: 'Nodes', labels: 'Labels', unit: 'Unit', call: 'Method', deploy: 'Service', runbook: 'Runbook', add: 'Add rule', remove: 'Remove', removeTitle: 'Remove rule',
     addEffect: 'Allows {user} the action {action} on every machine that the rule selects, now or later.', removeEffect: 'This rule will no longer allow {user} the action {action}.', nowhere: 'The rule selects no machine at present.',
+    rightsEffect: 'Allows {user} to see all users, groups and rules, and the settings of single sign-on.',
     slow: 'These nodes have not confirmed the change, and get it as soon as they respond:',
     exists: 'This rule exists already, and now has the expiry shown above.', expires: 'Expires', ttl: 'Expires after', never: 'never', unreachable: 'These nodes could not be reached, and will be updated when they return:',
   },
   ru: {
-    title: 'Правила', about: 'Правило разрешает пользователю одно действие на некоторых машинах в дополнение к его роли.', none: 'Правил нет.', user: 'Пользователь', action: 'Действие', account: 'Учётная запись', ports: 'Порты',
+    title: 'Правила', about: 'Правило разрешает пользователю или участникам группы одно действие на некоторых машинах в дополнение к их роли.', none: 'Правил нет.', user: 'Пользователь или группа', action: 'Действие', account: 'Учётная запись', ports: 'Порты',
     selects: 'Выбор', machines: 'Машины сейчас', warnings: 'Предупреждения', nodes: 'Узлы', labels: 'Метки', unit: 'Юнит', call: 'Метод', deploy: 'Сервис', runbook: 'Сценарий', add: 'Добавить правило', remove: 'Удалить', removeTitle: 'Удалить правило',
-    addEffect: 'Разрешает пользователю {user} действие {action} на всех машинах, которые правило выбирает сейчас или выберет позже.', removeEffect: 'Это правило больше не будет разрешать пользователю {user} действие {action}.', nowhere: 'Сейчас правило не выбирает ни одной машины.',
+    addEffect: 'Разрешает {user} действие {action} на всех машинах, которые правило выбирает сейчас или выберет позже.', removeEffect: 'Это правило больше не будет разрешать {user} действие {action}.', nowhere: 'Сейчас правило не выбирает ни одной машины.',
+    rightsEffect: 'Разрешает {user} видеть всех пользователей, группы, правила и настройки единого входа.',
     slow: 'Эти узлы не подтвердили изменение и получат его, как только ответят:',
     exists: 'Такое правило уже есть; его нынешний срок указан выше.', expires: 'Истекает', ttl: 'Срок действия', never: 'никогда', unreachable: 'Эти узлы недоступны и получат изменение, когда вернутся:',
   },
 });
 
-const kinds = ['unit', 'logs', 'run', 'runbook', 'shell', 'cp', 'forward', 'reboot', 'call', 'deploy'];
+const kinds = ['unit', 'logs', 'run', 'runbook', 'shell', 'cp', 'forward', 'reboot', 'call', 'deploy', 'mute', 'audit', 'rights'];
 /** The actions that name what they act on, each with an example. */
 const objects: Record<string, string> = { unit: 'nginx', call: 'shop/*', deploy: 'shop', runbook: 'vacuum' };
 
@@ -60,15 +63,15 @@ export function Rules({ users }: { users: User[] }) {
     { id: 'machines', title: t('machines'), value: (rule) => rule.machines.join(' '), cell: (rule) => <span class="wrap">{rule.machines.length > 0 ? <Names of={rule.machines} most={3} /> : '–'}</span> },
     { id: 'expires', title: t('expires'), value: (rule) => rule.expires ?? '', cell: expiryOf },
     { id: 'warnings', title: t('warnings'), value: (rule) => rule.warnings.join('\n'), cell: (rule) => <span class={rule.warnings.length > 0 ? 'wrap long bad' : ''}><Sentence text={rule.warnings.map((warning) => `▲ ${warning}`).join('\n')} /></span> },
-    { id: 'remove', title: '', value: () => '', cell: (rule) => <button type="button" class="danger" onClick={() => remove(rule)}>{t('remove')}</button> },
   ];
+  if (may('admin')) columns.push({ id: 'remove', title: '', value: () => '', cell: (rule) => <button type="button" class="danger" onClick={() => remove(rule)}>{t('remove')}</button> });
   return (
     <section>
       <h2>{t('title')}</h2>
       <p class="mute">{t('about')}</p>
       {list.error !== null && <ProblemBox error={list.error} />}
       {list.data && <Table label={t('title')} rows={list.data.rules} columns={columns} id={(rule) => rule.id} file="rules" empty={<p>{t('none')}</p>} />}
-      <RuleForm users={users} changed={changed} />
+      {may('admin') && <RuleForm users={users} changed={changed} />}
       {change.added === false && <p class="note" role="status">{t('exists')}</p>}
       {change.unreachable?.length ? <p class="note warn" role="status">{t(change.slow ? 'slow' : 'unreachable')} <Names of={change.unreachable} /></p> : null}
     </section>
@@ -80,11 +83,12 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
   const [error, setError] = useState<unknown>(null);
   const { user, kind } = form;
   const takesAccount = ['run', 'shell', 'cp'].includes(kind);
+  const takesMachines = kind !== 'rights'; // it applies to the whole cluster
   const rule = {
     user,
     action: kind in objects ? `${kind}:${form.object.trim()}` : kind,
-    nodes: wordsOf(form.nodes),
-    labels: termsOf(form.labels),
+    nodes: takesMachines ? wordsOf(form.nodes) : [],
+    labels: takesMachines ? termsOf(form.labels) : [],
     ...(takesAccount && form.as.trim() ? { as: form.as.trim() } : {}),
     ...(form.ttl ? { ttl_seconds: (milliseconds(form.ttl) ?? 0) / 1000 } : {}),
     ...(kind === 'forward' ? { ports: wordsOf(form.ports).map(Number) } : {}),
@@ -94,9 +98,9 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
     const options = [...optionsOf('node', rule.nodes), ...optionsOf('label', rule.labels), ...optionsOf('as', rule.as ? [rule.as] : []), ...optionsOf('port', rule.ports?.map(String) ?? []), ...optionsOf('expires', wordsOf(form.ttl))];
     ask({
       title: t('add'),
-      effect: `${t('addEffect', { user, action: rule.action })} ${t('expires')}: ${expiryOf(planned)}.`,
+      effect: `${t(takesMachines ? 'addEffect' : 'rightsEffect', { user, action: rule.action })} ${t('expires')}: ${expiryOf(planned)}.`,
       warnings: machines.length > 0 ? warnings : [...warnings, t('nowhere')],
-      nodes: machines,
+      nodes: takesMachines ? machines : [],
       command: ['p2p_admin allow', quoted(user), quoted(rule.action), ...options].join(' '),
       run: async () => changed(await post<Change>('/admin/rules', rule)),
     });
@@ -118,8 +122,8 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
         {kind in objects && field('object', t(kind as 'unit'), objects[kind]!, { required: true })}
         {takesAccount && field('as', t('account'), 'postgres', { required: true })}
         {kind === 'forward' && field('ports', t('ports'), '5432', { required: true, pattern: String.raw`\d+([ ,]+\d+)*` })}
-        {field('nodes', t('nodes'), 'web-*', { required: rule.labels.length === 0 })}
-        {field('labels', t('labels'), 'team=shop')}
+        {takesMachines && field('nodes', t('nodes'), 'web-*', { required: rule.labels.length === 0 })}
+        {takesMachines && field('labels', t('labels'), 'team=shop')}
         {field('ttl', t('ttl'), '30d', { pattern: String.raw`\d+[smhd]` })}
         <button>{t('add')}</button>
       </form>

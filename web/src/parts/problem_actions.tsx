@@ -5,7 +5,7 @@ import { path, type Schemas } from '../api.ts';
 import { type Reported, reported } from '../problems.ts';
 import { commandService, dismissRun, type Done, muteNodes, repairTitle, resumeNodes, retryRun, rollBack } from '../repairs.tsx';
 import { link } from '../route.ts';
-import { mayByRoleOrRule } from '../rules.ts';
+import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { ActButton } from './allowed.tsx';
@@ -40,6 +40,8 @@ export function ProblemActions({ row, nodes, done }: { row: Reported; nodes: str
   const book = useDocument<Schemas['Runbook']>(seesRunbook ? path`/runbooks/${runbook}` : null, reported.value);
   const run = book.data?.schedule?.recent?.find(({ result }) => result !== 'starting' && result !== 'running');
   const unmuted = nodes.filter((node) => !row.muted?.[node]);
+  const mutable = allowedMachines('admin', 'mute');
+  const toMute = unmuted.filter((node) => mutable?.has(node) ?? true);
   const unread = deployments.error ?? book.error;
   const plan = (planning: Promise<void>) => void planning.then(() => setRefusal(null), setRefusal);
 
@@ -53,7 +55,7 @@ export function ProblemActions({ row, nodes, done }: { row: Reported; nodes: str
       // A rule does not give access to the jobs of a schedule.
       case 'retry': return <ActButton needs="admin" disabled={!run} onClick={() => run && plan(retryRun(runbook, run.job_id))}>{repairTitle(action)}</ActButton>;
       case 'dismiss': return <ActButton needs="admin" onClick={() => dismissRun(runbook, done)}>{repairTitle(action)}</ActButton>;
-      case 'mute': return unmuted.length > 0 && <ActButton needs="admin" onClick={() => muteNodes(unmuted, done)}>{repairTitle(action)}</ActButton>;
+      case 'mute': return unmuted.length > 0 && <ActButton needs="admin" byRule={toMute.length > 0} onClick={() => muteNodes(toMute, done)}>{repairTitle(action)}</ActButton>;
       default: return null;
     }
   };

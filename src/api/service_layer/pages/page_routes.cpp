@@ -60,6 +60,10 @@ void page(ApiContext& api, const Request& request, HttpExchange& exchange) {
 void page_file(ApiContext& api, const Request& request, HttpExchange& exchange) {
   respond_page(api, request, exchange, request.path_params[0]);
 }
+/// It never parses the query: the page reads that, and identity providers add parameters of their own.
+void callback_page(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  respond_page(api, request, exchange, "callback.html");
+}
 void to_page(ApiContext& api, const Request& request, HttpExchange& exchange) {
   redirect(api, request, exchange, "ui/");
 }
@@ -84,6 +88,8 @@ std::vector<Route> page_routes() {
                  "properties": {"message": {"type": "string"}, "status": {"type": "string"}}})"}},
       {.verb = "GET", .pattern = "/ui", .handler = &to_page, .policy = policies::everyone},
       {.verb = "GET", .pattern = "/ui/", .handler = &page, .policy = policies::everyone},
+      {.verb = "GET", .pattern = "/ui/callback.html", .handler = &callback_page, .policy = policies::everyone,
+       .query = {"state", "code", "iss", "error", "error_description"}},
       {.verb = "GET", .pattern = "/ui/{file}", .handler = &page_file, .policy = policies::everyone},
       {.verb = "GET", .pattern = "/docs", .handler = &to_api_page, .policy = policies::everyone},
   };
