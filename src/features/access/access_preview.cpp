@@ -47,7 +47,11 @@ void compare_access_objects(const AccessTable& before, const AccessTable& after,
   std::map<std::string, std::pair<Value, Value>, std::greater<>> both;  // users first
   for (auto& [name, object] : access_objects(before)) both[name].first = std::move(object);
   for (auto& [name, object] : access_objects(after)) both[name].second = std::move(object);
-  for (const auto& [name, versions] : both) differences.compare(name, versions.first, versions.second);
+  // An audit record keeps only the first differences, and a group may have many members.
+  for (const bool takes_groups : {true, false})
+    for (const auto& [name, versions] : both)
+      if (name.starts_with("user group:") == takes_groups)
+        differences.compare(name, versions.first, versions.second);
 }
 
 bool has_api_key(const AccessTable& table, const std::string& id) {

@@ -50,12 +50,15 @@ void add_user(const AccessFeature& access, AccessControl* control,
       preview);
 }
 
-/// Adds what remains of the work of a user who has lost rights.
+/// Adds what remains of the work of a user who has lost rights, or of a group's members.
 void add_left_behind(const AccessContext& node, const AccessControl& control, AccessChange& change) {
-  if (is_group_name(change.name) || (change.role && change.role >= change.old_role)) return;
-  change.schedules = node.jobs->schedules_of(change.name);
-  change.left_behind = node.view.left_by(change.name);
-  if (change.old_role == Role::admin)
+  const bool is_group = is_group_name(change.name);
+  if (!is_group && change.role && change.role >= change.old_role) return;
+  for (const std::string& user : is_group ? change.ended_work : std::vector{change.name}) {
+    std::ranges::move(node.jobs->schedules_of(user), std::back_inserter(change.schedules));
+    std::ranges::move(node.view.left_by(user), std::back_inserter(change.left_behind));
+  }
+  if (!is_group && change.old_role == Role::admin)
     std::ranges::move(unattributed_key_warnings(*control.table(), change.name, node.clock.wall()),
                       std::back_inserter(change.warnings));
 }
@@ -91,8 +94,9 @@ bool is_or_belongs_to(const User& user, const std::string& name) {
 void set_user(const AccessContext& node, AccessControl* control,
               const RouteChange<UserUpdate, AccessChange>& change) {
   const std::string name = change.call().event.object;
-  const auto is_lowered = [name, role = change.body().role](const User& user) {
-    return is_or_belongs_to(user, name) && role && *role < user.role;
+  const auto is_lowered = [name, update = change.body()](const User& user) {
+    const bool loses_group = update.claim_value && user.name != name;
+    return is_or_belongs_to(user, name) && (loses_group || (update.role && *update.role < user.role));
   };
   change_user(node, control, change, is_lowered,
               [control, name, change](bool is_local, const Preview& preview, AccessControl::Done done) {

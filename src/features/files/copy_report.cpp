@@ -60,7 +60,7 @@ void CopyReporter::send(const Value& message) {
   if (node_ && !node_->send(message)) node_.reset();
 }
 
-void ReportedCopy::take(const Value& message) {
+void AuditedCopy::take(const Value& message) {
   has_begun_ = true;
   if (message["file"].is_string()) files_.add(message["file"].as_string());
   if (message["failed"].is_string()) failed_.add(message["failed"].as_string());
@@ -69,7 +69,7 @@ void ReportedCopy::take(const Value& message) {
   if (message["outcome"].is_string()) outcome_ = message["outcome"].as_string().substr(0, max_copy_outcome);
 }
 
-void ReportedCopy::describe_in(Value& params) const {
+void AuditedCopy::describe_in(Value& params) const {
   params.set("files", files_.listed).set("file_count", files_.count);
   if (failed_.count > 0) params.set("failed", failed_.listed).set("failed_count", failed_.count);
 }

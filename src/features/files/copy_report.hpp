@@ -47,7 +47,7 @@ class CopyReporter {
 };
 
 /// The node's end.
-class ReportedCopy {
+class AuditedCopy {
  public:
   void take(const Value& message);
 

@@ -18,7 +18,7 @@ struct WatchedCopy {
   Channel task;
   FdWatch watch;
   AuditEvent event;
-  ReportedCopy report;
+  AuditedCopy report;
 };
 
 class FilesFeature final : public Feature {

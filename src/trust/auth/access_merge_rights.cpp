@@ -76,6 +76,11 @@ void merge_account(MergedTable& merged, User& user, const AccessTable& own, cons
   const User* const same = find_same_user(other, user);
   if (!user.sso || same == nullptr || !same->sso) return;
   merge_unknown_members(user.sso->unknown, same->sso->unknown);
+  if (const std::uint64_t epoch = merged.table.subject_epoch(user.name);
+      epoch != 0 && epoch == same->sso->kept_in_epoch) {
+    user.sso->login_epoch = same->sso->login_epoch;
+    user.sso->kept_in_epoch = epoch;
+  }
   std::string& identity = user.sso->identity;
   if (identity == same->sso->identity) return;
   const bool is_from_other = identity.empty();

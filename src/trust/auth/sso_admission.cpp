@@ -74,18 +74,21 @@ bool is_blocked(const AccessTable& table, const SsoIdentity& person, const std::
 Result<void> check_new_name(AccessTable& table, const SsoIdentity& person, const std::string& name) {
   const User* known = find_sso_user(table, [&](const User& user) { return user.claim_value() == name; });
   if (known == nullptr && is_user_name(name)) known = table.find_user(name);
+  // Without it, they would keep a role of their own after leaving their groups.
+  const std::string role = named_groups(table, person).empty() ? "" : " --role none";
   if (known != nullptr)
     return fail(login_refusal("name_taken",
                               fmt::format("the name {} belongs to {}", known->name,
                                           known->sso ? "another account or provider"
                                                      : "a local user, who cannot use single sign-on"),
                               fmt::format("if that is you, an administrator can run 'p2p_admin user rm {0}' "
-                                          "and then 'p2p_admin user add {0} --sso'; "
+                                          "and then 'p2p_admin user add {0} --sso{1}'; "
                                           "its rules must be added again",
-                                          known->name)));
+                                          known->name, role)));
   if (is_blocked(table, person, name))
     return fail(login_refusal("blocked", name + " was removed from this cluster",
-                              "an administrator can admit you again: " + admitting_command(name)));
+                              "an administrator can admit you again: " + admitting_command(name) +
+                                  (is_user_name(name) ? role : "")));
   // It may block this identity under any name.
   if (!table.removed_users.skipped.empty())
     return fail(login_refusal("blocked",

@@ -99,9 +99,10 @@ Result<std::string> name_in_claims(const Value& claims, const SsoProvider& provi
                           "another with 'p2p_admin sso set --name-claim CLAIM'");
   const Value& is_verified = claims["email_verified"];
   if (provider.name_claim == "email" && is_verified.is_null())
-    return unusable_claim("the provider does not say whether your e-mail address is verified",
-                          "Microsoft Entra never does; an administrator can choose a claim that users cannot "
-                          "change, such as: p2p_admin sso set --name-claim preferred_username");
+    return unusable_claim(
+        "the provider does not say whether your e-mail address is verified",
+        "an administrator can choose another claim, but only one that users cannot change; for Microsoft "
+        "Entra, which never says it: p2p_admin sso set --name-claim preferred_username");
   if (provider.name_claim == "email" && is_verified != Value(true) && is_verified != Value("true"))
     return unusable_claim(
         "your e-mail address is not verified",

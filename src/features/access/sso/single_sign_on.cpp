@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "access/access_preview.hpp"
 #include "access/cluster_files.hpp"
 #include "access/user_texts.hpp"
 #include "base/digest.hpp"
@@ -54,6 +55,11 @@ std::vector<std::string> setup_warnings(const SsoProvider& provider, const Acces
   if (provider.urls.empty())
     warnings.emplace_back(
         "without --url, single sign-on works on the command line, but not in the dashboard");
+  if (provider.name_claim != "email" && provider.name_claim != "sub")
+    warnings.push_back(
+        "the first person to log in with a name gets it, with its role and rules; make sure that people "
+        "cannot set " +
+        provider.name_claim + " themselves");
   if (!can_administrator_log_in(table, false))
     warnings.emplace_back(
         "no local administrator has logged in; while the provider is down, only root on a coordinator's "
@@ -200,6 +206,7 @@ void SingleSignOn::replace(const std::optional<SsoProvider>& next, AccessDone<Ss
     }
   };
   const auto steps = std::make_shared<Steps>(std::move(done));
+  const AccessTablePtr users_before = control_->table();
   const SsoProvider* const old = table_.snapshot().provider();
   // After a restore, the access table may know users of a provider that this table lacks.
   if (next && old != nullptr ? old->issuer == next->issuer : next && !control_->table()->uses_sso())
@@ -213,7 +220,7 @@ void SingleSignOn::replace(const std::optional<SsoProvider>& next, AccessDone<Ss
                      preview);
   if (steps->ended && !*steps->ended) return steps->done(fail(steps->ended->error()));
   save(
-      next,
+      next, *users_before,
       [steps](Result<SsoStatus> saved) {
         steps->saved = std::move(saved);
         steps->finish();
@@ -221,10 +228,11 @@ void SingleSignOn::replace(const std::optional<SsoProvider>& next, AccessDone<Ss
       preview);
 }
 
-void SingleSignOn::save(const std::optional<SsoProvider>& next, AccessDone<SsoStatus> done,
-                        const Preview& preview) {
+void SingleSignOn::save(const std::optional<SsoProvider>& next, const AccessTable& users_before,
+                        AccessDone<SsoStatus> done, const Preview& preview) {
   Differences differences;
   compare_providers(table_.snapshot().provider(), next ? &*next : nullptr, preview ? *preview : differences);
+  compare_access_tables(users_before, *control_->table(), differences);
   const auto edit = [&](SsoTable& table) -> Result<void> {
     if (!next || table.provider() == nullptr || table.provider()->issuer != next->issuer)
       table.logins.clear();

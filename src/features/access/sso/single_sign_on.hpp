@@ -43,7 +43,8 @@ class SingleSignOn {
   [[nodiscard]] SsoStatus describe(const SsoTable& table) const;
   /// `next`: none turns single sign-on off.
   void replace(const std::optional<SsoProvider>& next, AccessDone<SsoStatus> done, const Preview& preview);
-  void save(const std::optional<SsoProvider>& next, AccessDone<SsoStatus> done, const Preview& preview);
+  void save(const std::optional<SsoProvider>& next, const AccessTable& users_before,
+            AccessDone<SsoStatus> done, const Preview& preview);
 
   NodeContext& node_;
   AccessControl* const control_;

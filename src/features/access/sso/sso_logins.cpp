@@ -245,9 +245,9 @@ void SsoLogins::register_key(const LoginPtr& login, const Confirmations& confirm
       [&](SsoTable& table) -> Result<void> {
         for (const std::string& id : table.add_login(login->row, login->attempt.request.replaces,
                                                      *control_->table(), node_.clock.wall()))
-          login->outcome.warnings.push_back(
-              fmt::format("you can be logged in on {} devices, so the oldest login, {}, has ended",
-                          AccessTable::max_keys, id));
+          login->outcome.warnings.push_back(fmt::format(
+              "you can be logged in on {} devices, so the oldest login, {}, can get no more tokens",
+              AccessTable::max_keys, id));
         return {};
       },
       [login, check_user](const Result<Confirmations>& coordinators) {

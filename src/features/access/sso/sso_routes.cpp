@@ -48,6 +48,8 @@ void finish_login(SsoLogins& logins, const RouteChange<SsoFinish, SsoOutcome>& c
   logins.finish(
       change.body(), change.call().event,
       [change, preview](Result<SsoOutcome> outcome) {
+        // It must not reset the count of failed logins.
+        if (outcome && !outcome->is_allowed) return finishing(change, preview)(outcome);
         if (outcome && !preview) record_login(outcome->login, "sso", change.call().event);
         ending(change, preview)(std::move(outcome));
       },
