@@ -11,7 +11,7 @@ function(slow seconds)
 endfunction()
 
 takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
-takes(20 api.map api.moving_service network.service_impact simulation.services)
+takes(20 sso.expiry api.map api.moving_service network.service_impact simulation.services)
 takes(10 cli.config_shown cli.hints cli.var_types host.node_sdk_conformance host.node_sdk_process)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
   api.exclusive network.dial_out_trust)
@@ -71,6 +71,9 @@ slow(10 api.isolated_calls network.isolated_calls)
 slow(10 network.connections api.host_hostile network.python_failover)
 slow(30 cli.python_deploy network.python_discovery)
 slow(25 network.absent_machines network.dry_run)
+slow(60 sso.login sso.cluster browser.sso)
+slow(40 sso.rights network.audit_changes)
+slow(20 sso.command_line)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
 set_tests_properties(network.quorum network.failover network.store_flood PROPERTIES PROCESSORS 2)
