@@ -1,6 +1,6 @@
 // Who uses this page. On the node's own machine that needs no secret. Elsewhere the browser's login key or a pasted token
 // gets a cookie that scripts cannot read.
-import { computed, effect, signal } from '@preact/signals';
+import { batch, computed, effect, signal } from '@preact/signals';
 
 import { ApiError, get, post, send, whenUnauthenticated, type Schemas } from './api.ts';
 import { claim, deleteKey, isInvitation, type LoginKey, openSession, savedKey } from './login_key.ts';
@@ -73,8 +73,10 @@ export const forgetSession = (): void => store(remembered, '');
 function setSession(known: Session | null): void {
   if (known) loginError.value = null;
   else forgetSession();
-  hasEnded.value = !known && (hasEnded.value || Boolean(session.value));
-  session.value = known;
+  batch(() => {
+    hasEnded.value = !known && (hasEnded.value || Boolean(session.value));
+    session.value = known;
+  });
 }
 
 export async function begin(): Promise<void> {

@@ -1,6 +1,6 @@
 // A shell on one node. It opens only on a click, so that a link cannot start one.
 import type { Terminal } from '@xterm/xterm';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
@@ -9,7 +9,7 @@ import { Screen } from '../parts/screen.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { link, parameter, setParameters } from '../route.ts';
 import { accountsFor, mayOn } from '../rules.ts';
-import { may } from '../session.ts';
+import { hasEnded, may } from '../session.ts';
 import { ShellSession } from '../shell.ts';
 import { texts } from '../texts.ts';
 
@@ -31,7 +31,10 @@ const t = texts({
 });
 
 export function NodeShell({ node }: { node: string }) {
-  return mayOn(node, 'admin', 'shell') ? <Shell node={node} /> : <p class="note warn">{t('role')}</p>;
+  // When the login ends, the terminal stays, and says what has become of its shell.
+  const isShown = useRef(false);
+  isShown.current = mayOn(node, 'admin', 'shell') || (isShown.current && hasEnded.value);
+  return isShown.current ? <Shell node={node} /> : <p class="note warn">{t('role')}</p>;
 }
 
 function Shell({ node }: { node: string }) {
