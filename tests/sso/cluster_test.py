@@ -58,7 +58,7 @@ class Restoring(TeamCase):
         until(lambda: "gone@example.com" not in users_of(ctl), ctl.text, 60)
         self.assert_ends(job)
         check()
-        self.assert_is(self.log_in("mobile"), "mobile@example.com", "operator")  # a merge may end the other logins too
+        self.assert_is(kept_login, "mobile@example.com", "operator")
         until(lambda: "new11" in users_of(self.web), self.web.text)
         self.assertEqual([users_of(self.web)[name]["role"] for name in ("up", "down")], ["admin", "viewer"])
 
