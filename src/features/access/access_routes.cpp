@@ -25,6 +25,7 @@ void revoke_tokens(AccessControl* control, const RouteChange<RevocationRequest, 
       [change, preview](Result<AccessChange> done) {
         if (done && change.body().subject.empty())
           change.call().event.object = audited_token_id(done->revoked);
+        if (done && !done->device_of.empty()) change.call().event.params.set("device_of", done->device_of);
         if (done) std::ranges::move(done->warnings, std::back_inserter(done->impact.warnings));
         ending(change, preview)(std::move(done));
       },

@@ -41,6 +41,22 @@ std::vector<std::string> groups_above_own_role(const AccessTable& table, const U
   return names;
 }
 
+bool is_any_actor(std::string_view actor, const std::vector<std::string>& users) {
+  return std::ranges::any_of(users, [actor](const std::string& user) { return is_actor(actor, user); });
+}
+
+/// The user, and all under whose names they can have acted with API keys that they created.
+std::vector<std::string> names_used_by(const AccessTable& table, const std::string& user) {
+  std::vector<std::string> names{user};
+  for (std::size_t next = 0; next < names.size(); ++next)
+    for (const User& other : table.users)
+      if (std::ranges::any_of(other.api_keys,
+                              [&](const ApiKey& key) { return is_actor(key.created_by, names[next]); }) &&
+          std::ranges::count(names, other.name) == 0)
+        names.push_back(other.name);
+  return names;
+}
+
 }  // namespace
 
 UserList describe_users(const AccessControl& control) {
@@ -82,6 +98,11 @@ void describe_consequences(const AccessTable& before, const AccessTable& after, 
       change.warnings.push_back(
           fmt::format("{} keeps the role {} through {}; change the membership at the provider", user->name,
                       role_name(user->role), names_text(groups_above_own_role(after, *user))));
+    if (user->is_sso_user() && !user->sso->groups.empty() && change.role > change.old_role)
+      change.warnings.push_back(
+          fmt::format("{0} keeps this role even after leaving all groups at the provider; to end that: "
+                      "p2p_admin user set {0} --role none",
+                      user->name));
   }
   const bool has_lost_one = change.old_role == Role::admin && change.role != Role::admin;
   if (!can_administrator_log_in(after, has_provider) &&
@@ -90,20 +111,22 @@ void describe_consequences(const AccessTable& before, const AccessTable& after, 
 }
 
 std::vector<LeftBehind> access_left_by(const AccessTable& table, const std::string& user, WallTime now) {
+  const std::vector<std::string> actors = names_used_by(table, user);
+  const auto is_theirs = [&actors](const std::string& actor) { return is_any_actor(actor, actors); };
   std::vector<LeftBehind> all;
   for (const User& other : table.users) {
     if (other.name == user) continue;
     const std::string holder = fmt::format("{} ({})", other.name, role_name(other.effective_role()));
     for (const ApiKey& key : other.api_keys)
-      if (is_actor(key.created_by, user) && is_unexpired(key.expires, now))
+      if (is_theirs(key.created_by) && is_unexpired(key.expires, now))
         all.push_back({"API key", key.id + " of " + holder, "p2p_admin token revoke " + key.id});
     for (const Device& device : other.devices)
-      if (is_actor(device.invited_by, user))
+      if (is_theirs(device.invited_by))
         all.push_back({"invited device", device.id + " of " + holder, "p2p_admin token revoke " + device.id});
-    if (is_actor(other.created_by, user))
+    if (is_theirs(other.created_by))
       all.push_back({other.is_group() ? "group" : "user", holder, "p2p_admin user rm " + other.name});
     for (const Rule& rule : other.rules)
-      if (is_actor(rule.created_by, user) && is_unexpired(rule.expires, now))
+      if (is_theirs(rule.created_by) && is_unexpired(rule.expires, now))
         all.push_back({"rule", fmt::format("{} of {}: {}", rule.id, other.name, rule.action),
                        "p2p_admin allow rm " + rule.id});
   }

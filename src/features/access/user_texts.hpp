@@ -22,7 +22,7 @@ class AccessControl;
 void describe_consequences(const AccessTable& before, const AccessTable& after, bool has_provider,
                            AccessChange& change);
 
-/// The users, keys, devices and rules of others that `user` has created.
+/// The users, keys, devices and rules of others that `user` has created, also through API keys.
 [[nodiscard]] std::vector<LeftBehind> access_left_by(const AccessTable& table, const std::string& user,
                                                      WallTime now);
 /// Empty, or one warning about the API keys whose creators are unknown, and which `user` may have created.

@@ -194,6 +194,10 @@ void NodeAudit::record_outcome(AuditEvent event, Result<Value> result, Done done
     event.outcome = errc_name(result.error().code());
   else if (event.outcome.empty())
     event.outcome = "ok";
+  // The error's name alone would be read as "nothing happened".
+  if (!result && (result.error().detail()["reason"] == Value("outcome_unknown") ||
+                  result.error().detail()["partly_done"] == Value(true)))
+    event.params.set("may_have_taken_effect", result.error().message());
   // For unauthenticated callers only refusals are recorded, and identical ones at most once a second, so
   // that they cannot fill the disk.
   if (!result && event.caller == nullptr) return done(std::move(result));

@@ -46,7 +46,7 @@ Error without_access(const AccessTable& table, const SsoIdentity& person, const 
                      bool is_known) {
   const std::string text =
       person.groups.empty()
-          ? name + " has no access: the provider has sent no groups"
+          ? name + " has no access: the provider has sent no groups in the claim that --groups-claim names"
           : name + " has no access: the cluster names none of the groups that the provider has sent";
   const auto plain = [](std::string_view value) { return lower_case(trimmed(value, "/")); };
   for (const User& group : table.users)

@@ -154,6 +154,10 @@ void OidcClient::verify(const RedemptionPtr& redemption) {
                 return verified_claims(token, key_set);
               },
               [this, redemption](Result<Value> claims) {
+                if (!claims && claims.error().code() == Errc::unavailable)  // it lacks the library
+                  return redemption->done(fail(Errc::unavailable,
+                                               node_.facts.node_id + ": " + claims.error().message(),
+                                               claims.error().detail()));
                 if (!claims) return redemption->done(std::move(claims));
                 if (auto valid =
                         check_id_claims(*claims, redemption->provider, redemption->nonce, node_.clock.wall());

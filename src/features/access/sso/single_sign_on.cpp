@@ -279,7 +279,7 @@ void SingleSignOn::tick() {
 std::vector<LeftBehind> SingleSignOn::left_by(const std::string& user) const {
   const SsoProvider* const provider = table_.snapshot().provider();
   if (provider == nullptr || !is_actor(provider->updated_by, user)) return {};
-  return {{"identity provider", provider->issuer, "p2p_admin sso rm"}};
+  return {{"settings of single sign-on", provider->issuer, "p2p_admin sso set --client-secret-file FILE"}};
 }
 
 }  // namespace p2p

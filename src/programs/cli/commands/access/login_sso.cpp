@@ -215,7 +215,8 @@ class SsoSignIn {
           .set("rules", previewed_rules(outcome["rules"]));
     cli_.terminal.out(details_text(shown, cli_.clock.wall(), cli_.terminal) +
                       "dry run: you were not logged in, and nothing was changed\n");
-    return is_allowed ? Result<int>(0) : fail(refusal);
+    // A returned error would get --dry-run in its hint, whose commands are for an administrator.
+    return is_allowed ? 0 : print_error(cli_.terminal, cli_.output, refusal);
   }
 
   const Invocation& args_;

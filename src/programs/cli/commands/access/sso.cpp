@@ -33,14 +33,15 @@ Result<std::string> read_provider_ca(const std::string& path) {
   if (path.empty()) return std::string();
   Result<std::string> bytes = read_file_or_stdin(path, SsoProvider::max_ca);
   if (!bytes) return bytes;
-  const std::string why = encoding_error(*bytes);
-  if (!bytes->contains("-----BEGIN CERTIFICATE-----") || !why.empty())
-    return fail(
-        Errc::invalid_params,
-        fmt::format("--ca-file: {} {}", path, is_utf16(*bytes) ? why : "is not a certificate in PEM format"),
-        Value{{"hint", "to convert one from DER: openssl x509 -inform der -in ca.cer -out ca.pem"}});
+  if (!bytes->contains("-----BEGIN CERTIFICATE-----"))
+    return fail(Errc::invalid_params,
+                fmt::format("--ca-file: {} {}", path,
+                            is_utf16(*bytes) ? encoding_error(*bytes) : "is not a certificate in PEM format"),
+                Value{{"hint", "to convert one from DER: openssl x509 -inform der -in ca.cer -out ca.pem"}});
   std::string text(without_byte_order_mark(*bytes));
-  std::erase(text, '\r');
+  std::erase_if(text, [](char c) {
+    return c == '\r' || static_cast<unsigned char>(c) > '~';
+  });  // comments may be in any encoding
   return text;
 }
 
@@ -57,9 +58,11 @@ Result<Value> sso_settings_of(const Invocation& args, Terminal& terminal) {
     if (args.has(option)) request.set(member, args.text(option));
   for (const auto& [option, member] : {std::pair{"url", "urls"}, {"scope", "scopes"}}) {
     Value words = Value::array();
-    for (const std::string& given : args.all(option))
-      for (const std::string_view word : split_text(given, ' '))  // providers write scopes with spaces
+    for (std::string given : args.all(option)) {
+      std::ranges::replace(given, ',', ' ');  // providers write scopes with spaces, and people with commas
+      for (const std::string_view word : split_text(given, ' '))
         if (!word.empty()) words.push_back(std::string(word));
+    }
     if (args.has(option)) request.set(member, std::move(words));
   }
   if (args.has("client-secret-file")) {

@@ -198,6 +198,8 @@ std::string text_of_login(const Value& record) {
 std::string text_of_outcome(const Value& record) {
   std::string text = cell_text(record["outcome"]);
   if (record["state"] == Value("unknown")) text += ", outcome unknown";
+  if (record["action"] != Value("rpc") && record["params"]["may_have_taken_effect"].is_string())
+    text += ", may have taken effect";
   if (record["decision"] == Value("deny")) text = "denied: " + text;
   if (const Value& count = record["count"]; !count.is_null())
     text += " (" + quantity(static_cast<std::size_t>(count.as_int()), "time") + ')';
@@ -226,6 +228,8 @@ std::string text_without_changes(const Value& record) {
   if (action == "files.write") return text_of_copy(record["params"], "wrote");
   if (action == "files.read") return text_of_copy(record["params"], "read");
   if (action == "user.login") return text_of_login(record);
+  if (const Value& owner = record["params"]["device_of"]; action == "token.revoke" && owner.is_string())
+    return fmt::format("token.revoke {}, a device of {}", object, cell_text(owner));
   if (action == "job.read") return "read the output of job " + object;
   if (action == "token.issue" && record["jti"].is_string())
     return fmt::format("token.issue {}, id {}", object, cell_text(record["jti"]));
