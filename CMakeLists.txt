@@ -74,7 +74,7 @@ endif()
 foreach(part tests/api tests/host tests/cli tests/guide tests/compile_fail tests/sdk_budget tests/instructions
     tests/allocations tests/scenarios tests/simulation tests/gossip tests/interop tests/load tests/namespaces tests/network
     tests/openapi tests/package tests/browser tests/mcp tests/releases tests/machines tests/portable tests/example_feature
-    tests/sso)
+    tests/sso tests/apply)
   add_subdirectory(${part})
 endforeach()
 include(cmake/Install.cmake)

@@ -1,0 +1,18 @@
+# `apply` and `export` in clusters of network namespaces. Needs root, else skipped.
+find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+if(NOT BUILD_TESTING)
+  return()
+endif()
+set(seconds 600)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # each command starts much more slowly
+  set(seconds 1800)
+endif()
+file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
+foreach(test ${tests})
+  cmake_path(GET test STEM name)
+  string(REPLACE _test "" name ${name})
+  add_test(NAME apply.${name} COMMAND ${Python3_EXECUTABLE} -B ${test})
+  set_tests_properties(apply.${name} PROPERTIES LABELS network TIMEOUT ${seconds}
+    ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
+    SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
+endforeach()
