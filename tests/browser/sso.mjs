@@ -184,6 +184,10 @@ test('a group’s rules open the rights and the audit log for reading, and allow
   assert.equal(await bob.locator('main form, main td select, main td button, [role=alert]').count(), 0);
   await look(bob, 'read-only');
 
+  await bob.getByRole('link', { name: 'Audit log' }).click();
+  await row(bob, 'rule.add group:on-call audit').waitFor();
+
+  await bob.goBack();
   await bob.getByRole('link', { name: 'mute', exact: true }).click();
   await bob.getByLabel('Machines', { exact: true }).fill('ctl');
   await button(bob, 'Mute').click();
