@@ -117,6 +117,18 @@ TEST_F(AuditReserveTest, a_command_runs_only_if_its_records_are_kept) {
   EXPECT_EQ(actions(file), "act " + std::string(audit_start_action) + " act ");
 }
 
+TEST_F(AuditReserveTest, a_change_that_failed_after_its_commit_is_not_recorded_as_a_mere_error) {
+  open_with(Disk::reserve / 4, 0);
+  for (const bool is_committed : {false, true}) {
+    bool has_ended = false;
+    node.record_outcome(event_of("ann", Role::admin),
+                        fail(Errc::unavailable, "no space", Value{{"partly_done", is_committed}}),
+                        [&](const Result<Value>&) { has_ended = true; });
+    ASSERT_TRUE(executor.run_until([&] { return has_ended; }));
+    EXPECT_EQ(content(file).contains(R"("may_have_taken_effect":"no space")"), is_committed);
+  }
+}
+
 TEST_F(AuditReserveTest, automatic_callers_are_left_out_and_the_gap_shows_at_once) {
   open_with(Disk::reserve / 4, 0);
   EXPECT_FALSE(is_recorded(event_of("schedule:trim", Role::admin)));

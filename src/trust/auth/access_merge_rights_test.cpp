@@ -1,4 +1,6 @@
 // What a restore must not undo: roles, memberships, removed devices and blocks. Each case merges in both directions.
+#include <algorithm>
+
 #include "auth/team_test_kit.hpp"
 
 namespace p2p::test_team {
