@@ -44,8 +44,8 @@ def changes_recorded(machine):
 
 
 def stored(machine):
-    """Its tables and settings, and the names of its packages."""
-    tables = {path.name: path.read_text() for name in ("access", "enrolment", "deployments")
+    """Its tables, and the names of its packages."""
+    tables = {path.name: path.read_text() for name in ("access", "deployments", "notify", "runbooks", "vars")
               if (path := machine.state / f"{name}.json").exists()}
     return tables, sorted(str(path) for path in machine.state.glob("packages/*"))
 
