@@ -101,4 +101,13 @@ Result<Value> stored_settings_of(Value changes) {
   return changes;
 }
 
+bool is_secret_setting(const ConfigKey& key, std::string_view text) {
+  constexpr std::string_view mark = "://";
+  for (std::size_t at = text.find(mark); at != text.npos; at = text.find(mark)) {
+    text.remove_prefix(at + mark.size());
+    if (text.substr(0, text.find_first_of("/ ")).contains('@')) return true;
+  }
+  return key.secret;
+}
+
 }  // namespace p2p

@@ -15,4 +15,7 @@ namespace p2p {
 /// The same for each text of a job's `config`. All else is left to `check_setting_changes`.
 [[nodiscard]] Result<Value> stored_settings_of(Value changes);
 
+/// Whether the setting can hold a secret, or `text` has a URL with credentials.
+[[nodiscard]] bool is_secret_setting(const ConfigKey& key, std::string_view text);
+
 }  // namespace p2p

@@ -10,6 +10,7 @@
 #include "base/pool_job.hpp"
 #include "config/config_text.hpp"
 #include "config/live_config.hpp"
+#include "config/shown_values.hpp"
 #include "jobs/job_request.hpp"
 #include "jobs/settings_preview.hpp"
 
@@ -34,6 +35,7 @@ bool may_affect_contact(const ManagedSettings& settings) {
 class NodeSettings final : public Feature {
  public:
   NodeSettings(NodeContext& node, ManagedStore* store) : node_(node), store_(store) {
+    add_settings_comparison(node, [this](NodeDone reply) { on_read(std::move(reply)); });
     node.peers.handle(change_settings_route, std::bind_front(&NodeSettings::on_order, this));
     node.peers.handle(preview_settings_route, std::bind_front(&NodeSettings::on_preview, this));
     node.peers.handle(settings_probe_route, [&node](const PeerCall& call, NodeDone reply) {
@@ -111,6 +113,19 @@ class NodeSettings final : public Feature {
           });
     };
     node_.audit.run_recorded(*std::move(event), begin, std::move(respond));
+  }
+
+  /// The file is read, because the environment and a pending restart hide its values in the running configuration.
+  void on_read(NodeDone reply) {
+    auto respond = [this, reply = std::move(reply)](const Result<ManagedSettings>& saved) mutable {
+      Value document = node_.view.config(), stored = Value::object();
+      if (!saved) return reply(document.set("stored_error", saved.error().message()));
+      for (const auto& [key, text] : saved->values)
+        stored.set(key, is_secret_setting(*find_config_key(key), text) ? Value() : Value(text));
+      reply(document.set("stored", std::move(stored)));
+    };
+    if (store_ == nullptr) return respond(ManagedSettings());
+    run_on_pool(node_.loop, alive_, store_->load, std::move(respond));
   }
 
   void on_preview(const PeerCall& call, NodeDone reply) {
@@ -240,7 +255,6 @@ class NodeSettings final : public Feature {
 }  // namespace
 
 std::unique_ptr<Feature> install_node_settings(NodeContext& node, ManagedStore* store) {
-  add_settings_comparison(node);
   return std::make_unique<NodeSettings>(node, store);
 }
 

@@ -21,6 +21,7 @@ inline constexpr PeerRoute change_settings_route{.verb = "POST",
 
 /// `store` outlives the feature. Without one, the node refuses changes.
 [[nodiscard]] std::unique_ptr<Feature> install_node_settings(NodeContext& node, ManagedStore* store);
-void add_settings_comparison(NodeContext& node);
+/// `read_own` responds with GET /config of this node, and either `stored` or `stored_error`.
+void add_settings_comparison(NodeContext& node, const std::function<void(NodeDone)>& read_own);
 
 }  // namespace p2p

@@ -85,9 +85,14 @@ Result<int> show_remote_config(const Invocation& args, CliContext& cli,
     found.error().with("hint", "the connected node runs an earlier release; upgrade it");
   if (!found) return fail(found.error());
   Array rows = (*found)["keys"].as_array();
-  std::erase_if(rows, [&](const Value& row) {
+  const auto is_other_key = [&](const Value& row) {
     return args.has("KEY") && std::ranges::count(keys, plain_text(row["key"]), &ConfigKey::name) == 0;
-  });
+  };
+  std::erase_if(rows, is_other_key);
+  if (Value stored = (*found)["stored"]; stored.is_array()) {
+    std::erase_if(stored.make_array(), is_other_key);
+    found->set("stored", std::move(stored));
+  }
   std::string csv = csv_line({"KEY", "VALUE", "ORIGIN", "NODES", "AFTER_RESTART"});
   for (const Value& row : rows)
     csv += csv_line({row["key"], row["value"], row["origin"], row["nodes"], row["after_restart"]});
