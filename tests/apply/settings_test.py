@@ -113,9 +113,14 @@ class Settings(ApplyCase):
         self.matches(text)
         self.assertNotIn("hunter2", self.round_trip() + self.dry_run(entry("hub", "node.tags = {}")))
         with self.nothing_written():
+            self.assertIn("config unset node.tags --node hub", self.apply(entry("hub", "node.tags = {}"), code=REMAINS))
             printed = self.apply("settings = []", "--prune", "-o", "json", code=REMAINS)
         self.assertIn("p2p_admin config unset cache.redis_url --node web1,web2", printed)
         self.assertNotIn("hunter2", printed)
+
+    def test_selectors_that_come_and_go_are_refused(self):
+        for select in ('service = "shop"', 'status = "alive"'):
+            self.refused(f'[[settings]]\nselect = {{ {select} }}\nconfig.log.level = "warn"', "would lose", at="select =")
 
     def test_a_failed_job_stops_the_run_before_anything_is_pruned(self):
         self.hub.run("config", "set", "log.level=warn", "--node", "hub")

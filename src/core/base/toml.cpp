@@ -108,7 +108,9 @@ Value value_of(const toml::node& node, std::string_view& unsupported) {
   return {};
 }
 
-TomlNode node_of(const toml::key* key, const toml::node& from) {
+/// `depth` counts the arrays around it. Each keeps a copy of its contents, so deeper ones get no `items`.
+TomlNode node_of(const toml::key* key, const toml::node& from, int depth = 0) {
+  constexpr int max_item_depth = 3;
   TomlNode node;
   node.value_position = node.key_position = position_of(from.source());
   if (key != nullptr) {
@@ -119,9 +121,13 @@ TomlNode node_of(const toml::key* key, const toml::node& from) {
   node.is_table = table != nullptr;
   if (table == nullptr) {
     node.value = value_of(from, node.unsupported);
+    if (const auto* items = from.as_array();
+        items != nullptr && depth < max_item_depth &&
+        std::ranges::any_of(*items, [](const toml::node& item) { return item.is_table(); }))
+      for (const toml::node& item : *items) node.items.push_back(node_of(nullptr, item, depth + 1));
     return node;
   }
-  for (const auto& [name, member] : *table) node.members.push_back(node_of(&name, member));
+  for (const auto& [name, member] : *table) node.members.push_back(node_of(&name, member, depth));
   std::ranges::sort(node.members, {}, [](const TomlNode& member) {
     return std::pair(member.key_position.line, member.key_position.column);
   });

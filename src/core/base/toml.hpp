@@ -27,6 +27,7 @@ struct TomlNode {
   Value value;                     ///< for everything except tables; null for what JSON cannot represent
   std::string_view unsupported{};  ///< set in that case: "a date", "a number that is not finite"
   std::vector<TomlNode> members;   ///< of a table, in the order of the text
+  std::vector<TomlNode> items{};   ///< of an array that has a table; `value` has them too, without positions
 
   [[nodiscard]] const TomlNode* find(std::string_view name) const;
   /// The node as one Value. What JSON cannot represent is null.

@@ -153,8 +153,8 @@ class AccessControl {
   static void make_signing_key(AccessTable& table, const std::string& key, WallTime now);
   void add_credential(const UserRequest& request, Role role, const Caller& by,
                       const std::shared_ptr<Differences>& differences, AccessDone<UserCredential> done);
-  void add_sso_user(const UserRequest& request, Role role, const Caller& by, AccessDone<UserCredential> done,
-                    const Preview& preview);
+  void add_without_credential(const UserRequest& request, Role role, const Caller& by,
+                              AccessDone<UserCredential> done, const Preview& preview);
 
   Parts parts_;
   UsedTokens used_assertions_{std::chrono::minutes(3)};

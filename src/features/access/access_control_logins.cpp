@@ -135,7 +135,7 @@ Result<CallerPtr> AccessControl::authenticate_assertion(std::string_view asserti
   if (!user->sso) return caller_of(*user, "key", now);
   const SsoLogin* const login = login_that_signed(*logins, parts->header);
   if (login == nullptr) return unknown_login_key(*claims, parts_.enrolment);
-  const auto caller = std::make_shared<Caller>(*caller_of(*user, std::string(sso_amr), now));
+  auto caller = std::make_shared<Caller>(*caller_of(*user, std::string(sso_amr), now));
   caller->expires = login->ends;
   return caller;
 }

@@ -54,10 +54,11 @@ Result<void> check_same_user(const User& known, const UserRequest& request, Role
   return {};
 }
 
-Result<void> add_sso_row(AccessTable& table, const UserRequest& request, Role role, const Caller& by,
-                         WallTime now) {
-  User user{
-      .name = request.name, .role = role, .created = now, .created_by = by.subject, .sso = SsoAccount()};
+Result<void> add_requested_user(AccessTable& table, const UserRequest& request, Role role, const Caller& by,
+                                WallTime now) {
+  User user{.name = request.name, .role = role, .created = now, .created_by = by.subject};
+  if (!request.is_for_sso()) return table.add_user(std::move(user));
+  user.sso.emplace();
   if (user.is_sso_user()) user.sso->own_role = std::exchange(user.role, std::max(role, Role::viewer));
   if (auto added = table.add_user(std::move(user)); !added) return added;
   return table.set_claim_value(request.name, request.claim_value, now);
@@ -96,7 +97,12 @@ void AccessControl::add_user(const UserRequest& request, const Caller& by, Acces
                                        : Role::viewer;
   if (auto same = known != nullptr ? check_same_user(*known, request, role) : Result<void>(); !same)
     return done(fail(same.error()));
-  if (request.is_for_sso()) return add_sso_user(request, role, by, std::move(done), preview);
+  if (known == nullptr && !request.invites &&
+      std::ranges::count(table->removed_users, name, &AccessTable::RemovedUser::name) > 0)
+    return done(fail(Errc::conflict, name + " was removed, and only an explicit `user add` readmits it",
+                     Value{{"reason", "removed"}}));
+  if (request.is_for_sso() || !request.invites)
+    return add_without_credential(request, role, by, std::move(done), preview);
   if (preview) return done(preview_user(request, role, by, preview));
   const auto differences = std::make_shared<Differences>();
   if (known != nullptr) return add_credential(request, role, by, differences, std::move(done));
@@ -122,19 +128,19 @@ void AccessControl::add_user(const UserRequest& request, const Caller& by, Acces
 }
 
 /// For a row that exists, the table is published again, which shows the nodes that still lack it.
-void AccessControl::add_sso_user(const UserRequest& request, Role role, const Caller& by,
-                                 AccessDone<UserCredential> done, const Preview& preview) {
+void AccessControl::add_without_credential(const UserRequest& request, Role role, const Caller& by,
+                                           AccessDone<UserCredential> done, const Preview& preview) {
   if (role == Role::none && request.role.value_or("none") != "none")
     return done(fail(Errc::invalid_params, "role: expected none, viewer, operator or admin"));
   const auto differences = std::make_shared<Differences>();
   const auto edit = [&](AccessTable& next) -> Result<void> {
     if (next.find_user(request.name) == nullptr)
-      if (auto added = add_sso_row(next, request, role, by, parts_.clock.wall()); !added) return added;
-    return parts_.sso.permit();
+      if (auto added = add_requested_user(next, request, role, by, parts_.clock.wall()); !added) return added;
+    return request.is_for_sso() ? parts_.sso.permit() : Result<void>();
   };
   change(
       edit,
-      [this, name = request.name, role, differences, is_made = !preview,
+      [this, name = request.name, role, differences, is_made = !preview, is_for_sso = request.is_for_sso(),
        done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
         if (!confirmations) return done(fail(confirmations.error()));
         if (is_made && table()->find_user(name) == nullptr) return done(removed_meanwhile(name));
@@ -143,7 +149,7 @@ void AccessControl::add_sso_user(const UserRequest& request, Role role, const Ca
                              .has_changed_table = is_made,
                              .confirmations = *confirmations,
                              .differences = *differences};
-        if (!parts_.sso.has_provider())
+        if (is_for_sso && !parts_.sso.has_provider())
           added.warnings.emplace_back(
               "no identity provider is set, so nobody can log in this way yet; set one with 'p2p_admin sso "
               "set'");

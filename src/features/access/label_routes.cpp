@@ -99,13 +99,18 @@ void add_secret_changes(const AccessContext& node, const ClusterView& earlier, L
 }
 
 void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                  const Preview& preview, AuditEvent& event, AccessDone<LabelResponse> done) {
+                  const Preview& preview, ChangeCall& call, AccessDone<LabelResponse> done) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   const ClusterViewPtr earlier = node.peers.machines();
   std::map<std::string, Labels> before;
   for (const std::string& id : change.nodes)
     if (const Machine* const machine = inventory.inventory().find(id))
       before[id] = inventory.inventory().labels_of(*machine);
+  for (const auto& [id, labels] : before)
+    if (auto same =
+            check_match(call.query.get("if_match"), definition_digest(labels_value(labels)), "machine " + id);
+        !same)
+      return done(fail(same.error()));
   Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, preview != nullptr);
   if (!rows) return done(fail(std::move(rows.error())));
   for (LabelledMachine& row : *rows) add_secret_changes(node, *earlier, row);
@@ -115,13 +120,13 @@ void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChan
         .compare("machine " + row.node_id, Value{{"labels", labels_value(before[row.node_id])}},
                  Value{{"labels", labels_value(row.labels)}});
   if (preview) return done(LabelResponse{*std::move(rows)});
-  made.record_in(event.params);
+  made.record_in(call.event.params);
   confirm_labels(node, inventory, *std::move(rows), std::move(done));
 }
 
-/// `done` keeps `event` alive.
+/// `done` keeps `call` alive.
 void assess_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                   const ImpactOptions& options, const Preview& preview, AuditEvent& event,
+                   const ImpactOptions& options, const Preview& preview, ChangeCall& call,
                    AccessDone<LabelResponse> done) {
   const Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, /*is_dry_run=*/true);
   if (!rows) return done(fail(rows.error()));
@@ -136,8 +141,8 @@ void assess_labels(AccessContext& node, InventorySync& inventory, const LabelCha
   }
   assess_change<LabelResponse>(
       node, *node.placements, std::move(question), std::move(done),
-      [&node, &inventory, change, preview, &event](AccessDone<LabelResponse> changed) {
-        apply_labels(node, inventory, change, preview, event, std::move(changed));
+      [&node, &inventory, change, preview, &call](AccessDone<LabelResponse> changed) {
+        apply_labels(node, inventory, change, preview, call, std::move(changed));
       });
 }
 
@@ -154,7 +159,7 @@ void change_labels(AccessContext& node, InventorySync* inventory,
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
   assess_labels(node, *inventory, label_change_of(change.body()), ImpactOptions::of(change.call()), preview,
-                change.call().event, ending(change, preview));
+                change.call(), ending(change, preview));
 }
 
 }  // namespace
@@ -172,7 +177,7 @@ void add_label_routes(AccessContext& node, InventorySync* inventory) {
   node.add_routes({
       checked_first(writes, change_route<LabelRequest, LabelResponse>(
         {.verb = "POST", .pattern = "/admin/labels",
-         .policy = policies::manage_nodes, .query = {"dry_run", "keep_available"}, .needs_writer = true,
+         .policy = policies::manage_nodes, .query = {"dry_run", "keep_available", "if_match"}, .needs_writer = true,
          .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
                  .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
                                 "them. `GET /cluster/nodes` shows the labels.",

@@ -3,14 +3,16 @@
 // Threads: the main loop.
 #pragma once
 
+#include "access/access_control.hpp"
 #include "access/change_outcome.hpp"
 #include "access/documents/users.hpp"
 #include "access/login_guard.hpp"
+#include "access/user_texts.hpp"
+#include "model/definition_digest.hpp"
 #include "service_layer/dry_run.hpp"
 
 namespace p2p {
 
-class AccessControl;
 using RouteCheck = std::function<Result<void>(ApiContext&, const Request&)>;
 
 /// Runs `check` before the route reads its body. What may change while the start is recorded must be checked again.
@@ -27,6 +29,23 @@ using RouteCheck = std::function<Result<void>(ApiContext&, const Request&)>;
 [[nodiscard]] Result<void> admit_to_rights(ApiContext& api, const Request& request);
 /// For the audit record of a login, which names the user as its actor.
 void record_login(const GrantedLogin& login, const char* method, AuditEvent& event);
+
+/// Runs `commit`, which changes the user or their rules before it returns, unless the request's `if_match` is outdated. Its result
+/// gets the digest that the user had right after the commit, so that a later change by someone else is still noticed.
+template <class Out, class Commit>
+void change_matching_user(const AccessControl& control, const std::string& name, const ChangeCall& call,
+                          AccessDone<Out> done, Commit commit) {
+  if (auto same =
+          check_match(call.query.get("if_match"), user_digest(*control.table(), name), "user " + name);
+      !same)
+    return done(fail(same.error()));
+  const auto committed = std::make_shared<std::optional<std::string>>();
+  commit([&control, name, committed, done = std::move(done)](Result<Out> result) mutable {
+    if (result) result->digest = committed->value_or(user_digest(*control.table(), name));
+    done(std::move(result));
+  });
+  *committed = user_digest(*control.table(), name);
+}
 
 /// The callback that ends a change. Without a caller, the change is a login or a join, whose failures are counted.
 template <class In, class Out>

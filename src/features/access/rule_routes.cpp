@@ -29,27 +29,6 @@ Result<User> user_named(const AccessControl& control, std::string_view name) {
               Value{{"hint", "p2p_admin user ls"}});
 }
 
-/// NodeSelector writes the members of a range as globs, such as web-1[0], which are hard to read in a list.
-std::string without_single_digit_classes(std::string glob) {
-  for (std::size_t at = glob.find('['); at != std::string::npos; at = glob.find('[', at + 1))
-    if (at + 2 < glob.size() && glob[at + 1] >= '0' && glob[at + 1] <= '9' && glob[at + 2] == ']')
-      glob.replace(at, 3, 1, glob[at + 1]);
-  return glob;
-}
-
-/// Ranges are expanded. Host names are not resolved, because a machine chooses its own.
-Result<Rule> expanded_rule(Rule rule) {
-  if (rule.kind() == Action::rights && rule.nodes.empty() && rule.labels.empty()) rule.nodes = {"*"};
-  if (auto fits = rule.check_size(); !fits) return fail(fits.error());
-  const NodeSelector names{.nodes = rule.nodes};
-  if (auto valid = names.check(); !valid) return fail(Errc::invalid_params, valid.error().message());
-  rule.nodes = names.resolved({}).nodes;
-  for (std::string& glob : rule.nodes) glob = without_single_digit_classes(glob);
-  if (auto fits = rule.check_size(); !fits) return fail(fits.error());
-  if (auto checked = rule.check(); !checked) return fail(checked.error());
-  return rule;
-}
-
 void add_new_rule_warnings(const AccessContext& node, RuleRow& row) {
   const Result<WantedAction> act = WantedAction::parse(row.rule.action);
   if (act && act->action == Action::runbook && !node.jobs->check_runbook(act->object, false))
@@ -120,7 +99,7 @@ struct RulePlan {
 
 Result<RulePlan> plan_rule(const AccessControl& control, const RuleRequest& request, const ChangeCall& call) {
   if (auto allowed = call.api.node.leadership().check_may_write(); !allowed) return fail(allowed.error());
-  Result<Rule> rule = expanded_rule(request.rule);
+  Result<Rule> rule = checked_rule(request.rule);
   const Result<User> user = rule ? user_named(control, request.user) : fail(rule.error());
   if (!user) return fail(user.error());
   const WallTime now = call.api.clock.wall();
@@ -169,7 +148,10 @@ void add_rule(const AccessContext& node, AccessControl* control,
     }
     ending(change, preview)(std::move(added));
   };
-  if (!preview) return control->add_rule(plan->user, plan->rule, done);
+  if (!preview)
+    return change_matching_user<RuleChange>(
+        *control, plan->user.name, change.call(), done,
+        [&](AccessDone<RuleChange> added) { control->add_rule(plan->user, plan->rule, std::move(added)); });
   if (auto possible = control->preview_rule(plan->user, plan->rule, *preview); !possible)
     return done(fail(possible.error()));
   done(RuleChange{.row = describe_rule(plan->user, plan->rule, *node.peers.machines()), .is_added = false});
@@ -193,8 +175,14 @@ void remove_rule(const AccessContext& node, AccessControl* control,
   ImpactQuestion question{.change = {.revokes = std::bind_front(&depends_on_rule, control->table(), id)},
                           .options = ImpactOptions::of(change.call())};
   const Preview preview = preview_of(change.call());
-  const auto remove = [control, id, preview](AccessDone<RuleChange> done) {
-    control->remove_rule(id, std::move(done), preview);
+  const auto remove = [control, id, change, preview](AccessDone<RuleChange> done) {
+    const Result<RuleRow> row = control->find_rule(id);
+    if (!row && !change.call().query.has("if_match"))
+      return control->remove_rule(id, std::move(done), preview);
+    if (!row) return done(fail(check_match("present", absent_digest, "rule " + id).error()));
+    change_matching_user<RuleChange>(
+        *control, row->user, change.call(), std::move(done),
+        [&](AccessDone<RuleChange> removed) { control->remove_rule(id, std::move(removed), preview); });
   };
   const auto record = [change, preview](Result<RuleChange> removed) {
     if (removed) change.call().event.params = audited_rule(removed->row);
@@ -304,7 +292,7 @@ std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control
                .errors = {Errc::not_found, Errc::unavailable}}},
       checked_first(needs_users(control), change_route<RuleRequest, RuleChange>(
         {.verb = "POST", .pattern = "/admin/rules",
-         .policy = policies::manage_access, .needs_writer = true, .accepts_idempotency_key = true,
+         .policy = policies::manage_access, .query = {"if_match"}, .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "addRule", .tag = "Access", .summary = "Allow a user one action on some machines",
                  .description = "`added` is false after a dry run, and when the user has this rule already; its expiry is then replaced.",
                  .example = R"({"user": "eve", "action": "unit:nginx", "labels": ["team=shop"]})",
@@ -312,7 +300,7 @@ std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control
         "rule.add", std::bind_front(&add_rule, std::cref(node), control), std::bind_front(&prepare_rule, control))),
       checked_first(needs_users(control), change_route<NoBody, RuleChange>(
         {.verb = "DELETE", .pattern = "/admin/rules/{id}",
-         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true,
+         .policy = policies::manage_access, .query = {"dry_run", "if_match"}, .needs_writer = true,
          .doc = {.id = "removeRule", .tag = "Access", .summary = "Remove a rule and stop the running calls, jobs and sessions that it allowed",
                  .parameters = {{"id", "rule_id"}},
                  .errors = {Errc::not_found, Errc::unavailable}}},

@@ -37,17 +37,18 @@ void add_user(const AccessFeature& access, AccessControl* control,
   const Preview preview = preview_of(change.call());
   if (!change.body().is_for_sso() && !change.body().claim_value.empty())
     change.call().ignored.emplace_back("claim_value");
-  control->add_user(
-      change.body(), *change.call().request.caller,
-      [change, address, preview](Result<UserCredential> issued) {
-        if (issued) {
-          if (!issued->claim.empty()) issued->browser_address = address;
-          std::ranges::move(ignored_member_warnings(change.call()), std::back_inserter(issued->warnings));
-          record_credential(*issued, change.call().event);
-        }
-        ending(change, preview)(std::move(issued));
-      },
-      preview);
+  const auto report = [change, address, preview](Result<UserCredential> issued) {
+    if (issued) {
+      if (!issued->claim.empty()) issued->browser_address = address;
+      std::ranges::move(ignored_member_warnings(change.call()), std::back_inserter(issued->warnings));
+      record_credential(*issued, change.call().event);
+    }
+    ending(change, preview)(std::move(issued));
+  };
+  change_matching_user<UserCredential>(
+      *control, change.body().name, change.call(), report, [&](AccessDone<UserCredential> done) {
+        control->add_user(change.body(), *change.call().request.caller, std::move(done), preview);
+      });
 }
 
 /// Adds what remains of the work of a user who has lost rights, or of a group's members.
@@ -82,9 +83,14 @@ void change_user(const AccessContext& node, AccessControl* control,
     }
     ending(change, preview)(std::move(made));
   };
-  assess_change<AccessChange>(node, *node.placements,
-                              {.change = {.revokes = revokes}, .options = ImpactOptions::of(change.call())},
-                              report, std::bind_front(std::move(proceed), is_local, preview));
+  assess_change<AccessChange>(
+      node, *node.placements, {.change = {.revokes = revokes}, .options = ImpactOptions::of(change.call())},
+      report,
+      [control, change,
+       commit = std::bind_front(std::move(proceed), is_local, preview)](AccessControl::Done done) {
+        change_matching_user<AccessChange>(*control, change.call().event.object, change.call(),
+                                           std::move(done), commit);
+      });
 }
 
 bool is_or_belongs_to(const User& user, const std::string& name) {
@@ -135,7 +141,7 @@ std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& a
                .errors = {Errc::unavailable}}},
       checked_first(needs_users(control), change_route<UserRequest, UserCredential>(
         {.verb = "POST", .pattern = "/admin/users",
-         .policy = policies::manage_access, .query = {"dry_run"},
+         .policy = policies::manage_access, .query = {"dry_run", "if_match"},
          .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "createUser", .tag = "Access", .summary = "Create a user, a group, a claim token or an API key",
                  .description = "The claim token or API key is shown only in this response.",
@@ -144,7 +150,7 @@ std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& a
         "user.add", std::bind_front(&add_user, std::cref(access), control))),
       checked_first(needs_users(control), change_route<UserUpdate, AccessChange>(
         {.verb = "POST", .pattern = "/admin/users/{name}",
-         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true, .accepts_idempotency_key = true,
+         .policy = policies::manage_access, .query = {"dry_run", "if_match"}, .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "updateUser", .tag = "Access", .summary = "Change the role or claim value of a user or group",
                  .description = "Logins, API keys and rules remain. Whoever gets a lower role loses their tokens and running work.",
                  .parameters = {{"name", "user_name"}}, .example = R"({"role": "operator"})",
@@ -153,7 +159,7 @@ std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& a
         [](UserUpdate&, ChangeCall& call) { return prepare_named_change(call); })),
       checked_first(needs_users(control), change_route<NoBody, AccessChange>(
         {.verb = "DELETE", .pattern = "/admin/users/{name}",
-         .policy = policies::manage_access, .query = {"dry_run"}, .needs_writer = true,
+         .policy = policies::manage_access, .query = {"dry_run", "if_match"}, .needs_writer = true,
          .doc = {.id = "deleteUser", .tag = "Access",
                  .summary = "Remove a user and revoke their tokens on all nodes",
                  .parameters = {{"name", "user_name"}},

@@ -2,15 +2,25 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "access/access_control.hpp"
 #include "auth/sso_admission.hpp"
+#include "model/definition_digest.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
+
+std::string digest_of_user(const User& user) {
+  Value definition =
+      Value::array({user.id(), role_name(user.own_role()), user.sso ? Value(user.claim_value()) : Value()});
+  for (const Rule& rule : user.rules)
+    if (!rule.expires) definition.push_back(rule.id);
+  return definition_digest(definition);
+}
 
 UserRow user_row(const AccessControl& control, const AccessTable& table, const User& user) {
   UserRow row{.name = user.name,
@@ -19,6 +29,7 @@ UserRow user_row(const AccessControl& control, const AccessTable& table, const U
               .created_by = user.created_by,
               .devices = control.devices_of(user)};
   row.keys = row.devices.size();
+  row.digest = digest_of_user(user);
   for (const ApiKey& key : user.api_keys) row.api_keys.push_back({key.id, key.expires, key.created_by});
   if (!user.sso) return row;
   row.kind = user.is_group() ? UserRow::Kind::group : UserRow::Kind::sso;
@@ -68,7 +79,16 @@ UserList describe_users(const AccessControl& control) {
       members[group].push_back(user.name);
   for (UserRow& row : list.users)
     if (row.kind == UserRow::Kind::group) row.members = members[row.name];
+  std::set<std::string> removed;
+  for (const AccessTable::RemovedUser& user : table->removed_users) removed.insert(user.name);
+  for (const User& user : table->users) removed.erase(user.name);
+  list.removed.assign(removed.begin(), removed.end());
   return list;
+}
+
+std::string user_digest(const AccessTable& table, std::string_view name) {
+  const User* const user = table.find_user(name);
+  return user == nullptr ? std::string(absent_digest) : digest_of_user(*user);
 }
 
 std::vector<std::string> excess_rule_warnings(const AccessTable& table, const User& user) {

@@ -15,6 +15,9 @@ class AccessControl;
 
 [[nodiscard]] UserList describe_users(const AccessControl& control);
 
+/// For `if_match`; `absent_digest` if there is no such user.
+[[nodiscard]] std::string user_digest(const AccessTable& table, std::string_view name);
+
 /// Empty, or one warning that the user has more rules than can apply.
 [[nodiscard]] std::vector<std::string> excess_rule_warnings(const AccessTable& table, const User& user);
 

@@ -49,7 +49,8 @@ constexpr std::array rule_change_fields{
     field<&RuleChange::ended_tokens>("ended_tokens").omit_empty(),
     embedded<&RuleChange::confirmations>().when<&RuleChange::has_changed_table>(),
     field<&RuleChange::changes_expiry>("expiry_changed").omit_empty(),
-    embedded<&RuleChange::impact>()};
+    embedded<&RuleChange::impact>(),
+    field<&RuleChange::digest>("digest", "Of the user, for `if_match`").omit_empty()};
 
 constexpr std::array can_request_fields{
     field<&CanRequest::user>("user").omit_empty().expected("the name of a user"),
@@ -65,7 +66,27 @@ constexpr std::array can_response_fields{
     field<&CanResponse::user>("user"), field<&CanResponse::action>("action"),
     field<&CanResponse::is_allowed>("allowed"), field<&CanResponse::nodes>("nodes")};
 
+/// NodeSelector writes the members of a range as globs, such as web-1[0], which are hard to read in a list.
+std::string without_single_digit_classes(std::string glob) {
+  for (std::size_t at = glob.find('['); at != std::string::npos; at = glob.find('[', at + 1))
+    if (at + 2 < glob.size() && glob[at + 1] >= '0' && glob[at + 1] <= '9' && glob[at + 2] == ']')
+      glob.replace(at, 3, 1, glob[at + 1]);
+  return glob;
+}
+
 }  // namespace
+
+Result<Rule> checked_rule(Rule rule) {
+  if (rule.kind() == Action::rights && rule.nodes.empty() && rule.labels.empty()) rule.nodes = {"*"};
+  if (auto fits = rule.check_size(); !fits) return fail(fits.error());
+  const NodeSelector names{.nodes = rule.nodes};
+  if (auto valid = names.check(); !valid) return fail(Errc::invalid_params, valid.error().message());
+  rule.nodes = names.resolved({}).nodes;
+  for (std::string& glob : rule.nodes) glob = without_single_digit_classes(glob);
+  if (auto fits = rule.check_size(); !fits) return fail(fits.error());
+  if (auto checked = rule.check(); !checked) return fail(checked.error());
+  return rule;
+}
 
 constinit const DocumentType RuleRequest::document =
     document_type<RuleRequest>(rule_request_fields, {.rules = rules_of_rule_requests});

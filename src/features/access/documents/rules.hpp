@@ -14,6 +14,10 @@
 
 namespace p2p {
 
+/// The rule as the table would store it, or invalid_params. Ranges are expanded. Host names are not resolved, because a machine
+/// chooses its own.
+[[nodiscard]] Result<Rule> checked_rule(Rule rule);
+
 struct RuleRequest {
   std::string user{};
   Rule rule{};
@@ -47,6 +51,7 @@ struct RuleChange {
   Confirmations confirmations{};
   ServiceImpact impact{};
   Differences differences{};  ///< for the audit record
+  std::string digest{};
   static const DocumentType document;
 };
 

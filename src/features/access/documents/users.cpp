@@ -41,6 +41,7 @@ constexpr std::array access_change_fields{
     field<&AccessChange::is_blocked>("blocked",
                                      "The user cannot return through single sign-on until added again")
         .omit_empty(),
+    field<&AccessChange::digest>("digest", "Of the user, for `if_match`").omit_empty(),
     field<&AccessChange::device_of>("device_of", "The user whose device was removed").omit_empty(),
     field<&AccessChange::ended_work>("ended_work", "The users whose tokens and running work were ended")
         .omit_empty(),
@@ -79,10 +80,13 @@ constexpr std::array user_row_fields{
         .omit_empty(),
     field<&UserRow::groups>("groups", "As of the last login").omit_empty(),
     field<&UserRow::members>("members", "Of a group, as of their last logins").omit_empty(),
+    field<&UserRow::digest>("digest", "Of the role and the rules that do not expire, for `if_match`")
+        .absent_in_older_releases(),
     field<&UserRow::warnings>("warnings").omit_empty()};
 
 constexpr std::array user_list_fields{
     field<&UserList::users>("users", "With the groups"),
+    field<&UserList::removed>("removed", "The names that `invite: false` cannot create").omit_empty(),
     field<&UserList::blocked>("blocked", "Removed SSO users, who cannot log in until they are added again")
         .omit_empty()};
 
@@ -101,6 +105,9 @@ constexpr std::array user_request_fields{
     field<&UserRequest::wants_sso>(
         "sso", "The user logs in at the identity provider. Implied by a name that begins with `group:`")
         .omit_empty()
+        .lenient(),
+    field<&UserRequest::invites>("invite",
+                                 "`false`: create no claim token, and refuse the name of a removed user")
         .lenient(),
     field<&UserRequest::claim_value>("claim_value",
                                      "The provider's name for the user or group, if it differs")
@@ -125,6 +132,7 @@ constexpr std::array user_credential_fields{
     field<&UserCredential::browser_address>(
         "browser_address", "HOST:PORT with a name that `tls.cert` covers, for using the claim in a browser")
         .omit_empty(),
+    field<&UserCredential::digest>("digest", "Of the user, for `if_match`").omit_empty(),
     field<&UserCredential::api_key>("api_key").omit_empty(),
     field<&UserCredential::expires>("expires", "When the API key expires").when<&is_api_key_credential>(),
     embedded<&UserCredential::confirmations>().when<&UserCredential::has_changed_table>(),
@@ -170,6 +178,8 @@ std::string device_name(std::string_view sent) {
 }
 
 Result<void> UserRequest::validate() const {
+  if (!invites && wants_api_key)
+    return fail(Errc::invalid_params, "invite: false cannot be combined with api_key");
   if (!is_for_sso()) return {};
   if (wants_api_key || lifetime)
     return fail(Errc::invalid_params,

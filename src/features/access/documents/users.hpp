@@ -30,6 +30,7 @@ struct AccessChange {
   std::string device_of{};
   std::vector<std::string> ended_work{};
   std::vector<LeftBehind> left_behind{};
+  std::string digest{};
   // Not members of the response:
   std::vector<std::string> warnings{};  ///< the route adds them to those of `impact`
   Differences differences{};
@@ -66,12 +67,13 @@ struct UserRow {
   std::optional<Role> own_role{};
   std::optional<bool> has_logged_in{};
   std::vector<std::string> groups{}, members{}, warnings{};
+  std::string digest{};
   static const DocumentType document;
 };
 
 struct UserList {
   std::vector<UserRow> users{};
-  std::vector<std::string> blocked{};
+  std::vector<std::string> blocked{}, removed{};
   static const DocumentType document;
 };
 
@@ -82,6 +84,7 @@ struct UserRequest {
   std::optional<std::chrono::seconds> lifetime{};
   bool wants_sso = false;
   std::string claim_value{};
+  bool invites = true;
 
   [[nodiscard]] bool is_for_sso() const noexcept { return wants_sso || name.starts_with(group_prefix); }
   [[nodiscard]] Result<void> validate() const;
@@ -106,7 +109,7 @@ struct UserCredential {
   bool has_changed_table = false;
   Confirmations confirmations{};
   std::vector<std::string> warnings{};
-  std::string browser_address{};
+  std::string browser_address{}, digest{};
   Differences differences{};  ///< for the audit record
   static const DocumentType document;
 };

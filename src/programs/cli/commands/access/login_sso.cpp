@@ -60,7 +60,7 @@ std::string earlier_sso_context(const ClientEnvironment& environment, const Cont
 Result<std::string> sso_context_name(const Invocation& args, const ClientEnvironment& environment,
                                      const Contexts& contexts, const FirstContact& node) {
   if (args.has("context")) {
-    const std::string name = args.text("context");
+    std::string name = args.text("context");
     if (args.has("dry-run") || !has_local_login(environment, name)) return name;
     return fail(
         Errc::conflict, fmt::format("context '{}' has the key of a local user, which would be lost", name),

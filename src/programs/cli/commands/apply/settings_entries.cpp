@@ -94,6 +94,10 @@ Result<SettingsEntry> read_settings_entry(const TomlNode& node) {
   if (!members) return fail(members.error());
   Result<NodeSelector> select = read_targets(members->select);
   if (!select) return invalid_at(*node.find("select"), "settings", select.error());
+  if (!select->services.empty() || !select->status.empty())
+    return invalid_at(*node.find("select"),
+                      "settings: select: a machine would lose its settings whenever its service or status "
+                      "changes; select by nodes, labels, role or tags");
   SettingsEntry entry{.select = *std::move(select), .pace = pace_of_settings(*members), .node = &node};
   const TomlNode& config = *node.find("config");
   if (auto read = read_setting_table(config, "", entry); !read) return fail(read.error());
@@ -176,7 +180,9 @@ Value settings_entries_schema(Value& named) {
   }
   for (const auto& [name, leaves] : sections) keys.set(name, closed_settings_table(leaves));
   Value selectors = named["Selector"]["properties"];
-  std::erase_if(selectors.make_object(), [](const Member& each) { return each.first == "where"; });
+  std::erase_if(selectors.make_object(), [](const Member& each) {
+    return each.first == "where" || each.first == "service" || each.first == "status";
+  });
 
   Value entry = document_schema(SettingsMembers::document, DocumentForm::request, named);
   Value members = entry["properties"];

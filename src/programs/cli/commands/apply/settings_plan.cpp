@@ -111,7 +111,7 @@ class SettingsPlanner {
     for (const auto& [name, ids] : unlisted_secrets_)
       plan_.remainders.push_back(
           {Remainder::Kind::differs, fmt::format("setting {} on {}", name, names_text(ids)),
-           "the file does not list it, but apply never removes a secret",
+           "the file does not list it as a secret, but apply never removes or replaces one",
            fmt::format("p2p_admin config unset {} {}", name, settings_node_options(ids))});
     for (const auto& [text, ids] : warnings_) plan_.warnings.push_back(text + names_text(ids, all_names));
     return {};
@@ -143,6 +143,8 @@ class SettingsPlanner {
       if (differs && value.is_null()) {
         missing_secrets_[name].push_back(id);
         if (first_missing_ == nullptr) first_missing_ = each.setting;
+      } else if (differs && stored != machine.stored.end() && stored->second.is_null()) {
+        unlisted_secrets_[name].push_back(id);
       } else if (differs) {
         jobs.try_emplace(each.pace, Job{each.pace}).first->second.changes[name] = toml_text(value);
       }

@@ -1,7 +1,6 @@
 #include "cli/commands/jobs/runbook_file.hpp"
 
 #include <algorithm>
-#include <tuple>
 
 #include <fmt/format.h>
 
@@ -9,65 +8,9 @@
 #include "base/text_encoding.hpp"
 #include "base/toml.hpp"
 #include "cli/output/cells.hpp"
-#include "cli/output/formats.hpp"
+#include "cli/output/toml_files.hpp"
 
 namespace p2p {
-namespace {
-
-/// Also escapes the dots, if there are more than read_toml accepts in a line.
-std::string toml_line(const Value& value) {
-  const std::string text = escape_json_controls(toml_text(value));
-  const bool has_many_dots = std::cmp_greater(std::ranges::count(text, '.'), TomlLimits().dots);
-  std::string line;
-  for (const char c : text) line += c == '.' && has_many_dots ? "\\u002E" : std::string(1, c);
-  return line;
-}
-
-/// Without escapes, if the text reads back unchanged.
-std::string readable_toml(const Value& value) {
-  const std::string text = string_or_empty(value);
-  if (text.find_first_of("\n\\\"") == std::string::npos) return toml_line(value);
-  std::string literal = text.contains('\n') ? "'''\n" + text + "'''" : '\'' + text + '\'';
-  const Result<TomlNode> read = read_toml("text = " + escape_json_controls(literal));
-  if (read && read->to_value()["text"] == value) return literal;
-  if (!text.contains('\n')) return toml_line(value);
-  std::string lines = R"(""")";
-  for (const std::string_view line : split_text(text, '\n')) {
-    const std::string quoted = toml_line(Value(line));
-    lines += '\n' + quoted.substr(1, quoted.size() - 2);
-  }
-  return lines + (text.ends_with('\n') ? "\n" : "") + R"(""")";
-}
-
-bool needs_heading(const Value& value) { return value.is_object() || value[0].is_object(); }
-
-std::string toml_members(const std::string& path, Object members) {
-  std::ranges::sort(members, {}, [](const Member& member) {
-    return std::tuple(needs_heading(member.second), member.first != "name", member.first);
-  });
-  std::string text;
-  for (const auto& [key, value] : members) {
-    const std::string inner = path + '.' + key;
-    if (value.is_object())
-      text += '[' + inner + "]\n" + toml_members(inner, value.as_object());
-    else if (needs_heading(value))
-      for (const Value& item : value.as_array())
-        text += "[[" + inner + "]]\n" + toml_members(inner, item.as_object());
-    else if (!value.is_null())
-      text += key + " = " + readable_toml(value) + '\n';
-  }
-  return text;
-}
-
-/// An unquoted date would become null, which a node reads as an omitted member.
-const TomlNode* unsupported_in(const TomlNode& node) {
-  for (const TomlNode& member : node.members)
-    if (const TomlNode* found = unsupported_in(member)) return found;
-  return node.unsupported.empty() ? nullptr : &node;
-}
-
-}  // namespace
-
 std::string runbook_file_text(const Array& definitions) {
   std::string text = "# Runbooks for `p2p_admin runbook apply`.\n";
   for (const Value& definition : definitions) {

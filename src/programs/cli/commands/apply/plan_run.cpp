@@ -1,0 +1,120 @@
+#include "cli/commands/apply/plan_run.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cli/output/cells.hpp"
+#include "cli/output/dry_run.hpp"
+#include "client/query_builder.hpp"
+#include "model/definition_digest.hpp"
+
+namespace p2p {
+namespace {
+
+Result<Value> send_step(const ApplyStep& step, const std::string& target, P2PClient& client) {
+  return step.body.is_null() ? client.remove(target) : client.post(target, step.body);
+}
+
+void add_step_warnings(const ApplyStep& step, const Value& response, std::vector<std::string>& warnings) {
+  for (const Value* list : {&response["warnings"], &response["rule"]["warnings"]})
+    for (std::size_t i = 0; i < list->size(); ++i)
+      warnings.push_back(step.title + ": " + cell_text((*list)[i]));
+  // The node warns only of the last ready copy.
+  const Value& losses = response["service_losses"];
+  for (std::size_t i = 0; i < losses.size(); ++i)
+    warnings.push_back(step.title + ": " + cell_text(losses[i]["text"]));
+}
+
+/// Each dry run sees the copies that the other steps stop as ready.
+class StoppedCopies {
+ public:
+  void add(const Value& preview) {
+    for (std::size_t i = 0; i < preview["service_losses"].size(); ++i) {
+      const Value& loss = preview["service_losses"][i];
+      if (loss["effect"] != Value("stops")) continue;
+      Service& service = services_[string_or_empty(loss["service"])];
+      ++service.steps;
+      service.ready = std::max(service.ready, loss["nodes"].size() + loss["remaining"].get<std::size_t>(0));
+      for (const Value& node : loss["nodes"].as_array()) service.stopped.insert(string_or_empty(node));
+    }
+  }
+  void report(std::vector<std::string>& warnings) const {
+    for (const auto& [name, service] : services_)
+      if (service.steps > 1 && service.stopped.size() >= service.ready)
+        warnings.push_back(
+            fmt::format("{}: no ready copy remains after {} steps together", name, service.steps));
+  }
+
+ private:
+  struct Service {
+    std::size_t steps = 0, ready = 0;
+    std::set<std::string> stopped{};
+  };
+  std::map<std::string, Service> services_;
+};
+
+/// `digests`: of the objects that earlier steps have changed.
+Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection,
+                      std::map<std::string, std::string>& digests, ApplyPlan& outcome) {
+  if (auto prepared = step.section->prepare(step, connection); !prepared) return prepared;
+  std::string target = step.path;
+  if (!step.digest.empty()) {
+    const auto changed = digests.find(step.object);
+    target += fmt::format("{}if_match={}", target.contains('?') ? '&' : '?',
+                          percent_encoded(changed == digests.end() ? step.digest : changed->second));
+  }
+  Result<Value> response = send_step(step, target, connection.session.client());
+  // The node gives up by itself when the copying of a large package stops advancing.
+  while (!response && response.error().detail()["reason"] == Value("copying")) {
+    connection.cli.terminal.note("the package is still being copied to the coordinators\n");
+    response = send_step(step, target, connection.session.client());
+  }
+  if (!response) return fail(response.error());
+  if (const Value& digest = std::as_const(*response)["digest"]; !step.object.empty())
+    digests[step.object] = digest.is_string() ? digest.as_string() : std::string(absent_digest);
+  add_step_warnings(step, *response, outcome.warnings);
+  const Value& unconfirmed = std::as_const(*response)["unreachable"];
+  for (std::size_t i = 0; unconfirmed.is_array() && i < unconfirmed.size(); ++i)
+    outcome.remainders.push_back({Remainder::Kind::unknown, "machine " + cell_text(unconfirmed[i]),
+                                  "it has not confirmed all changes, and gets them when it reconnects"});
+  return step.section->finish(step, *response, connection, outcome);
+}
+
+}  // namespace
+
+void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection) {
+  StoppedCopies stopped;
+  for (const ApplyStep& step : plan.steps) {
+    step.section->add_warnings(step, connection, plan.warnings);
+    if (!step.has_impact) continue;
+    const Result<Value> preview = send_step(step, dry_run_target(step.path), connection.session.client());
+    if (preview) stopped.add(*preview);
+    if (preview)
+      add_step_warnings(step, *preview, plan.warnings);
+    else  // an earlier step may remove the obstacle
+      plan.warnings.push_back(step.title +
+                              ": its effect on services is not known: " + preview.error().message());
+  }
+  stopped.report(plan.warnings);
+}
+
+PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection) {
+  PlanRun run;
+  std::map<std::string, std::string> digests;
+  for (const ApplyStep& step : plan.steps) {
+    connection.cli.terminal.note(
+        fmt::format("[{}/{}] {}\n", run.done + 1, plan.steps.size(), cell_text(Value(step.title))));
+    if (auto made = run_step(step, connection, digests, run.outcome); !made) {
+      run.error = made.error();
+      break;
+    }
+    ++run.done;
+  }
+  return run;
+}
+
+}  // namespace p2p

@@ -1,0 +1,21 @@
+// Sends the requests of a plan, one after another, and awaits each. It stops at the first failure, and undoes nothing.
+#pragma once
+
+#include <optional>
+
+#include "cli/commands/apply/file_section.hpp"
+
+namespace p2p {
+
+/// Adds the warnings of the routes' dry runs, such as the services that would lose ready copies. Each sees the cluster as it is now.
+void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection);
+
+struct PlanRun {
+  std::size_t done = 0;          ///< the steps that have succeeded
+  std::optional<Error> error{};  ///< of the next one
+  ApplyPlan outcome{};           ///< the machines that lack a change, and warnings
+};
+
+[[nodiscard]] PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection);
+
+}  // namespace p2p
