@@ -86,6 +86,15 @@ struct Copies {
   void set_failover(std::chrono::milliseconds time);
 };
 
+/// The selector of a request that the table has stored as ids. It places nothing, so nodes that do not know it act the same.
+struct AskedSelector {
+  Value select{};
+  /// A digest of the selector that was made from it. An earlier release may have replaced that one and kept this.
+  std::string resolved{};
+  UnknownMembers unknown{};
+  static const DocumentType document;
+};
+
 /// How far a copy is that has to leave its node. A `replaced` one only finishes its calls. A `stopping` one is being
 /// stopped by its node, and keeps its epoch until then.
 enum class CopyMove { moving, replaced, stuck, stopping };
@@ -100,6 +109,7 @@ struct Deployment {
     NodeSelector select{};
     NodeSelector by_labels{};
     std::optional<Copies> copies{};
+    std::optional<AskedSelector> asked{};
     UnknownMembers unknown{};
     static const DocumentType document;
   };
@@ -115,6 +125,7 @@ struct Deployment {
     bool replace = false;
     NodeSelector by_labels{};
     std::optional<Copies> copies{};
+    std::optional<AskedSelector> asked{};
     std::vector<std::string> stored_previous{};
     UnknownMembers unknown{};
     static const DocumentType document;
@@ -137,6 +148,7 @@ struct Deployment {
   /// do not know it act the same.
   NodeSelector by_labels{};
   std::optional<Copies> copies{};
+  std::optional<AskedSelector> asked{};
   std::map<std::string, std::uint64_t, std::less<>> epochs{};  ///< by node id; only with a number of copies
   Moves moves{};
   std::map<std::string, ProgramFacts, std::less<>> programs{};  ///< by package

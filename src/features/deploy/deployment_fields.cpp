@@ -66,6 +66,7 @@ constexpr auto placement_fields_and(auto... more) {
                     field<&Placed::replace>("replace"),
                     field<&Placed::copies>("copies").omit_empty().null_is_absent(),
                     coded_field<AsDeployedSelector, &Placed::by_labels>("by_labels").omit_empty(),
+                    field<&Placed::asked>("asked").omit_empty().null_is_absent(),
                     more...};
 }
 
@@ -80,6 +81,10 @@ constexpr std::array deployed_selector_fields{
     field<&DeployedSelector::select, &NodeSelector::labels>("labels").omit_empty()};
 constinit const DocumentType DeployedSelector::document =
     document_type<DeployedSelector>(deployed_selector_fields);
+
+constexpr std::array asked_selector_fields{field<&AskedSelector::select>("select"),
+                                           field<&AskedSelector::resolved>("resolved")};
+constinit const DocumentType AskedSelector::document = document_type<AskedSelector>(asked_selector_fields);
 
 constexpr std::array rollout_node_fields{
     field<&RolloutNode::id>("id").required(),
@@ -119,7 +124,8 @@ constexpr std::array deployed_release_fields{
     field<&Deployment::Release::package>("package").required(),
     coded_field<AsDeployedSelector, &Deployment::Release::select>("select"),
     field<&Deployment::Release::copies>("copies").omit_empty().null_is_absent(),
-    coded_field<AsDeployedSelector, &Deployment::Release::by_labels>("by_labels").omit_empty()};
+    coded_field<AsDeployedSelector, &Deployment::Release::by_labels>("by_labels").omit_empty(),
+    field<&Deployment::Release::asked>("asked").omit_empty().null_is_absent()};
 constinit const DocumentType Deployment::Release::document =
     document_type<Deployment::Release>(deployed_release_fields);
 

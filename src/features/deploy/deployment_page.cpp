@@ -1,11 +1,13 @@
 #include "deploy/deployment_page.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "deploy/deployment_definition.hpp"
 #include "deploy/placement.hpp"
 #include "deploy/program_plan.hpp"
 #include "deploy/rollout.hpp"
@@ -26,10 +28,11 @@ std::set<std::string> nodes_of(const Deployment& deployment, const FleetNodes& f
     if (!is_forgotten || deployment.is_rolling() || node.outcome == RolloutNode::Outcome::failed)
       ids.insert(node.id);
   }
+  const std::set<std::string_view> removes(deployment.rollout.removes.begin(),
+                                           deployment.rollout.removes.end());
   for (const FleetNode& node : fleet) {
     const bool is_selected = !deployment.package.empty() && deployment.select.matches(node.row);
-    const bool is_unconfirmed = node.report(deployment.service) == nullptr &&
-                                std::ranges::count(deployment.rollout.removes, node.id) > 0;
+    const bool is_unconfirmed = node.report(deployment.service) == nullptr && removes.contains(node.id);
     if (deployment.copies && node.is_off && !is_selected && !is_unconfirmed) continue;  // it was replaced
     if (deployment.is_exclusive() && !is_selected && node.wanted(deployment).kind != Wanted::Kind::nothing)
       continue;  // it only shares the holder's folder
@@ -117,6 +120,21 @@ DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
   return row;
 }
 
+/// `view` is a copy, so that no node has to search a list of all others: its rollout has only that node's part.
+std::vector<DeployedNode> node_pages(Deployment view, const FleetNodes& fleet) {
+  const std::set<std::string> ids = nodes_of(view, fleet);
+  std::map<std::string, RolloutNode> parts;
+  for (const RolloutNode& part : view.rollout.nodes) parts.emplace(part.id, part);
+  std::vector<DeployedNode> nodes;
+  for (const std::string& id : ids) {
+    view.rollout.nodes.clear();
+    if (const auto part = parts.find(id); part != parts.end()) view.rollout.nodes.push_back(part->second);
+    const FleetNode* const known = find_node(fleet, id);
+    nodes.push_back(known != nullptr ? node_page(view, *known) : node_page(view, {.id = id, .is_off = true}));
+  }
+  return nodes;
+}
+
 std::size_t running_copies(const Deployment& deployment, const FleetNodes& fleet) {
   return static_cast<std::size_t>(std::ranges::count_if(deployment.select.nodes, [&](const std::string& id) {
     const FleetNode* const node = find_node(fleet, id);
@@ -186,12 +204,8 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
 
 DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& fleet,
                                const std::string& stalled) {
-  std::vector<DeployedNode> nodes;
-  for (const std::string& id : nodes_of(deployment, fleet)) {
-    const FleetNode* const known = find_node(fleet, id);
-    nodes.push_back(known != nullptr ? node_page(deployment, *known)
-                                     : node_page(deployment, {.id = id, .is_off = true}));
-  }
+  Deployment indexed = deployment;
+  indexed.select = indexed_selector(deployment.select);
   const std::vector<std::string> previous = deployment.previous();
   return {.service = deployment.service,
           .package = text_or_null(deployment.package),
@@ -200,7 +214,7 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
           .select = {deployment.select},
           .copies = copies_page(deployment, fleet),
           .labels = deployment.by_labels.labels,
-          .uncovered = uncovered_nodes(deployment, fleet),
+          .uncovered = uncovered_nodes(indexed, fleet),
           .canaries = deployment.canaries,
           .can_roll_back = can_roll_back(deployment),
           .by = deployment.by,
@@ -208,8 +222,16 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
           .rollout = {.rollout = deployment.rollout,
                       .error = text_or_null(deployment.rollout.error),
                       .stalled = deployment.is_rolling() ? text_or_null(stalled) : std::nullopt},
-          .nodes = std::move(nodes),
-          .proxy_problems = proxy_problems(deployment, fleet)};
+          .nodes = node_pages(indexed, fleet),
+          .proxy_problems = proxy_problems(deployment, fleet),
+          .definition = deployment_definition(deployment),
+          .digest = deployment.package.empty() ? "" : deployment_digest(&deployment)};
+}
+
+void keep_unsettled_nodes(DeploymentPage& page) {
+  std::erase_if(page.nodes, [](const DeployedNode& node) {
+    return node.is_pending || (node.is_ready && node.running == node.wanted && !node.edits && !node.error);
+  });
 }
 
 /// What a user has chosen; null for a service that is to run nowhere.

@@ -15,6 +15,9 @@ namespace p2p {
 [[nodiscard]] DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& fleet,
                                              const std::string& stalled = {});
 
+/// Leaves only the live nodes that are not ready with the files that they should have.
+void keep_unsettled_nodes(DeploymentPage& page);
+
 /// `current` may be null.
 void compare_deployments(const Deployment* current, const Deployment& planned, Differences& differences);
 

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "deploy/deployment_definition.hpp"
 #include "deploy/new_settings.hpp"
 #include "deploy/placement.hpp"
 #include "deploy/program_plan.hpp"
@@ -34,11 +35,11 @@ NodeRows fleet_rows(const FleetNodes& fleet) {
 }
 
 /// A machine that is off and not in the inventory must be selected by its id or its status.
-Result<Chosen> choose(const NodeSelector& given, const FleetNodes& fleet) {
-  const NodeSelector select = given.resolved(fleet_rows(fleet));
+Result<Chosen> choose(const DeploymentRequest& request, const FleetNodes& fleet) {
+  const NodeSelector select = request.select.resolved(fleet_rows(fleet));
   const std::vector<std::string> exact = select.exact_ids();
   for (const std::string& id : exact)
-    if (find_node(fleet, id) == nullptr)
+    if (find_node(fleet, id) == nullptr && !request.is_whole)
       return fail(Error(Errc::node_not_found, "no node " + id).with("hint", "p2p_admin nodes"));
   Chosen chosen;
   for (const FleetNode& node : fleet) {
@@ -207,11 +208,11 @@ Result<void> check_can_be_tried(const Deployment& next, bool is_canary, const Ch
                     next.service));
 }
 
-/// A request keeps what it does not mention of the current copies. `matching`: the nodes that it selects.
+/// A request keeps what it does not mention of the current copies, unless it is whole. `matching`: the nodes that it selects.
 Result<std::optional<Copies>> copies_for(const Deployment* current, const DeploymentRequest& request,
                                          bool keeps_selection, const Chosen& matching,
                                          const FleetNodes& fleet) {
-  std::optional<Copies> copies = current != nullptr ? current->copies : std::nullopt;
+  std::optional<Copies> copies = current != nullptr && !request.is_whole ? current->copies : std::nullopt;
   if (request.copies && !copies) copies.emplace();
   if (request.copies) copies->count = request.copies->count;
   const bool is_exclusive = std::ranges::count(request.settings, exclusive_setting) > 0;
@@ -302,10 +303,10 @@ Deployment plan_stop(const Deployment& current, const FleetNodes& fleet, const A
 
 Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
                                    const FleetNodes& fleet, const Author& author) {
-  const bool keeps_selection =
-      request.keeps_selection || (current != nullptr && current->copies && request.select.empty());
+  const bool keeps_selection = request.keeps_selection || (current != nullptr && current->copies &&
+                                                           request.select.empty() && !request.is_whole);
   Result<Chosen> chosen =
-      keeps_selection ? choose_same(current, request.service, fleet) : choose(request.select, fleet);
+      keeps_selection ? choose_same(current, request.service, fleet) : choose(request, fleet);
   if (!chosen) return fail(chosen.error());
   // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.
   const bool is_canary = request.is_canary && current != nullptr && !current->package.empty();
@@ -349,6 +350,10 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     next.select = settled(select, *chosen, fleet);
     next.by_labels = label_selector(select, fleet);
   }
+  if (current != nullptr && (is_canary || keeps_selection))
+    next.asked = current->asked;
+  else
+    remember_selector(request, next);
   next.by = author.by;
   next.at = author.at;
   const auto live = static_cast<std::size_t>(std::ranges::count(*chosen, false, &FleetNode::is_off));
@@ -398,6 +403,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
     next.select = current.history.front().select;
     next.by_labels = current.history.front().by_labels;
     next.copies = current.history.front().copies;
+    next.asked = current.history.front().asked;
     if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
     if (auto held = next.copies ? choose_holders(&current, next, fleet) : Chosen(); !held)
       return fail(held.error());

@@ -73,6 +73,16 @@ constexpr std::array deployment_request_fields{
         .expected("10 to 40 seconds"),
     field<&DeploymentRequest::keeps_selection>(
         "same_nodes", "Keep the selection of the current deployment; not with `select` or `canary`"),
+    field<&DeploymentRequest::is_whole>(
+        "whole",
+        "Keep nothing of the current deployment, so that omitted members have their defaults. `select` may "
+        "then name machines that have not joined yet")
+        .omit_empty(),
+    field<&DeploymentRequest::where>("select_where",
+                                     "The conditions from which `select.among` was made, for `definition`. "
+                                     "The node sets it from `select.where`")
+        .items(0, NodeSelector::max_terms)
+        .omit_empty(),
     field<&DeploymentRequest::is_dry_run>("dry_run",
                                           "Return the deployment that would result, and change nothing")};
 constinit const DocumentType DeploymentRequest::document = document_type<DeploymentRequest>(
@@ -106,6 +116,8 @@ Result<void> DeploymentRequest::validate() const {
     return fail(
         Errc::invalid_params,
         "same_nodes (--same-nodes): cannot be combined with selectors or a canary; use only one of them");
+  if (is_whole && (is_canary || keeps_selection))
+    return fail(Errc::invalid_params, "whole: cannot be combined with canary or same_nodes");
   if (is_canary && (copies || replace_after))
     return fail(Errc::invalid_params,
                 "canary: it updates existing copies; omit --copies and --replace-after");

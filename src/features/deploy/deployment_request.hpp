@@ -36,6 +36,8 @@ struct DeploymentRequest {
   std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{}, failover{};
   std::optional<ProgramFacts> program{};
   std::string service_toml{};
+  bool is_whole = false;
+  std::vector<std::string> where{};  ///< the conditions from which `select.among` was made
 
   [[nodiscard]] Result<void> validate() const;
   [[nodiscard]] std::string audit_object() const { return service + '@' + package; }

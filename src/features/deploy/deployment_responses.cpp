@@ -78,6 +78,12 @@ constexpr std::array deployment_page_fields{
         "proxy_problems",
         "For a program with a port: each node whose proxies may lack its current endpoints, with the cause")
         .omit_empty(),
+    field<&DeploymentPage::definition>("definition",
+                                       "What was asked for, as the members of a request that do not have "
+                                       "their defaults. Absent if the service should not run on any node")
+        .omit_empty(),
+    field<&DeploymentPage::digest>("digest", "Of the definition and the canaries, for `if_match`")
+        .omit_empty(),
     field<&DeploymentPage::is_dry_run>("dry_run", "Only in the response to a dry run").omit_empty(),
     field<&DeploymentPage::warnings>("warnings", "Only in the response to a change or a dry run")
         .omit_empty(),

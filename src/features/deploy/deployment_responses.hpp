@@ -54,6 +54,8 @@ struct DeploymentPage {
   RolloutPage rollout{};
   std::vector<DeployedNode> nodes{};
   std::vector<std::string> proxy_problems{};
+  Value definition{};
+  std::string digest{};
   // Only in the response to a change.
   bool is_dry_run = false;
   std::optional<std::vector<std::string>> warnings{}, widens_to{};

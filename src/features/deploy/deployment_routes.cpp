@@ -1,6 +1,8 @@
 // The routes /deployments, which respond to a change when its audit record is on disk, and the report for other nodes.
 #include "deploy/deploy.hpp"
 #include "deploy/deployment_follow.hpp"
+#include "deploy/deployment_page.hpp"
+#include "fleet/broadcast_options.hpp"
 #include "model/rights.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/dry_run.hpp"
@@ -52,15 +54,19 @@ Deployments::Done record_as_started(const RouteChange<Body, DeploymentPage>& cha
 
 void list_deployments(Deployments& deployments, ApiContext& api, const Request& request,
                       HttpExchange& exchange) {
-  deployments.list(
-      [&api, caller = request.caller, respond = responder(api, request, exchange)](DeploymentList all) {
-        const auto is_hidden = [&](const std::string& service) {
-          return !check_deploys(api, caller, Role::operator_, service);
-        };
-        std::erase_if(all.deployments, [&](const DeploymentPage& page) { return is_hidden(page.service); });
-        std::erase_if(all.skipped, [&](const auto& row) { return is_hidden(row.first); });
-        respond(to_response(all));
-      });
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const bool is_brief = query->has("brief") && query->get("brief") != "0";
+  deployments.list([&api, is_brief, caller = request.caller,
+                    respond = responder(api, request, exchange)](DeploymentList all) {
+    const auto is_hidden = [&](const std::string& service) {
+      return !check_deploys(api, caller, Role::operator_, service);
+    };
+    std::erase_if(all.deployments, [&](const DeploymentPage& page) { return is_hidden(page.service); });
+    std::erase_if(all.skipped, [&](const auto& row) { return is_hidden(row.first); });
+    if (is_brief) std::ranges::for_each(all.deployments, &keep_unsettled_nodes);
+    respond(to_response(all));
+  });
 }
 
 void show_deployment(Deployments& deployments, ApiContext& api, const Request& request,
@@ -86,7 +92,8 @@ void show_deployment(Deployments& deployments, ApiContext& api, const Request& r
 }
 
 void deploy(Deployments& deployments, const RouteChange<DeploymentRequest, DeploymentPage>& change) {
-  deployments.deploy(change.body(), *change.call().request.caller, record_as_started(change));
+  deployments.deploy(change.body(), std::string(change.call().query.get("if_match")),
+                     *change.call().request.caller, record_as_started(change));
 }
 
 void roll_back_deployment(Deployments& deployments,
@@ -98,16 +105,26 @@ void roll_back_deployment(Deployments& deployments,
 
 void remove_deployment(Deployments& deployments, const RouteChange<NoBody, DeploymentPage>& change) {
   const Request& request = change.call().request;
-  deployments.remove(service_in_path(request), change.call().is_dry_run, *request.caller,
+  deployments.remove(service_in_path(request), change.call().is_dry_run,
+                     std::string(change.call().query.get("if_match")), *request.caller,
                      record_as_started(change));
 }
 
-/// Resolves `select.where`. Unlike in other routes, an empty body is invalid JSON.
+/// Resolves `select.where`, and passes its conditions on as `select_where`. Unlike in other routes, an empty body is invalid JSON.
 Route selecting_by_facts(Route route) {
   route.handler = [handler = with_where(std::move(route.handler))](ApiContext& api, const Request& request,
                                                                    HttpExchange& exchange) {
     if (request.http.body.empty()) return respond_error(api, request, exchange, json::parse("").error());
-    handler(api, request, exchange);
+    Result<Value> body = request.http.body.contains(R"("where")")
+                             ? json::parse(request.http.body, api.settings.json, 1)
+                             : Result<Value>(Value());
+    if (!body) return handler(api, request, exchange);
+    const auto where = read_selector_values("where", std::as_const(*body)["select"]["where"]);
+    if (!where) return handler(api, request, exchange);
+    const std::string text = json::dump(body->set("select_where", Array(where->begin(), where->end())));
+    HttpRequest http = request.http;
+    http.body = text;
+    handler(api, request.with_http(http), exchange);
   };
   return route;
 }
@@ -131,12 +148,12 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
   // clang-format off
   node.add_routes({
       {.verb = "GET", .pattern = "/deployments", .handler = bound(&list_deployments, deployments),
-       .policy = read_deployments,
+       .policy = read_deployments, .query = {"brief"},
        .doc = {.id = "listDeployments", .tag = "Administration",
                .summary = "List deployments with their desired and running versions",
                .response_type = &DeploymentList::document}},
       selecting_by_facts(change_route<DeploymentRequest, DeploymentPage>(
-          {.verb = "POST", .pattern = "/deployments", .policy = policies::deploy, .needs_writer = true,
+          {.verb = "POST", .pattern = "/deployments", .policy = policies::deploy, .query = {"if_match"}, .needs_writer = true,
            .doc = {.id = "deployService", .tag = "Administration",
                    .summary = "Deploy a service to many nodes in batches",
                    .description = "First upload the service's package (a tar archive of its folder) "
@@ -165,7 +182,7 @@ void add_deployment_routes(NodeContext& node, Deployments& deployments) {
                    .errors = {Errc::not_found, Errc::conflict}}},
           "deploy.rollback", std::bind_front(&roll_back_deployment, std::ref(deployments)), &admit_service_in_path<DeploymentRollback>),
       change_route<NoBody, DeploymentPage>(
-          {.verb = "DELETE", .pattern = "/deployments/{service}", .policy = policies::deploy, .query = {"dry_run"}, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/deployments/{service}", .policy = policies::deploy, .query = {"dry_run", "if_match"}, .needs_writer = true,
            .doc = {.id = "removeDeployment", .tag = "Administration",
                    .summary = "Remove a service from all nodes", .parameters = {{"service", "deployed_service"}}, .errors = {Errc::not_found}}},
           "deploy.remove", std::bind_front(&remove_deployment, std::ref(deployments)), &admit_service_in_path<NoBody>),

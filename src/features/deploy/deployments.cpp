@@ -11,6 +11,7 @@
 #include "base/digest.hpp"
 #include "base/pool_job.hpp"
 #include "deploy/cluster_files.hpp"
+#include "deploy/deployment_definition.hpp"
 #include "deploy/deployment_page.hpp"
 #include "deploy/deployment_plan.hpp"
 #include "deploy/deployment_rights.hpp"
@@ -19,6 +20,7 @@
 #include "deploy/program_plan.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/vars_toml.hpp"
+#include "model/definition_digest.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
@@ -67,6 +69,12 @@ std::optional<std::string> late_replacement_warning(const Deployment& planned) {
       "deploy it with --replace-after {}s",
       planned.service, planned.copies->replace_after / second,
       lease_length(*planned.copies->failover) / second);
+}
+
+Result<void> check_unchanged(const std::string& service, const Deployment* current,
+                             const std::string& if_match) {
+  if (if_match.empty()) return {};
+  return check_match(if_match, deployment_digest(current), "deployment " + service);
 }
 
 }  // namespace
@@ -553,7 +561,8 @@ static Deployments::Done with_more_warnings(std::vector<std::string> more, Deplo
   };
 }
 
-void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done done) {
+void Deployments::deploy(const DeploymentRequest& wanted, const std::string& if_match, const Caller& by,
+                         Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   if (auto readable = table_.snapshot().check_readable(wanted.service); !readable)
     return done(fail(readable.error()));
@@ -562,7 +571,8 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
     return done(fail(Errc::forbidden,
                      "package: the same files were already deployed as another service, so deploying them "
                      "under this name requires the admin role; ask an administrator to deploy them"));
-  auto start = [this, request = wanted, by, done = std::move(done)](const Result<void>& secured) mutable {
+  auto start = [this, request = wanted, if_match, by,
+                done = std::move(done)](const Result<void>& secured) mutable {
     if (!secured) return done(fail(secured.error()));
     if (!request.service_toml.empty()) {
       for (std::string& key : new_settings_of(request.service_toml))
@@ -571,7 +581,8 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
     }
     copies_.read_settings(
         request.package, !request.is_dry_run,
-        [this, request, by, respond = std::move(done)](const Result<PackageCopies::Settings>& found) mutable {
+        [this, request, if_match, by,
+         respond = std::move(done)](const Result<PackageCopies::Settings>& found) mutable {
           // Copies depend on whether the service is exclusive. Without them, the package may still arrive later.
           const Deployment* const current = table_.snapshot().find(request.service);
           if (!found && !request.is_dry_run &&
@@ -582,7 +593,7 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
             request.program = found->program;
           }
           auto warnings = found ? found->warnings : untyped_var_warnings_of(request.service_toml);
-          plan_and_start(request, by, with_more_warnings(std::move(warnings), std::move(respond)));
+          plan_and_start(request, if_match, by, with_more_warnings(std::move(warnings), std::move(respond)));
         });
   };
   if (wanted.is_dry_run) return start({});
@@ -591,9 +602,10 @@ void Deployments::deploy(const DeploymentRequest& wanted, const Caller& by, Done
   copies_.secure(wanted.package, std::move(start));
 }
 
-void Deployments::plan_and_start(const DeploymentRequest& request, const Caller& by, Done done) {
+void Deployments::plan_and_start(const DeploymentRequest& request, const std::string& if_match,
+                                 const Caller& by, Done done) {
   const auto respond = std::make_shared<Done>(std::move(done));
-  auto begin = [this, request, by, respond](const ServiceReport& own) {
+  auto begin = [this, request, if_match, by, respond](const ServiceReport& own) {
     if (auto readable = table_.snapshot().check_readable(request.service); !readable)
       return (*respond)(fail(readable.error()));
     const FleetNodes nodes = fleet(&own);
@@ -601,8 +613,10 @@ void Deployments::plan_and_start(const DeploymentRequest& request, const Caller&
       return (*respond)(fail(checked.error()));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
     std::optional<std::vector<std::string>> added;
-    Result<DeploymentPage> page =
-        change(request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) {
+    Result<DeploymentPage> page = change(
+        request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+          if (auto same = check_unchanged(request.service, current, if_match); !same)
+            return fail(same.error());
           Result<Deployment> next = plan_deployment(current, request, nodes, author);
           if (next && by.role != Role::admin && !next->copies) pin_to_planned_nodes(*next);
           if (next) added = widening(current, request, *next, nodes);
@@ -632,9 +646,10 @@ void Deployments::roll_back(const std::string& service, bool is_dry_run, const C
   });
 }
 
-void Deployments::remove(const std::string& service, bool is_dry_run, const Caller& by, Done done) {
+void Deployments::remove(const std::string& service, bool is_dry_run, const std::string& if_match,
+                         const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
-  ask_all({}, [this, service, is_dry_run, by, done = std::move(done)]() mutable {
+  ask_all({}, [this, service, is_dry_run, if_match, by, done = std::move(done)]() mutable {
     const Result<void> readable = table_.snapshot().check_readable(service);
     // Rules apply to nodes, and those of a skipped row are unknown.
     if (!readable && by.role != Role::admin)
@@ -642,6 +657,7 @@ void Deployments::remove(const std::string& service, bool is_dry_run, const Call
     const Author author{by.subject, rfc3339(node_.clock.wall())};
     const FleetNodes nodes = fleet();
     done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+      if (auto same = check_unchanged(service, current, if_match); !same) return fail(same.error());
       if (!readable) return plan_skipped_removal(service, nodes, author);
       if (current == nullptr) return fail(no_deployment(service));
       return plan_removal(*current, nodes, author);

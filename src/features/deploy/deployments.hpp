@@ -60,9 +60,10 @@ class Deployments final : public Placements {
   void read(const std::string& service, Done done);
   /// Changes. They fail with the address of the coordinator on a node that may not make them. A dry run gives the
   /// deployment as it would be.
-  void deploy(const DeploymentRequest& wanted, const Caller& by, Done done);
+  void deploy(const DeploymentRequest& wanted, const std::string& if_match, const Caller& by, Done done);
   void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done);
-  void remove(const std::string& service, bool is_dry_run, const Caller& by, Done done);
+  void remove(const std::string& service, bool is_dry_run, const std::string& if_match, const Caller& by,
+              Done done);
   /// What is wrong on this node: edited files, or a table that cannot be written.
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
   /// The services that are to run somewhere. One whose first rollout is under way is not expected yet.
@@ -118,7 +119,8 @@ class Deployments final : public Placements {
   [[nodiscard]] std::vector<std::string> nodes_to_ask() const;
   void ask_all(const std::string& also, Job done);
   [[nodiscard]] Result<void> check_canaries_survive(const FleetNodes& nodes) const;
-  void plan_and_start(const DeploymentRequest& request, const Caller& by, Done done);
+  void plan_and_start(const DeploymentRequest& request, const std::string& if_match, const Caller& by,
+                      Done done);
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.
   [[nodiscard]] Result<DeploymentPage> change(const std::string& service, const FleetNodes& nodes,
                                               bool is_dry_run, const Caller& by, const Plan& plan);

@@ -62,7 +62,7 @@ std::vector<Deployment::Release> history_before(const Deployment& next, const De
   Deployment kept{.service = {}, .package = next.package, .history = before.history};
   if (!before.package.empty())
     kept.history.insert(kept.history.begin(),
-                        {before.package, before.select, before.by_labels, before.copies});
+                        {before.package, before.select, before.by_labels, before.copies, before.asked});
   const auto placement = [](const auto& of) {  // the holders of copies change without a new release
     return of.copies ? Value::array({Value(of.copies->count), selector_value(of.copies->among)})
                      : selector_value(of.select);
@@ -242,7 +242,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
     next.before = current->before;
   else if (current != nullptr && !current->package.empty())
     next.before = {current->package, current->select,    current->history, current->canaries,
-                   current->replace, current->by_labels, current->copies};
+                   current->replace, current->by_labels, current->copies,  current->asked};
   if (current != nullptr) {
     next.epochs = current->epochs;
     next.claimed_nodes = current->claimed_nodes;
@@ -274,6 +274,7 @@ void roll_back(Deployment& deployment, std::string why) {
   deployment.select = before.select;
   deployment.by_labels = before.by_labels;
   deployment.copies = before.copies;
+  deployment.asked = before.asked;
   deployment.history = before.history;
   deployment.canaries = before.canaries;
   deployment.replace = before.replace;

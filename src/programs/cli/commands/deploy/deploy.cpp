@@ -213,9 +213,7 @@ Result<Value> deployment_body(const Invocation& args, const std::string& service
   if (args.has("replace")) body.set("replace", true);
   if (args.has("canary")) body.set("canary", true);
   if (args.has("same-nodes")) body.set("same_nodes", true);
-  if (const std::vector<std::string> keys = new_settings_in(package.archive); !keys.empty())
-    body.set("settings", Array(keys.begin(), keys.end()));
-  if (const auto program = program_facts_in(package.archive)) body.set("program", to_request(*program));
+  describe_settings(package, body);
   return body;
 }
 
@@ -322,24 +320,6 @@ Result<Value> begin_deployment(const Invocation& args, CliContext& cli, NodeSess
   }
 }
 
-/// Among many caches, these would go unnoticed in the list of what is left out.
-void warn_of_missing_code(CliContext& cli, const std::filesystem::path& folder, const Package& package) {
-  std::error_code error;
-  const bool has_requirements = std::filesystem::exists(folder / "requirements.txt", error);
-  bool has_named_bytecode = false;
-  for (const std::string& path : package.left_out) {
-    if (!has_requirements && path.ends_with('/') && is_virtual_environment(folder / path))
-      cli.terminal.err(fmt::format(
-          "warning: {} is a virtual environment and is left out; list its packages in requirements.txt\n",
-          cell_text(Value(path))));
-    if (path.ends_with(".pyc") && !std::filesystem::exists((folder / path).replace_extension(".py"), error) &&
-        !std::exchange(has_named_bytecode, true))
-      cli.terminal.err(fmt::format(
-          "warning: {} has no source and is left out; if the program needs it, add !*.pyc to .deployignore\n",
-          cell_text(Value(path))));
-  }
-}
-
 /// The plan is made before the upload, so the node has these warnings only for a package that it knows.
 void add_package_warnings(const LocalPackage& package, Value& plan) {
   std::vector<std::string> all = listed_names(plan["warnings"]);
@@ -414,7 +394,9 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
             ": invalid service name; rename the folder using a-z, 0-9, '_' and '-', starting with a letter");
   Result<Value> body = deployment_body(args, service, *package);
   if (!body) return fail(body.error());
-  if (body->find("program") != nullptr) warn_of_missing_code(cli, *folder, *package);
+  if (body->find("program") != nullptr)
+    for (const std::string& warning : missing_code_warnings(*folder, *package))
+      cli.terminal.err("warning: " + warning + '\n');
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
   Result<int> end = deploy_package(args, cli, **session, *package, *std::move(body));

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "base/file_io.hpp"
 #include "cli/output/cells.hpp"
 #include "client/response_error.hpp"
+#include "deploy/new_settings.hpp"
 
 namespace p2p {
 namespace {
@@ -56,6 +58,31 @@ Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::pat
   if (!package) return fail(package.error());
   return LocalPackage{*std::move(package),
                       *file ? ArchiveFile(*std::move(file)) : ArchiveFile(std::move(bytes))};
+}
+
+void describe_settings(const LocalPackage& package, Value& body) {
+  if (const std::vector<std::string> keys = new_settings_in(package.archive); !keys.empty())
+    body.set("settings", Array(keys.begin(), keys.end()));
+  if (const auto program = program_facts_in(package.archive)) body.set("program", to_request(*program));
+}
+
+std::vector<std::string> missing_code_warnings(const std::filesystem::path& folder, const Package& package) {
+  std::vector<std::string> warnings;
+  std::error_code error;
+  const bool has_requirements = std::filesystem::exists(folder / "requirements.txt", error);
+  bool has_named_bytecode = false;
+  for (const std::string& path : package.left_out) {
+    if (!has_requirements && path.ends_with('/') && is_virtual_environment(folder / path))
+      warnings.push_back(
+          fmt::format("{} is a virtual environment and is left out; list its packages in requirements.txt",
+                      cell_text(Value(path))));
+    if (path.ends_with(".pyc") && !std::filesystem::exists((folder / path).replace_extension(".py"), error) &&
+        !std::exchange(has_named_bytecode, true))
+      warnings.push_back(fmt::format(
+          "{} has no source and is left out; if the program needs it, add !*.pyc to .deployignore",
+          cell_text(Value(path))));
+  }
+  return warnings;
 }
 
 Result<void> upload_package(CliContext& cli, P2PClient& client, const LocalPackage& package) {

@@ -17,6 +17,13 @@ struct LocalPackage : Package {
 /// Keeps a small package in memory, and a large one in an unnamed file in $TMPDIR or /var/tmp.
 [[nodiscard]] Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder);
 
+/// Adds what the node must know for a dry run before the upload to the `body` of a deployment.
+void describe_settings(const LocalPackage& package, Value& body);
+
+/// For a program. Among many caches, these would go unnoticed in the list of what is left out.
+[[nodiscard]] std::vector<std::string> missing_code_warnings(const std::filesystem::path& folder,
+                                                             const Package& package);
+
 [[nodiscard]] Result<void> upload_package(CliContext& cli, P2PClient& client, const LocalPackage& package);
 
 }  // namespace p2p

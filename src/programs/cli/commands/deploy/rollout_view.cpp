@@ -47,9 +47,25 @@ class RolloutView {
 
   /// `is_return`: the user has ordered this rollout to be undone, so that is its success.
   Result<int> run(bool require_all, bool is_return = false) {
+    if (auto ended = follow(); !ended) return fail(ended.error());
+    return finish(require_all, is_return);
+  }
+
+  /// Writes nothing to stdout.
+  Result<Value> await() {
+    is_aside_ = true;
+    const Result<void> ended = follow();
+    clear_progress();
+    if (!session_.deadline()) client_.set_timeout(session_.timeout());
+    if (!ended) return fail(ended.error());
+    return last_;
+  }
+
+ private:
+  Result<void> follow() {
     for (;;) {
       const Result<void> read = read_stream();
-      if (!last_.is_null() && !is_rolling(last_)) return finish(require_all, is_return);
+      if (!last_.is_null() && !is_rolling(last_)) return {};
       if (is_stalled()) return give_up();
       if (client_.cancelled()) return leave();
       const bool may_pass = read || read.error().code() == Errc::node_unreachable ||
@@ -65,7 +81,6 @@ class RolloutView {
     }
   }
 
- private:
   Result<void> read_stream() {
     constexpr const char* lines_of_json = "application/x-ndjson";
     const Result<ClientResponse> response =
@@ -86,10 +101,14 @@ class RolloutView {
     if (!at_.empty() && document["at"] != Value(at_)) return;  // of the time before
     last_ = document;
     heard_at_ = cli_.clock.now();
-    if (cli_.output == OutputFormat::ndjson) return print_document(cli_.terminal, cli_.output, document);
-    if (is_machine_readable(cli_.output)) return;
+    if (!is_aside_ && cli_.output == OutputFormat::ndjson)
+      return print_document(cli_.terminal, cli_.output, document);
+    if (!is_aside_ && is_machine_readable(cli_.output)) return;
     clear_progress();
-    cli_.terminal.out(lines_.update(document));
+    if (is_aside_)
+      cli_.terminal.note(lines_.update(document));
+    else
+      cli_.terminal.out(lines_.update(document));
     if (!cli_.terminal.info().err_is_terminal) return;
     cli_.terminal.note(DeploymentLines::progress(document));
     has_progress_ = true;
@@ -99,7 +118,7 @@ class RolloutView {
   }
 
   [[nodiscard]] bool is_stalled() const { return last_["rollout"]["stalled"].is_string(); }
-  Result<int> give_up() {
+  Result<void> give_up() {
     clear_progress();
     const Value& rollout = std::as_const(last_)["rollout"];
     return fail(
@@ -121,7 +140,7 @@ class RolloutView {
     if (is_return && has_returned(last_)) return require_all && is_incomplete(last_) ? exit_partial : 0;
     return rollout_exit_code(last_, require_all);
   }
-  Result<int> leave() {
+  Result<void> leave() {
     clear_progress();
     cli_.terminal.note(
         fmt::format("the rollout continues; to watch it: p2p_admin deploy watch {0}   to undo it: p2p_admin "
@@ -137,7 +156,7 @@ class RolloutView {
   DeploymentLines lines_;
   Value last_;
   Instant heard_at_ = cli_.clock.now();
-  bool has_progress_ = false;
+  bool has_progress_ = false, is_aside_ = false;
 };
 
 }  // namespace
@@ -147,6 +166,11 @@ std::string deployment_path(const std::string& service) { return "/deployments/"
 Result<int> watch_rollout(const Invocation& args, CliContext& cli, NodeSession& session,
                           const std::string& service) {
   return RolloutView(cli, session, service).run(args.has("require-all"));
+}
+
+Result<Value> await_rollout(CliContext& cli, NodeSession& session, const std::string& service,
+                            const std::string& at) {
+  return RolloutView(cli, session, service, at).await();
 }
 
 Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession& session, const Value& begun,

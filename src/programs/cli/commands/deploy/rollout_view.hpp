@@ -14,6 +14,11 @@ namespace p2p {
 [[nodiscard]] Result<int> watch_rollout(const Invocation& args, CliContext& cli, NodeSession& session,
                                         const std::string& service);
 
+/// For a command that does more than this: shows the steps as notes, and returns the deployment when the rollout has ended.
+/// `at`: when it began; empty: the newest one.
+[[nodiscard]] Result<Value> await_rollout(CliContext& cli, NodeSession& session, const std::string& service,
+                                          const std::string& at = {});
+
 /// The rollout whose document is `begun`, unless --detach was given. `lines` has printed its plan.
 [[nodiscard]] Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession& session,
                                          const Value& begun, DeploymentLines lines);
