@@ -11,7 +11,7 @@ function(slow seconds)
 endfunction()
 
 takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
-takes(20 sso.expiry api.map api.moving_service network.service_impact simulation.services)
+takes(20 apply.access sso.expiry api.map api.moving_service network.service_impact simulation.services)
 takes(10 cli.config_shown cli.hints cli.var_types host.node_sdk_conformance host.node_sdk_process)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
   api.exclusive network.dial_out_trust)
@@ -74,7 +74,9 @@ slow(25 network.absent_machines network.dry_run)
 slow(60 sso.login sso.cluster)
 slow(100 browser.sso)
 slow(40 sso.rights network.audit_changes)
-slow(20 sso.command_line)
+slow(20 sso.command_line apply.schemas apply.runbooks)
+slow(60 apply.cluster apply.interruptions apply.seeded apply.deployments)
+slow(35 apply.settings apply.vars)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
 set_tests_properties(network.quorum network.failover network.store_flood PROPERTIES PROCESSORS 2)
@@ -85,7 +87,7 @@ takes(200 machines.going_back machines.quorum machines.reboot machines.ssh_setup
 takes(120 machines.prometheus)
 takes(170 machines.programs)
 takes(60 machines.ssh_habits machines.patch_lists machines.program_guide machines.program_files)
-takes(30 machines.store_upgrade machines.endpoints)
+takes(30 machines.rebuild machines.store_upgrade machines.endpoints)
 takes(110 machines.accounts_services)
 takes(90 machines.healing machines.program_endings)
 takes(60 machines.adoption machines.program_reports machines.accounts_hosting)
