@@ -31,7 +31,8 @@ std::map<std::string, ComparedEntry> compared_entries(const NotifyTable& table) 
 
 }  // namespace
 
-void compare_notify_tables(const NotifyTable& before, const NotifyTable& after, Differences& differences) {
+void compare_notify_tables(const NotifyTable& before, const NotifyTable& after, Differences& differences,
+                           bool keeps_urls) {
   auto olds = compared_entries(before), news = compared_entries(after);
   for (const auto& [name, entry] : news) olds.try_emplace(name);
   for (const auto& [name, old] : olds) {
@@ -39,7 +40,7 @@ void compare_notify_tables(const NotifyTable& before, const NotifyTable& after, 
     differences.compare(name, old.members, next.members);
     if (next.members.is_null())
       differences.add_secret(name, "url", old.has_url, false, Differences::Action::remove);
-    else if (std::ranges::count(after.written, name) > 0)
+    else if (!keeps_urls && std::ranges::count(after.written, name) > 0)
       differences.add_secret(name, "url", old.has_url, next.has_url,
                              old.members.is_null() ? Differences::Action::add : Differences::Action::change);
   }

@@ -7,6 +7,7 @@
 namespace p2p {
 
 /// The URL of a receiver in `after.written` counts as replaced even if it is the same, so that a dry run confirms no guess.
-void compare_notify_tables(const NotifyTable& before, const NotifyTable& after, Differences& differences);
+void compare_notify_tables(const NotifyTable& before, const NotifyTable& after, Differences& differences,
+                           bool keeps_urls = false);
 
 }  // namespace p2p

@@ -51,6 +51,7 @@ constexpr std::array receiver_row_fields{
     field<&ReceiverRow::answer>("answer", "The receiver's last answer, shortened").omit_empty(),
     field<&ReceiverRow::refusal>("refusal", "Why a substitute has replaced a message within the last day")
         .omit_empty(),
+    computed<&ReceiverRow::digest>("digest", "Of all but the URL, for `if_match`").absent_in_older_releases(),
     lacking_coordinators_field<ReceiverRow>};
 constinit const DocumentType ReceiverRow::document =
     document_type<ReceiverRow>(receiver_row_fields, {"Receiver"});
@@ -64,6 +65,8 @@ constexpr std::array notify_listing_fields{
     field<&NotifyListing::receivers>("receivers"), field<&NotifyListing::mutes>("mutes"),
     field<&NotifyListing::is_limited>(
         "limited", "By a rule: it has no receivers, and only the mutes of the rule's machines")
+        .omit_empty(),
+    field<&NotifyListing::skipped>("skipped", "The names of receivers that this release cannot read")
         .omit_empty()};
 constinit const DocumentType NotifyListing::document =
     document_type<NotifyListing>(notify_listing_fields, {"Receivers"});

@@ -31,6 +31,8 @@ struct ReceiverRow {
   std::optional<std::int64_t> waiting{}, dropped{};  ///< only in the list, like the texts
   std::optional<std::string> error{}, answer{}, refusal{};
   LackingCoordinators unreachable{};
+
+  [[nodiscard]] std::string digest() const { return to.digest(); }
   static const DocumentType document;
 };
 
@@ -45,6 +47,7 @@ struct NotifyListing {
   std::vector<ReceiverRow> receivers{};
   std::vector<MuteRow> mutes{};
   bool is_limited = false;
+  std::vector<std::string> skipped{};
   static const DocumentType document;
 };
 

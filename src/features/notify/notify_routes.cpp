@@ -48,7 +48,9 @@ void Notifier::propose(const RouteChange<In, Out>& change, const auto& edit) {
     *response = edit(table);
     if (!*response) return fail(response->error());
     *differences = {};
-    compare_notify_tables(before, table, *differences);
+    bool keeps_url = false;
+    if constexpr (std::is_same_v<In, NotifyReceiver>) keeps_url = change.body().keeps_url;
+    compare_notify_tables(before, table, *differences, keeps_url);
     return {};
   };
   if (change.call().is_dry_run) {
@@ -131,6 +133,8 @@ Result<NotifyListing> Notifier::list(const Caller& reader) {
     const auto [waiting, dropped, error, answer, refusal] = backlog(to);
     all.receivers.push_back({to, waiting, dropped, error, answer, refusal});
   }
+  for (const KeptValue& row : table_.snapshot().receivers.skipped)
+    if (!all.is_limited) all.skipped.push_back(name_member(row.value));
   for (const NotifyMute& mute : table_.snapshot().mutes)
     if (mute.until > node_.clock.wall() && is_shown(mute.selection))
       all.mutes.push_back({mute, muted_by({mute}).size()});
@@ -150,6 +154,8 @@ void Notifier::set(const RouteChange<NotifyReceiver, ReceiverRow>& change) {
       return change.done(fail(Errc::conflict, "--format and --skip-watched: the coordinator " + id +
                                                   " runs an earlier release; upgrade it first"));
   propose(change, [&](NotifyTable& table) -> Result<ReceiverRow> {
+    if (auto same = table.check_unchanged(to.name, change.call().query.get("if_match")); !same)
+      return fail(same.error());
     if (auto added = table.set(to); !added) return fail(added.error());
     table.authors[to.name] = change.user();
     return ReceiverRow{to};
@@ -160,6 +166,8 @@ void Notifier::remove(const RouteChange<NoBody, RemovedReceiver>& change) {
   const std::string name = change.name();
   const std::uint64_t before = table_.snapshot().version;
   propose(change, [&](NotifyTable& table) -> Result<RemovedReceiver> {
+    if (auto same = table.check_unchanged(name, change.call().query.get("if_match")); !same)
+      return fail(same.error());
     const auto removed = std::erase_if(table.receivers, [&](const auto& to) { return to.name == name; });
     if (!remove_skipped(table, "receiver " + name) && removed == 0) return no_receiver();
     table.authors.erase(name);
@@ -264,11 +272,11 @@ std::vector<Route> Notifier::routes() {
        .doc = {.id = "listReceivers", .tag = "Administration", .summary = "List the receivers of notifications, and the mutes",
                .response_type = &NotifyListing::document}},
       audited("notify.set", &Notifier::set,
-        {.verb = "POST", .pattern = "/notify/receivers", .policy = manage_notify, .query = {"dry_run"}, .needs_writer = true,
+        {.verb = "POST", .pattern = "/notify/receivers", .policy = manage_notify, .query = {"dry_run", "if_match"}, .needs_writer = true,
          .doc = {.id = "setReceiver", .tag = "Administration", .summary = "Add or replace a receiver of notifications",
                  .example = R"({"name": "ops", "runbook": "mail", "on": ["failed"]})", .errors = errors}}),
       audited("notify.remove", &Notifier::remove,
-        {.verb = "DELETE", .pattern = "/notify/receivers/{receiver}", .policy = manage_notify, .query = {"dry_run"}, .needs_writer = true,
+        {.verb = "DELETE", .pattern = "/notify/receivers/{receiver}", .policy = manage_notify, .query = {"dry_run", "if_match"}, .needs_writer = true,
          .doc = {.id = "removeReceiver", .tag = "Administration", .summary = "Remove a receiver and its undelivered events",
                  .errors = errors}}),
       audited("notify.test", &Notifier::test,

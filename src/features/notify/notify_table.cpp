@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "model/definition_digest.hpp"
 #include "model/documents/fields.hpp"
 #include "model/rule.hpp"
 #include "notify/webhook.hpp"
@@ -28,6 +29,9 @@ constexpr std::array receiver_fields{
         .zero_or(1s, 24h)
         .flag("--heartbeat"),
     field<&NotifyReceiver::url>("url", "The webhook, instead of `runbook`; it is never shown again").secret(),
+    field<&NotifyReceiver::keeps_url>("keep_url", "Keeps the stored webhook, instead of `url`")
+        .only_in_requests()
+        .omit_empty(),
     field<&NotifyReceiver::format>("format",
                                    "What the webhook gets; `json` by default, and `get` only for a heartbeat")
         .one_of("json|discord|teams|google-chat|ntfy|get")
@@ -50,13 +54,18 @@ constexpr std::array notify_table_fields{field<&NotifyTable::version>("version")
                                          field<&NotifyTable::authors>("receiver_authors").omit_empty()};
 constinit const DocumentType NotifyTable::document = document_type<NotifyTable>(notify_table_fields);
 
+std::string NotifyReceiver::digest() const { return definition_digest(to_response(*this)); }
+
 bool NotifyReceiver::wants(Event event) const { return on && std::ranges::count(*on, event) > 0; }
 
 Result<void> NotifyReceiver::validate() {
   const auto invalid = [](const char* text) { return fail(Errc::invalid_params, text); };
-  if (url.empty() == runbook.empty()) return invalid("url and runbook: give exactly one of them");
-  if (const auto hook = Webhook::parse(url, format); !hook && runbook.empty()) return fail(hook.error());
-  if (has_format() && url.empty())
+  if (keeps_url && !(url.empty() && runbook.empty()))
+    return invalid("keep_url: omit url and runbook with it");
+  if (!keeps_url && url.empty() == runbook.empty())
+    return invalid("url and runbook: give exactly one of them");
+  if (const auto hook = Webhook::parse(url, format); !hook && !url.empty()) return fail(hook.error());
+  if (has_format() && !runbook.empty())
     return invalid("format (--format): it applies only to a URL; omit it for a runbook");
   if (format == MessageFormat::get && heartbeat == 0s)
     return invalid("format (--format): get carries no message; use it with --heartbeat");
@@ -77,8 +86,21 @@ const NotifyReceiver* NotifyTable::find(std::string_view name) const {
   return found == receivers.end() ? nullptr : &*found;
 }
 
-Result<void> NotifyTable::set(const NotifyReceiver& to) {
+Result<void> NotifyTable::check_unchanged(const std::string& name, std::string_view if_match) const {
+  const NotifyReceiver* const old = find(name);
+  return check_match(if_match, old == nullptr ? std::string(absent_digest) : old->digest(),
+                     "receiver " + name.substr(0, 64));
+}
+
+Result<void> NotifyTable::set(NotifyReceiver to) {
   const NotifyReceiver* const old = find(to.name);
+  if (to.keeps_url) {
+    if (old == nullptr || old->url.empty())
+      return fail(Errc::not_found, "keep_url: " + to.name + " has no stored URL; send one");
+    to.url = old->url;
+    to.keeps_url = false;
+    if (auto valid = to.validate(); !valid) return valid;
+  }
   if (old != nullptr && (old->heartbeat > 0s) != (to.heartbeat > 0s))
     return fail(Errc::conflict,
                 fmt::format("{} would no longer get {}; choose another name, or remove it first", to.name,

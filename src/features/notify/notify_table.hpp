@@ -28,8 +28,11 @@ struct NotifyReceiver {
   std::chrono::milliseconds after{60'000}, heartbeat{};
   MessageFormat format = MessageFormat::json;
   bool skips_watched = false;  ///< see FailedWork
+  bool keeps_url = false;      ///< only in a request: NotifyTable::set takes the stored one
   UnknownMembers unknown{};
 
+  /// Its definition_digest, which does not depend on the URL.
+  [[nodiscard]] std::string digest() const;
   [[nodiscard]] bool wants(Event event) const;
   [[nodiscard]] bool has_format() const { return format != MessageFormat::json; }
   /// Whether it has options that release 1.3.0 lacks.
@@ -64,8 +67,10 @@ struct NotifyTable {
   std::vector<std::string> written{};  ///< see TableCopy
 
   [[nodiscard]] const NotifyReceiver* find(std::string_view name) const;
-  /// Adds or replaces a receiver. conflict.
-  [[nodiscard]] Result<void> set(const NotifyReceiver& to);
+  /// As `check_match`.
+  [[nodiscard]] Result<void> check_unchanged(const std::string& name, std::string_view if_match) const;
+  /// Adds or replaces a receiver. conflict; not_found if there is no URL to keep.
+  [[nodiscard]] Result<void> set(NotifyReceiver to);
   [[nodiscard]] static std::vector<TableRows> rows();
   // In stored_receivers.cpp.
   [[nodiscard]] std::string serialise() const;

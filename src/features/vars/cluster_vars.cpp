@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "fleet/table_preview.hpp"
+#include "model/definition_digest.hpp"
 #include "model/selection_arguments.hpp"
 #include "model/value_text.hpp"
 #include "model/var_name.hpp"
@@ -264,9 +265,12 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
     page->change.is_only_planned = request.is_dry_run;
     VarTable after = table;
     if (after.running() != nullptr && after.running()->phase == VarChange::Phase::trying) after.decide({});
+    if (const std::string digests = request.digests_in(after); digests != absent_digest)
+      page->digest = digests;
     differences = {};
     for (const VarEntry& entry : request.entries)
-      add_var_differences(differences, find_var(before, entry), find_var(after.entries, entry));
+      add_var_differences(differences, find_var(before, entry), find_var(after.entries, entry),
+                          request.keeps(entry.name));
     return {};
   };
   if (request.is_dry_run) {

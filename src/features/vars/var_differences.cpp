@@ -2,7 +2,8 @@
 
 namespace p2p {
 
-void add_var_differences(Differences& differences, const VarEntry* before, const VarEntry* after) {
+void add_var_differences(Differences& differences, const VarEntry* before, const VarEntry* after,
+                         bool keeps_value) {
   using Action = Differences::Action;
   if (before != nullptr && before->is_removed) before = nullptr;
   if (after != nullptr && after->is_removed) after = nullptr;
@@ -17,10 +18,10 @@ void add_var_differences(Differences& differences, const VarEntry* before, const
     if (entry == nullptr || entry->services.empty()) return Value();
     return Value(Array(entry->services.begin(), entry->services.end()));
   };
-  if (is_secret(before) || is_secret(after))
-    differences.add_secret(object, "value", before != nullptr, after != nullptr, action);
-  else
+  if (!is_secret(before) && !is_secret(after))
     differences.add(object, "value", value(before), value(after), action);
+  else if (!keeps_value)
+    differences.add_secret(object, "value", before != nullptr, after != nullptr, action);
   if (action == Action::change) differences.add(object, "secret", is_secret(before), is_secret(after));
   differences.add(object, "for", services(before), services(after), action);
 }

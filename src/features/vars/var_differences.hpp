@@ -10,6 +10,7 @@
 namespace p2p {
 
 /// Null, or a removed entry, stands for none.
-void add_var_differences(Differences& differences, const VarEntry* before, const VarEntry* after);
+void add_var_differences(Differences& differences, const VarEntry* before, const VarEntry* after,
+                         bool keeps_value = false);
 
 }  // namespace p2p

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "model/definition_digest.hpp"
 #include "model/documents/fields.hpp"
 #include "model/var_name.hpp"
 
@@ -48,6 +49,8 @@ constexpr std::array var_row_fields{
     embedded<&VarRow::entry>(),
     field<&VarRow::machines>("machines", "How many machines it selects").omit_empty(),
     field<&VarRow::readers>("readers", "With `node`: whether it applies to each service, and to jobs (null)")
+        .omit_empty(),
+    field<&VarRow::digest>("digest", "In the list: of all entries of this name, for `if_match`")
         .omit_empty()};
 
 }  // namespace
@@ -102,6 +105,16 @@ const VarEntry* find_var(const VarEntries& entries, const VarEntry& like) {
   for (const VarEntry& entry : vars_named(entries, like.name))
     if (entry.selection == like.selection) return &entry;
   return nullptr;
+}
+
+std::string var_digest(const VarEntries& entries, const std::string& name) {
+  Array all;
+  for (const VarEntry& entry : vars_named(entries, name))
+    if (!entry.is_removed)
+      all.push_back(Value{{"key", entry.key()},
+                          {"for", Array(entry.services.begin(), entry.services.end())},
+                          {"value", entry.is_secret ? Value() : Value(entry.value)}});
+  return all.empty() ? std::string(absent_digest) : definition_digest(Value(std::move(all)));
 }
 
 void put_var(VarEntries& entries, VarEntry entry) {

@@ -52,6 +52,7 @@ struct VarRow {
   VarEntry entry{};
   std::optional<std::int64_t> machines{};
   std::vector<Reader> readers{};
+  std::string digest{};
   static const DocumentType document;
 };
 
@@ -70,6 +71,8 @@ struct VarRow {
 // The functions below require entries that are sorted by key, as `put_var` leaves them.
 
 [[nodiscard]] const VarEntry* find_var(const VarEntries& entries, const VarEntry& like);
+/// The definition_digest of all entries of that name, without the values of secrets.
+[[nodiscard]] std::string var_digest(const VarEntries& entries, const std::string& name);
 /// Adds the entry, or replaces the one with its key.
 void put_var(VarEntries& entries, VarEntry entry);
 

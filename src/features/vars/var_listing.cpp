@@ -47,6 +47,9 @@ constexpr std::array var_listing_fields{
     field<&VarListing::vars>("vars"),
     field<&VarListing::uses>("uses", "The version with which each copy of a service runs"),
     field<&VarListing::unreachable>("unreachable", "Selected machines that have not reported"),
+    field<&VarListing::skipped>("skipped",
+                                "The names that have an entry which this release cannot read; `*` if unknown")
+        .omit_empty(),
     field<&VarListing::change>("change", "The latest change")};
 
 }  // namespace
@@ -57,14 +60,16 @@ constinit const DocumentType VarListing::document =
 
 VarListing var_listing(const VarTable& table, const std::vector<RuleMachine>& machines,
                        const VarReports& reports, const std::string& service, bool explains) {
-  VarListing all;
+  VarListing all{.skipped = skipped_var_names(table.entries)};
   const VarEntries explained = explains ? table.entries_on(machines.front()) : VarEntries();
   for (const VarEntry& entry : table.entries) {
     if (!entry.is_for(service)) continue;
     const auto count =
         std::ranges::count_if(machines, std::bind_front(&Selection::selects, &entry.selection));
     if (explains && count == 0) continue;
-    all.vars.push_back({entry, count});
+    const bool is_same_name = !all.vars.empty() && all.vars.back().entry.name == entry.name;
+    all.vars.push_back(
+        {entry, count, {}, is_same_name ? all.vars.back().digest : var_digest(table.entries, entry.name)});
     if (!explains) continue;
     const std::string& id = machines.front().id;
     all.vars.back().readers =

@@ -18,7 +18,7 @@ struct VarListing {
 
   std::vector<VarRow> vars{};
   std::vector<Use> uses{};
-  std::vector<std::string> unreachable{};
+  std::vector<std::string> unreachable{}, skipped{};
   std::optional<VarChangePage> change{};
   static const DocumentType document;
 };

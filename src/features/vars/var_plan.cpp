@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include "base/json.hpp"
+#include "model/definition_digest.hpp"
+#include "model/value_text.hpp"
 #include "vars/var_request.hpp"
 #include "vars/var_warnings.hpp"
 
@@ -41,6 +43,33 @@ Result<void> check_var_replacement(const VarEntry& entry, const VarEntries& all,
         entry.name +
             " is a secret, and a plain value cannot replace it; set it as a secret, or remove it first");
   return {};
+}
+
+/// A value that a restore has brought back must not replace the newer one that machines have.
+Result<void> take_stored_value(VarEntry& entry, const VarTable& table, bool is_lost) {
+  const VarEntry* const old = find_var(table.entries, entry);
+  if (is_lost)
+    return fail(Errc::conflict,
+                entry.key() + ": the coordinator lacks its latest value, as after a restore; set it again");
+  if (old == nullptr || old->is_removed)
+    return fail(Errc::not_found, "there is no entry " + entry.key() + " whose value could be kept; set it");
+  entry.value = old->value;
+  entry.is_secret = old->is_secret;
+  return {};
+}
+
+Result<void> check_vars_match(const VarRequest& request, const VarTable& table) {
+  if (request.if_match.empty()) return {};
+  std::vector<std::string> names;
+  for (const VarEntry& entry : request.entries) names.push_back(entry.name);
+  return check_match(request.if_match, request.digests_in(table),
+                     (names.size() == 1 ? "variable " : "one of the variables ") + names_text(names));
+}
+
+/// The warnings about a secret describe its value, so they are only for whoever has sent it.
+VarEntries without_kept_secrecy(VarEntries changed, const VarRequest& request) {
+  for (VarEntry& entry : changed) entry.is_secret = entry.is_secret && !request.keeps(entry.name);
+  return changed;
 }
 
 /// An entry has one value, so setting it for another service would destroy that of the first.
@@ -107,6 +136,7 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
                 fmt::format("{} is still changing {}; wait for that, or undo it with `p2p_admin var cancel`",
                             other->by, other->title()),
                 Value{{"change_id", other->id}});
+  if (auto same = check_vars_match(*this, table); !same) return fail(same.error());
   const VarEntries known = replaceable_vars(table);
   VarChange change{.id = last_var_change_id(table, known) + 1,
                    .by = cluster.user,
@@ -125,11 +155,14 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
         replace_skipped_var(after, entry, is_forced && (found == nullptr || old.is_removed), warnings);
     if (!was_skipped) return fail(was_skipped.error());
     const bool is_lost = *was_skipped || is_lost_var(entry, cluster.reports);
+    if (auto kept = keeps(entry.name) ? take_stored_value(entry, table, is_lost) : Result<void>(); !kept)
+      return fail(kept.error());
     if (auto valid = check_var_replacement(entry, known, is_lost); !valid) return fail(valid.error());
     if (auto valid = entry.is_secret ? check_secret_names(entry, cluster.machines) : Result<void>(); !valid)
       return fail(valid.error());
     if (!services && !old.is_removed) entry.services = old.services;
-    if (auto valid = check_var_services(entry, old); !valid && !is_forced) return fail(valid.error());
+    if (auto valid = check_var_services(entry, old); !valid && !is_forced && !replaces_services)
+      return fail(valid.error());
     is_for_services =
         is_for_services || is_lost || !entry.services.empty() || (!old.is_removed && !old.services.empty());
     entry.version = change.id;
@@ -147,7 +180,8 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
       change.machines.push_back({machine.id, may_read_vars(machine.id, entries, cluster.reports)});
   const auto readers = std::ranges::count(change.machines, true, &VarChange::Machine::is_reader);
   change.batch = batch.value_or(batch_for_null).resolve(static_cast<std::size_t>(readers), 1);
-  std::ranges::move(var_warnings(change.entries, after, cluster), std::back_inserter(warnings));
+  std::ranges::move(var_warnings(without_kept_secrecy(change.entries, *this), after, cluster),
+                    std::back_inserter(warnings));
   if (!table.changes.skipped.empty())
     warnings.emplace_back("this drops the record of an earlier change that this release cannot read");
   append_var_change(table, std::move(change));

@@ -22,6 +22,9 @@ constexpr std::array var_setting_fields{
 // The selection is not embedded, because null in place of a list must not select more machines.
 constexpr std::array var_request_fields{
     field<&VarRequest::set>("set"),
+    field<&VarRequest::keep>("keep",
+                             "Names whose entries keep their stored values, and take the other members")
+        .omit_empty(),
     field<&VarRequest::remove>("remove"),
     field<&VarRequest::selection, &Selection::nodes>("nodes",
                                                      "Names or globs; for secrets, only known names or `*`")
@@ -32,6 +35,9 @@ constexpr std::array var_request_fields{
         .items(0, 64)
         .matching(&is_service_name, "the names of at most 64 services")
         .flag("--for")
+        .omit_empty(),
+    field<&VarRequest::replaces_services>("replace_for",
+                                          "Lets `for` leave out services that an entry has, without `force`")
         .omit_empty(),
     field<&VarRequest::batch>(
         "batch", "Machines per batch, as a number or a percentage; 25% if omitted, and 64 if null"),
@@ -74,23 +80,34 @@ constinit const DocumentType VarRequest::Setting::document = document_type<Setti
 constinit const DocumentType VarRequest::document = document_type<VarRequest>(
     var_request_fields,
     {.request_name = "VariableRequest",
-     .description = "Requires `set` or `remove`, and `nodes` or `labels`",
+     .description = "Requires `set`, `keep` or `remove`, and `nodes` or `labels`",
      .rules = {.unknown_member = Errc::invalid_params,
                .unknown_text = "{0}: unknown field or invalid value; the fields are {1}"}});
 
 Result<void> VarRequest::validate() {
   if (auto valid = selection.check(); !valid) return valid;
   if (!set.empty() && !remove.empty()) return invalid_var("set and remove: give only one of them");
-  if (const std::size_t count = set.size() + remove.size(); count == 0 || count > max_entries)
+  if (!keep.empty() && !remove.empty()) return invalid_var("keep and remove: give only one of them");
+  if (const std::size_t count = set.size() + keep.size() + remove.size(); count == 0 || count > max_entries)
     return invalid_var(fmt::format("set and remove: expected 1 to {} variables", max_entries));
   std::vector<std::string> readers = services.value_or(std::vector<std::string>());
   for (auto* terms : {&selection.nodes, &selection.labels, &readers}) sort_var_terms(*terms);
   for (const Setting& each : set)
     entries.push_back({each.name, selection, readers, each.value, each.is_secret});
+  for (const std::string& name : keep) entries.push_back({name, selection, readers});
   for (const std::string& name : remove)
     entries.push_back({.name = name, .selection = selection, .services = readers, .is_removed = true});
   for (VarEntry& entry : entries) entry.reloads = reloads;
   return check_var_entries(entries);
+}
+
+bool VarRequest::keeps(const std::string& name) const { return std::ranges::count(keep, name) > 0; }
+
+std::string VarRequest::digests_in(const VarTable& table) const {
+  std::string text;
+  for (const VarEntry& entry : entries)
+    text += (text.empty() ? "" : ",") + var_digest(table.entries, entry.name);
+  return text;
 }
 
 }  // namespace p2p

@@ -17,17 +17,21 @@ struct VarRequest {
   };
 
   std::vector<Setting> set{};
-  std::vector<std::string> remove{};
+  std::vector<std::string> keep{}, remove{};
   Selection selection{};
   std::optional<std::vector<std::string>> services{};
   static constexpr Batch batch_for_null{.number = 64};
   std::optional<Batch> batch = Batch{.number = 25, .percent = true};
   std::chrono::milliseconds healthy_for{5'000};
-  bool is_forced = false, is_dry_run = false, reloads = false;
-  VarEntries entries{};  ///< `validate` makes at least one
+  bool is_forced = false, is_dry_run = false, reloads = false, replaces_services = false;
+  VarEntries entries{};    ///< `validate` makes at least one
+  std::string if_match{};  ///< from the query: a digest for each of `entries`, separated by commas
 
   [[nodiscard]] Result<void> validate();
   [[nodiscard]] std::string audit_object() const { return var_names_text(entries); }
+  [[nodiscard]] bool keeps(const std::string& name) const;
+  /// In the form of `if_match`.
+  [[nodiscard]] std::string digests_in(const VarTable& table) const;
   static const DocumentType document;
 
   struct Cluster {

@@ -32,7 +32,9 @@ Result<void> audit_var_removal(const VarRequest& request, ChangeCall& call) {
 
 void change_vars(ClusterVars* vars, const RouteChange<VarRequest, VarChangePage>& change) {
   const auto differences = std::make_shared<Differences>();
-  vars->change(change.body(), change.call().request.caller, differences,
+  VarRequest request = change.body();
+  request.if_match = change.call().query.get("if_match");
+  vars->change(request, change.call().request.caller, differences,
                [change, differences](const Result<VarChangePage>& page) {
                  if (page) differences->record_in(change.call().event.params);
                  var_change_responder(change, change.call().is_dry_run ? differences : nullptr)(page);
@@ -65,7 +67,7 @@ std::vector<Route> var_routes(ClusterVars& vars) {
                .parameters = {{"node", "var_node"}, {"service", "var_service"}},
                .response_type = &VarListing::document, .errors = {Errc::node_not_found}}},
       change_route<VarRequest, VarChangePage>(
-        {.verb = "POST", .pattern = "/vars", .policy = manage_vars, .needs_writer = true,
+        {.verb = "POST", .pattern = "/vars", .policy = manage_vars, .query = {"if_match"}, .needs_writer = true,
          .doc = {.id = "changeVariables", .tag = "Administration", .summary = "Set or remove variables",
                  .description = "Services receive them in batches. Read the change until its status is no longer `running`.",
                  .example = R"({"set": [{"name": "DB_HOST", "value": "db-1", "secret": false}], "labels": ["env=prod"], "for": ["shop"]})",

@@ -46,7 +46,9 @@ constexpr std::array var_change_fields{
 
 constexpr std::array var_change_page_fields{
     embedded<&VarChangePage::change>(), field<&VarChangePage::warnings>("warnings").omit_empty(),
-    field<&VarChangePage::stalled>("stalled", "Why it cannot continue at present").omit_empty()};
+    field<&VarChangePage::stalled>("stalled", "Why it cannot continue at present").omit_empty(),
+    field<&VarChangePage::digest>("digest", "When it starts: what `if_match` must be once it is accepted")
+        .omit_empty()};
 
 constexpr std::array var_table_fields{field<&VarTable::version>("version").required(),
                                       field<&VarTable::entries>("vars").required(),

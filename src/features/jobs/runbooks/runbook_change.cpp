@@ -4,6 +4,7 @@
 
 #include "jobs/job_request.hpp"
 #include "jobs/schedules/scheduler.hpp"
+#include "model/definition_digest.hpp"
 #include "model/documents/fields.hpp"
 #include "model/value_text.hpp"
 
@@ -37,6 +38,7 @@ constexpr std::array runbook_outcome_fields{
     field<&RunbookOutcome::when>("when", "When each given schedule runs, in English")
         .absent_in_older_releases(),
     field<&RunbookOutcome::is_dry_run>("dry_run"),
+    field<&RunbookOutcome::digest>("digest", "Of the runbook, if the request has only one").omit_empty(),
     embedded<&RunbookOutcome::copies>().when<&RunbookOutcome::is_made>()};
 
 /// As in release 1.3.0, any mistake in a parameter has status 422, and a definition or schedule that is no object 400.
@@ -101,8 +103,21 @@ std::string RunbookChange::audit_object() const {
   return names_text(names);
 }
 
+std::string runbook_digest(const StoredRunbook* row) {
+  return row == nullptr ? std::string(absent_digest) : definition_digest(to_response(row->definition));
+}
+
+Result<void> RunbookChange::check_unchanged(const RunbookTable& table) const {
+  if (if_match.empty()) return {};
+  if (remove.empty() && (set.size() != 1 || prunes))
+    return invalid_job("if_match: it applies to one runbook; send only that one, without prune");
+  const std::string& name = remove.empty() ? set.begin()->first : remove;
+  return check_match(if_match, runbook_digest(table.find(name)), "runbook " + name.substr(0, 64));
+}
+
 Result<RunbookOutcome> RunbookChange::apply(RunbookTable& table, const std::string& user,
                                             WallTime now) const {
+  if (auto same = check_unchanged(table); !same) return fail(same.error());
   RunbookOutcome outcome;
   for (const StoredRunbook* row : table.all())
     if (row->name() == remove || (prunes && !set.contains(row->name())))
@@ -126,6 +141,7 @@ Result<RunbookOutcome> RunbookChange::apply(RunbookTable& table, const std::stri
     table.put(std::move(row));
   }
   if (auto fits = check_runbook_limits(table); !fits) return fail(fits.error());
+  if (set.size() == 1) outcome.digest = runbook_digest(table.find(set.begin()->first));
   return outcome;
 }
 

@@ -14,6 +14,9 @@ struct GivenRunbooks : std::map<std::string, Runbook> {
   Value as_sent{};  ///< for the audit log
 };
 
+/// Its definition_digest. `row` may be null.
+[[nodiscard]] std::string runbook_digest(const StoredRunbook* row);
+
 struct RunbookOutcome {
   std::vector<std::string> added{}, changed{}, unchanged{}, removed{}, warnings{};
   std::map<std::string, std::vector<std::string>> differences{}, next{};
@@ -21,6 +24,7 @@ struct RunbookOutcome {
   bool is_dry_run = false;
   Confirmations copies{};
   Differences recorded{};  ///< for the audit log
+  std::string digest{};
 
   [[nodiscard]] bool is_made() const { return !is_dry_run; }
   static const DocumentType document;
@@ -30,9 +34,12 @@ struct RunbookChange {
   GivenRunbooks set{};
   std::string remove{};
   bool prunes = false, is_dry_run = false;
-  Preview preview{};  ///< gets the old and new values of a dry run
+  Preview preview{};       ///< gets the old and new values of a dry run
+  std::string if_match{};  ///< from the query
 
-  /// Returns only the four lists of names. After an error, discard `table`.
+  /// As `check_match`. Only a change of one runbook can have `if_match`.
+  [[nodiscard]] Result<void> check_unchanged(const RunbookTable& table) const;
+  /// Returns only the four lists of names and the digest. After an error, discard `table`.
   [[nodiscard]] Result<RunbookOutcome> apply(RunbookTable& table, const std::string& user,
                                              WallTime now) const;
   [[nodiscard]] std::string audit_object() const;

@@ -18,6 +18,7 @@ struct RunbookRow {
   [[nodiscard]] std::string_view kind() const {
     return kind_of(read_job_spec(stored.definition.job).value_or(JobSpec())).name();
   }
+  [[nodiscard]] std::string digest() const { return runbook_digest(&stored); }
   [[nodiscard]] Value select() const { return stored.definition.job["select"]; }
   static const DocumentType document;
 };
@@ -42,6 +43,8 @@ constexpr std::array runbook_row_fields{
     computed<&RunbookRow::kind>("kind").one_of("command|unit|reboot|patch"),
     computed<&RunbookRow::select>("select", "The selectors of `job`")
         .schema(R"({"anyOf": [{"$ref": "#/components/schemas/Selector"}, {"type": "null"}]})"),
+    computed<&RunbookRow::digest>("digest", "Of the definition, for `if_match`; only administrators get it")
+        .when<&RunbookRow::shows_job>(),
     field<&RunbookRow::stored, &StoredRunbook::updated_by>("updated_by").read_only(),
     field<&RunbookRow::stored, &StoredRunbook::updated_at>("updated_at")
         .read_only()
@@ -116,6 +119,7 @@ void show_runbook(Runbooks& runbooks, ApiContext& api, const Request& request, H
 void apply_runbooks(Runbooks* runbooks, const RouteChange<RunbookChange, RunbookOutcome>& change) {
   RunbookChange asked = change.body();
   asked.preview = preview_of(change.call());
+  asked.if_match = change.call().query.get("if_match");
   runbooks->change(
       asked, change.call().request.caller,
       [change, finish = finishing(change, asked.preview)](const Result<RunbookOutcome>& outcome) {
@@ -131,7 +135,10 @@ void apply_runbooks(Runbooks* runbooks, const RouteChange<RunbookChange, Runbook
 
 void remove_runbook(Runbooks* runbooks, const RouteChange<NoBody, RunbookOutcome>& change) {
   const Preview preview = preview_of(change.call());
-  runbooks->change({.remove = change.name(), .is_dry_run = change.call().is_dry_run, .preview = preview},
+  runbooks->change({.remove = change.name(),
+                    .is_dry_run = change.call().is_dry_run,
+                    .preview = preview,
+                    .if_match = std::string(change.call().query.get("if_match"))},
                    change.call().request.caller, [change, preview](const Result<RunbookOutcome>& outcome) {
                      if (outcome) outcome->recorded.record_in(change.call().event.params);
                      finishing(change, preview)(outcome);
@@ -154,7 +161,7 @@ std::vector<Route> runbook_routes(Runbooks& runbooks) {
        .doc = {.id = "listRunbooks", .tag = "Administration", .summary = "List or export the runbooks that the caller may run",
                .response_type = &RunbookList::document, .errors = {Errc::unavailable}}},
       change_route<RunbookChange, RunbookOutcome>(
-          {.verb = "POST", .pattern = "/runbooks", .policy = writing, .needs_writer = true,
+          {.verb = "POST", .pattern = "/runbooks", .policy = writing, .query = {"if_match"}, .needs_writer = true,
            .doc = {.id = "applyRunbooks", .tag = "Administration", .summary = "Add or replace runbooks, all or none",
                    .example = R"({"runbooks": [{"name": "uptime", "job": {"command": "uptime"}}]})",
                    .errors = {Errc::conflict, Errc::too_large, Errc::unavailable}}},
@@ -164,7 +171,7 @@ std::vector<Route> runbook_routes(Runbooks& runbooks) {
                .parameters = {{"name", "runbook_name"}}, .response_type = &RunbookRow::document,
                .errors = {Errc::not_found, Errc::unavailable}}},
       change_route<NoBody, RunbookOutcome>(
-          {.verb = "DELETE", .pattern = "/runbooks/{name}", .policy = writing, .query = {"dry_run"}, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/runbooks/{name}", .policy = writing, .query = {"dry_run", "if_match"}, .needs_writer = true,
            .doc = {.id = "removeRunbook", .tag = "Administration", .summary = "Remove a runbook and its schedule",
                    .parameters = {{"name", "runbook_name"}}, .errors = errors}},
           "runbook.remove", std::bind_front(&remove_runbook, &runbooks)),

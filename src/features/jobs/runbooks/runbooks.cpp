@@ -161,6 +161,7 @@ Result<void> Runbooks::check_extended_parts(const RunbookChange& change,
 
 Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   if (auto readable = table(); !readable) return fail(readable.error());
+  if (auto same = change.check_unchanged(table_.snapshot()); !same) return fail(same.error());
   if (auto known = find(change.remove); !known && !change.remove.empty()) return fail(known.error());
   std::map<std::string, std::vector<std::string>> next;
   for (const auto& entry : change.set)

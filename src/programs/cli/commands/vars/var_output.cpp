@@ -136,6 +136,17 @@ void print_vars(CliContext& cli, Value document, bool is_for_node) {
     cli.terminal.out("the latest change is " + var_change_line(change));
 }
 
+Result<Value> await_var_change(CliContext& cli, NodeSession& session, Value change) {
+  while (change["status"] == Value("running")) {
+    Result<Value> next = next_var_state(cli, session, change);
+    session.client().set_timeout(session.timeout());
+    if (!next) return next;
+    if (!is_machine_readable(cli.output)) print_var_progress(cli, change, *next);
+    change = *std::move(next);
+  }
+  return change;
+}
+
 Result<int> follow_var_change(CliContext& cli, NodeSession& session, Value change, std::string_view wanted) {
   const Value warnings = change["warnings"].is_array() ? change["warnings"] : Value::array();
   for (const Value& warning : warnings.as_array()) cli.terminal.err("warning: " + cell_text(warning) + '\n');

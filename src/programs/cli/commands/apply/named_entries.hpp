@@ -1,0 +1,31 @@
+// What [vars], [runbooks] and [receivers] share: their entries are requests of a route, without the name and without secrets.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <initializer_list>
+
+#include "cli/commands/apply/file_errors.hpp"
+#include "cli/commands/apply/plan.hpp"
+
+namespace p2p {
+
+/// Removes those of an object's members.
+void erase_members(Value& object, std::initializer_list<std::string_view> members);
+
+/// The JSON Schema of such a request without the members `omitted`.
+[[nodiscard]] Value entry_schema(DocumentType type, std::initializer_list<std::string_view> omitted,
+                                 Value& named);
+
+/// `invalid_at` with a hint.
+[[nodiscard]] std::unexpected<Error> invalid_with_hint(const TomlNode& node, const std::string& text,
+                                                       const std::string& hint);
+
+/// For the first secret or URL that the cluster lacks. Its hint has the commands for all of them.
+[[nodiscard]] std::unexpected<Error> missing_secret_at(const TomlNode& node, const std::string& text,
+                                                       const PlanInput& input);
+
+/// For a row that a later release has stored.
+[[nodiscard]] Remainder unreadable_remainder(const std::string& object);
+
+}  // namespace p2p

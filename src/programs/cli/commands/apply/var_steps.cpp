@@ -1,0 +1,275 @@
+#include "cli/commands/apply/var_steps.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/json.hpp"
+#include "cli/commands/apply/named_entries.hpp"
+#include "cli/commands/apply/var_order.hpp"
+#include "model/value_text.hpp"
+#include "vars/var_differences.hpp"
+#include "vars/var_table.hpp"
+
+namespace p2p {
+namespace {
+
+/// Their digests must fit into the query.
+constexpr std::size_t max_vars_in_step = 32;
+
+bool has_var_secret(const VarEntries& stored, const VarEntry& like) {
+  const VarEntry* const old = find_var(stored, like);
+  return old != nullptr && old->is_secret;
+}
+
+/// The node refuses a secret for a name that any new machine could take.
+bool secret_awaits_machine(const VarEntry& entry, const ClusterModel& model) {
+  return entry.is_secret && !unjoined_machines(entry, model).empty();
+}
+
+bool is_var_secret_missing(const VarEntry& entry, const KnownVariables& known, const ClusterModel& model) {
+  return entry.is_secret && !has_var_secret(known.named(entry.name), entry) &&
+         !secret_awaits_machine(entry, model) && !is_var_skipped(known.skipped, entry.name);
+}
+
+/// It keeps the services of a plain entry that it replaces, since `var set` would refuse to drop them.
+std::string var_set_command(const VarEntry& entry, const VarEntries& stored) {
+  std::set<std::string> services(entry.services.begin(), entry.services.end());
+  if (const VarEntry* const old = find_var(stored, entry))
+    services.insert(old->services.begin(), old->services.end());
+  return var_command_text("set", entry) +
+         (services.empty() ? "" : fmt::format(" --for {}", fmt::join(services, ",")));
+}
+
+/// The entries that the variable will have: the listed ones, as far as they can be set, and all stored secrets.
+VarEntries future_var_entries(const ListedVariable& listed, const VarEntries& stored,
+                              const ClusterModel& model) {
+  VarEntries all;
+  for (const VarEntry& entry : stored)
+    if (entry.is_secret || listed.entries.contains(entry.key())) all.push_back(entry);
+  for (const auto& [key, each] : listed.entries)
+    if (!secret_awaits_machine(each.entry, model)) put_var(all, each.entry);
+  return all;
+}
+
+Result<void> check_no_secret_replaced(const ListedVariable& listed, const VarEntries& stored) {
+  for (const auto& [key, each] : listed.entries)
+    if (!each.entry.is_secret && has_var_secret(stored, each.entry))
+      return invalid_with_hint(
+          *each.node->find("value"),
+          "variable " + key + ": it is a secret in the cluster, and a plain value cannot replace it",
+          "write secret = true instead of the value, or remove the secret: " +
+              var_command_text("rm", each.entry));
+  return {};
+}
+
+void add_var_remainders(const ListedVariable& listed, const VarEntries& stored, const ClusterModel& model,
+                        ApplyPlan& plan) {
+  for (const VarEntry& entry : stored)
+    if (entry.is_secret && !listed.entries.contains(entry.key()))
+      plan.remainders.push_back({Remainder::Kind::differs, "variable " + entry.key(),
+                                 "the file does not list it, but apply never removes a secret",
+                                 var_command_text("rm", entry)});
+  for (const auto& [key, each] : listed.entries) {
+    if (!secret_awaits_machine(each.entry, model)) continue;
+    const bool exists = has_var_secret(stored, each.entry);
+    if (!exists || find_var(stored, each.entry)->services != each.entry.services)
+      plan.remainders.push_back({Remainder::Kind::differs, "variable " + key,
+                                 "this secret cannot be set or changed before these have joined: " +
+                                     names_text(unjoined_machines(each.entry, model)),
+                                 exists ? "" : var_set_command(each.entry, stored)});
+  }
+}
+
+/// Entries that differ only in their names and values share a request, so that a service tries a host and its port together.
+class VarRequests {
+ public:
+  /// `entries`: those of the variable before its first move.
+  void add(const ListedVariable& listed, VarEntries entries, const std::vector<VarMove>& moves) {
+    std::map<bool, std::size_t> turns;
+    for (const VarMove& move : moves) {
+      const VarEntry& entry = move.after ? *move.after : *move.before;
+      Value shared = shared_members(listed, move);
+      const std::string text = json::dump(shared);
+      Request& request = requests_[{move.is_late, turns[move.is_late]++, !move.after, text}];
+      request.shared = std::move(shared);
+      request.changes.push_back({move, var_digest(entries, entry.name)});
+      std::erase_if(entries, [&](const VarEntry& old) { return old.selection == entry.selection; });
+      if (move.after) put_var(entries, entry);
+    }
+  }
+
+  void add_steps(ApplyPlan& plan) {
+    for (auto& [key, request] : requests_) {
+      // The node expects the digests of `set` before those of `keep`.
+      std::ranges::sort(request.changes, {}, [](const Change& each) {
+        const VarEntry& entry = each.move.after ? *each.move.after : *each.move.before;
+        return std::pair(entry.is_secret, entry.name);
+      });
+      const std::span<const Change> all(request.changes);
+      for (std::size_t at = 0; at < all.size(); at += max_vars_in_step)
+        plan.steps.push_back(
+            step_of(request.shared, all.subspan(at, std::min(max_vars_in_step, all.size() - at))));
+    }
+  }
+
+ private:
+  struct Change {
+    VarMove move{};
+    std::string digest{};  ///< of the variable before the move
+  };
+  struct Request {
+    Value shared{};
+    std::vector<Change> changes{};
+  };
+
+  /// A removal is rolled out like the first of the entries that remain.
+  static Value shared_members(const ListedVariable& listed, const VarMove& move) {
+    const VarEntry& entry = move.after ? *move.after : *move.before;
+    const auto model = move.after ? listed.entries.find(entry.key()) : listed.entries.begin();
+    Value body = model == listed.entries.end() ? Value::object() : model->second.rollout_options();
+    body.set("nodes", Array(entry.selection.nodes.begin(), entry.selection.nodes.end()));
+    body.set("labels", Array(entry.selection.labels.begin(), entry.selection.labels.end()));
+    if (move.after)
+      body.set("for", Array(entry.services.begin(), entry.services.end())).set("replace_for", true);
+    return body;
+  }
+
+  static ApplyStep step_of(const Value& shared, std::span<const Change> changes) {
+    const VarMove& first = changes.front().move;
+    ApplyStep step{.phase = first.is_late ? ApplyPhase::remove_variables : ApplyPhase::variables,
+                   .path = "/vars",
+                   .body = shared};
+    std::map<std::string, Array> lists;
+    std::vector<std::string> names;
+    for (const auto& [move, digest] : changes) {
+      const VarEntry& entry = move.after ? *move.after : *move.before;
+      if (move.after && !entry.is_secret)
+        lists["set"].push_back(Value{{"name", entry.name}, {"value", entry.value}, {"secret", false}});
+      else
+        lists[move.after ? "keep" : "remove"].emplace_back(entry.name);
+      names.push_back(entry.name);
+      step.digest += (step.digest.empty() ? "" : ",") + digest;
+      add_var_differences(step.differences, move.before ? &*move.before : nullptr,
+                          move.after ? &*move.after : nullptr, entry.is_secret);
+    }
+    for (auto& [member, list] : lists) step.body.set(member, std::move(list));
+    step.title = fmt::format("{} variable {} {}", first.after ? "set" : "remove", names_text(names),
+                             (first.after ? first.after : first.before)->selection.text());
+    return step;
+  }
+
+  /// By: whether it is late, the turn among the moves of its variable, whether it removes, and the shared members.
+  std::map<std::tuple<bool, std::size_t, bool, std::string>, Request> requests_;
+};
+
+Result<void> plan_listed_variable(const std::string& name, const ListedVariable& listed,
+                                  const KnownVariables& known, const PlanInput& input, VarRequests& requests,
+                                  ApplyPlan& plan) {
+  const VarEntries& stored = known.named(name);
+  if (auto valid = check_no_secret_replaced(listed, stored); !valid) return valid;
+  const VarEntries future = future_var_entries(listed, stored, input.future);
+  const auto used = known.uses.find(name);
+  const VarUses uses = used == known.uses.end() ? VarUses() : used->second;
+  const auto moves = order_var_moves({listed, stored, future, uses}, input, plan.warnings);
+  if (!moves) return fail(moves.error());
+  requests.add(listed, stored, *moves);
+  if (const auto stale = known.unapplied.find(name); moves->empty() && stale != known.unapplied.end())
+    plan.remainders.insert(plan.remainders.end(), stale->second.begin(), stale->second.end());
+  add_var_remainders(listed, stored, input.future, plan);
+  return {};
+}
+
+void prune_variable(const VarEntries& stored, const PlanInput& input, VarRequests& requests,
+                    ApplyPlan& plan) {
+  std::vector<VarMove> moves;
+  for (const VarEntry& entry : stored)
+    if (!entry.is_secret) moves.push_back({entry, std::nullopt, true});
+  requests.add({}, stored, moves);
+  add_var_remainders({}, stored, input.future, plan);
+}
+
+/// Secrets count without their values, so the node may still refuse a file that comes close.
+Result<void> check_var_size(const ListedVariables& listed) {
+  std::size_t bytes = 0;
+  for (const auto& [name, variable] : listed)
+    for (const auto& [key, each] : variable.entries) {
+      bytes += json::dump(to_stored(each.entry)).size();
+      if (bytes > VarTable::max_entry_bytes)
+        return invalid_at(*each.node, "vars: all variables together would exceed 1 MiB; remove some");
+    }
+  return {};
+}
+
+}  // namespace
+
+void add_absent_var_machines(const VarEntries& entries, const std::vector<std::string>& unreachable,
+                             const ClusterModel& model, ApplyPlan& plan) {
+  const std::set<std::string> silent(unreachable.begin(), unreachable.end());
+  ClusterModel absent;
+  for (const NodeRow& machine : model.machines)
+    if (machine.is_off() || silent.contains(machine.id)) absent.machines.push_back(machine);
+  std::set<const NodeRow*> selected;
+  for (const VarEntry& entry : entries) {
+    for (const std::string& id : unjoined_machines(entry, model)) add_absent_machine(id, nullptr, plan);
+    selected.merge(machines_of_var(entry, absent));
+  }
+  for (const NodeRow* machine : selected) {
+    if (machine->is_off())
+      add_absent_machine(machine->id, machine, plan);
+    else
+      plan.remainders.push_back(
+          {Remainder::Kind::unknown, "machine " + machine->id, "it has not reported its variables"});
+  }
+}
+
+void describe_variables(const ListedVariables& listed, const KnownVariables& known, PlanInput& input) {
+  const auto add = [](ClusterModel& model, const VarEntry& entry) {
+    model.variables.push_back({entry.name, entry.selection, entry.services, entry.is_secret});
+  };
+  for (const auto& [name, stored] : known.entries)
+    for (const VarEntry& entry : stored) {
+      add(input.now, entry);
+      if (!listed.contains(name) && (!input.prunes || entry.is_secret)) add(input.future, entry);
+    }
+  for (const auto& [name, variable] : listed) {
+    for (const VarEntry& entry : future_var_entries(variable, known.named(name), input.future))
+      add(input.future, entry);
+    for (const auto& [key, each] : variable.entries)
+      if (is_var_secret_missing(each.entry, known, input.future))
+        input.secret_commands.push_back(var_set_command(each.entry, known.named(name)));
+  }
+}
+
+Result<void> plan_variables(const ListedVariables& listed, const KnownVariables& known,
+                            const PlanInput& input, ApplyPlan& plan) {
+  if (auto fits = check_var_size(listed); !fits) return fits;
+  VarRequests requests;
+  for (const auto& [name, variable] : listed) {
+    if (is_var_skipped(known.skipped, name))
+      plan.remainders.push_back(unreadable_remainder("variable " + name));
+    else if (auto planned = plan_listed_variable(name, variable, known, input, requests, plan); !planned)
+      return planned;
+  }
+  for (const auto& [name, variable] : listed)
+    for (const auto& [key, each] : variable.entries)
+      if (is_var_secret_missing(each.entry, known, input.future))
+        return missing_secret_at(*each.node, "variable " + key + ": the cluster lacks this secret", input);
+  if (input.prunes) {
+    for (const auto& [name, stored] : known.entries)
+      if (!listed.contains(name) && !is_var_skipped(known.skipped, name))
+        prune_variable(stored, input, requests, plan);
+    for (const std::string& name : known.skipped)
+      plan.remainders.push_back(unreadable_remainder("variable " + name));
+  }
+  requests.add_steps(plan);
+  VarEntries all;
+  for (const auto& [name, variable] : listed)
+    for (const auto& [key, each] : variable.entries) all.push_back(each.entry);
+  add_absent_var_machines(all, known.unreachable, input.future, plan);
+  return {};
+}
+
+}  // namespace p2p

@@ -1,0 +1,126 @@
+// [[vars.NAME]]: all entries of the variables that it names. Secrets are only named.
+#include "cli/commands/apply/file_section.hpp"
+#include "cli/commands/apply/named_entries.hpp"
+#include "cli/commands/apply/var_steps.hpp"
+#include "cli/commands/vars/var_output.hpp"
+#include "cli/output/cells.hpp"
+
+namespace p2p {
+namespace {
+
+class VarsSection final : public FileSection {
+ public:
+  [[nodiscard]] std::string_view name() const override { return "vars"; }
+
+  [[nodiscard]] Value schema(Value& named) const override {
+    const Value entries{{"type", "array"},
+                        {"items", document_schema(ListedVar::document, DocumentForm::request, named)}};
+    return {{"type", "object"},
+            {"description", "All entries of each variable, by its name"},
+            {"additionalProperties", entries}};
+  }
+
+  [[nodiscard]] Result<void> read(const TomlNode& node, const std::filesystem::path&, CliContext&) override {
+    Result<ListedVariables> listed = read_listed_variables(node);
+    if (!listed) return fail(listed.error());
+    listed_ = *std::move(listed);
+    is_in_file_ = true;
+    return {};
+  }
+
+  [[nodiscard]] bool informs_others() const override { return true; }
+
+  /// The list shows a change only once it is accepted, so a running one is awaited, however it ends.
+  [[nodiscard]] Result<void> fetch(const ApplyConnection& connection, const NodeRows&) override {
+    constexpr int most_awaited = 20;
+    for (int awaited = 0; awaited < most_awaited; ++awaited) {
+      const Result<Value> listing = fetch_list(connection.session.client(), QueryBuilder("/vars"), var_list);
+      if (!listing) return fail(listing.error());
+      const Value& change = (*listing)["change"];
+      if (change["status"] != Value("running") || !(is_in_file_ || connection.is_export)) {
+        known_ = KnownVariables::of(*listing);
+        return {};
+      }
+      connection.cli.terminal.note("waiting for the change of variables that " + cell_text(change["by"]) +
+                                   " has started\n");
+      if (auto ended = await_var_change(connection.cli, connection.session, change); !ended)
+        return fail(ended.error());
+    }
+    return fail(Errc::conflict,
+                "vars: others keep changing variables; repeat the command when they have finished");
+  }
+
+  void describe(PlanInput& input) const override { describe_variables(listed_, known_, input); }
+
+  [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
+    leaving_.clear();
+    for (const std::string& service : input.now.services)
+      if (!input.future.services.contains(service)) leaving_.insert(service);
+    return plan_variables(listed_, known_, input, plan);
+  }
+
+  /// A removed service reads its variables until it has stopped. If it never does, the change itself fails and says why.
+  [[nodiscard]] Result<void> prepare(const ApplyStep& step, const ApplyConnection& connection) override {
+    constexpr std::chrono::milliseconds pause{250};
+    constexpr std::chrono::minutes longest_stop{3};
+    if (step.phase != ApplyPhase::remove_variables) return {};
+    P2PClient& client = connection.session.client();
+    const Instant limit = connection.cli.clock.now() + longest_stop;
+    while (!leaving_.empty() && connection.cli.clock.now() < limit) {
+      const Result<Value> listing = fetch_list(client, QueryBuilder("/vars"), var_list);
+      if (!listing) return fail(listing.error());
+      bool is_read = false;
+      for (std::size_t i = 0; i < (*listing)["uses"].size(); ++i)
+        is_read = is_read || leaving_.contains(string_or_empty((*listing)["uses"][i]["service"]));
+      if (!is_read) break;
+      if (!client.wait(pause))
+        return fail(Errc::cancelled, "stopped waiting for the removed services to stop");
+    }
+    leaving_.clear();
+    return {};
+  }
+
+  [[nodiscard]] Result<void> finish(const ApplyStep&, const Value& response,
+                                    const ApplyConnection& connection, ApplyPlan& outcome) override {
+    const Result<Value> change = await_var_change(connection.cli, connection.session, response);
+    if (!change) return fail(change.error());
+    if ((*change)["status"] == Value("undone"))
+      return fail(Errc::method_failed, "it was undone: " + string_or_empty((*change)["error"]));
+    for (std::size_t i = 0; i < (*change)["nodes"].size(); ++i) {
+      const Value& row = (*change)["nodes"][i];
+      const std::string id = string_or_empty(row["node_id"]), note = string_or_empty(row["note"]);
+      if (row["state"] == Value("failed"))
+        return fail(Errc::method_failed, "it is stored, but has failed on " + id + ": " + note);
+      if (row["state"] != Value("applied"))
+        outcome.remainders.push_back(
+            {Remainder::Kind::unknown, "machine " + id, "it has not applied all variables: " + note});
+    }
+    return {};
+  }
+
+  [[nodiscard]] std::string exported(const ClusterModel& now, ApplyPlan& gaps) const override {
+    std::string text;
+    VarEntries all;
+    for (const auto& [name, entries] : known_.entries)
+      for (const VarEntry& entry : entries) {
+        text += var_entry_text(entry);
+        all.push_back(entry);
+      }
+    add_absent_var_machines(all, {}, now, gaps);
+    for (const std::string& name : known_.skipped)
+      gaps.remainders.push_back(unreadable_remainder("variable " + name));
+    return text.empty() ? "\n[vars]\n" : text;
+  }
+
+ private:
+  ListedVariables listed_;
+  KnownVariables known_;
+  bool is_in_file_ = false;
+  mutable std::set<std::string> leaving_;  ///< the services that the latest plan removes
+};
+
+}  // namespace
+
+std::unique_ptr<FileSection> make_vars_section() { return std::make_unique<VarsSection>(); }
+
+}  // namespace p2p
