@@ -122,6 +122,16 @@ class Settings(ApplyCase):
         for select in ('service = "shop"', 'status = "alive"'):
             self.refused(f'[[settings]]\nselect = {{ {select} }}\nconfig.log.level = "warn"', "would lose", at="select =")
 
+    def test_a_selector_that_matches_nothing_is_a_difference_and_prunes_nothing(self):
+        self.hub.run("config", "set", "log.level=warn", "--node", "hub")
+        with self.nothing_written():
+            printed = self.apply('[[settings]]\nselect.labels = ["env=prdo"]\nconfig.log.level = "warn"', "--prune", code=REMAINS)
+        self.assertIn("no machine matches their selector", printed)
+
+    def test_a_dry_run_offers_commands_that_really_set_a_secret(self):
+        printed = self.dry_run(entry("web1", '"cache.redis_url" = { secret = true }'), code=2)
+        self.assertIn("p2p_admin config set cache.redis_url=VALUE", printed)
+
     def test_a_failed_job_stops_the_run_before_anything_is_pruned(self):
         self.hub.run("config", "set", "log.level=warn", "--node", "hub")
         printed = self.apply(entry("web*", '"log.file" = "/none/log"', "batch = 1"), "--prune", code=REMAINS)

@@ -132,6 +132,8 @@ Error TypedLine::with_options_in_hint(Error error) const {
     std::string kept;
     for (const auto& words : options_) {
       const Option* const option = option_in(*offered, words.front());
+      if (option != nullptr && option->key() == "dry-run" && error.detail()["prerequisite"] == Value(true))
+        continue;
       const auto sets_it = [&](std::string_view word) { return option_in(*offered, word) == option; };
       if (option != nullptr && std::ranges::any_of(split_text(text, ' '), sets_it)) continue;
       if (is_correction || carries_over(option_in(meant_, words.front()), option))

@@ -38,7 +38,8 @@ class TypedLine {
   /// The line for the meant command, with these arguments and all typed options.
   [[nodiscard]] std::string corrected(const std::vector<std::string>& arguments) const;
   /// If the error's hint offers this command with other arguments, adds the typed options that the hint does not set itself.
-  /// Any other command in it gets those that choose the cluster, and --dry-run, if it accepts them.
+  /// Any other command in it gets those that choose the cluster, and --dry-run, if it accepts them. With the detail
+  /// `prerequisite`, the hint's commands must take effect before the dry run can work, and so do not get that option.
   [[nodiscard]] Error with_options_in_hint(Error error) const;
 
  private:

@@ -150,7 +150,9 @@ Result<int> apply_description(ClusterDescription& file, ApplyConnection& connect
     cli.terminal.note(plan_text(*plan));
   else
     cli.terminal.out(plan_text(*plan));
-  if (auto agreed = confirm_risk(args, cli, "apply takes " + quantity(plan->steps.size(), "step")); !agreed)
+  if (auto agreed = confirm_risk(args, cli,
+                                 "apply would change the cluster in " + quantity(plan->steps.size(), "step"));
+      !agreed)
     return fail(agreed.error());
   PlanRun run = run_plan(*plan, connection);
   if (run.error) {

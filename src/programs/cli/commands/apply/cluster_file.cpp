@@ -66,8 +66,7 @@ Result<void> check_heading(const TomlNode& root, const FileSections& sections) {
     return invalid_at(root, root.members.empty() ? "the file is empty; `p2p_admin export` writes one"
                                                  : "format is missing; begin the file with: format = 1");
   if (given->value != Value(ClusterDescription::format))
-    return invalid_at(*given,
-                      "format: this release reads only format = 1; a later file needs a later p2p_admin");
+    return invalid_at(*given, "format: expected 1, without quotes; a higher number needs a later p2p_admin");
   if (const TomlNode* const cluster = root.find("cluster"); cluster != nullptr && !cluster->value.is_string())
     return invalid_at(*cluster, "cluster: expected the cluster's id in quotes");
   std::vector<std::string_view> known{"format", "cluster"};

@@ -53,10 +53,11 @@ Error in_file(const std::string& path, const Error& error) {
   const Value& line = error.detail()["line"];
   if (line.kind() != Value::Kind::integer) return error;
   const Value& what = error.detail()["what"];  // of read_toml, whose message begins with the position
-  return {
+  Error located(
       Errc::invalid_params,
       fmt::format("{}:{}: {}", path, line.as_int(), what.is_string() ? what.as_string() : error.message()),
-      error.detail()};
+      error.detail());
+  return located.with("prerequisite", true);
 }
 
 }  // namespace p2p

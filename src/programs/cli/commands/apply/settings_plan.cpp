@@ -74,9 +74,11 @@ class SettingsPlanner {
     const std::size_t pace = pace_numbers_.try_emplace(json::dump(entry.pace), paces_.size()).first->second;
     if (pace == paces_.size()) paces_.push_back(entry.pace);
     const SettingsMachineIds ids = machines_for_settings(entry.select, input_.future);
-    if (ids.empty())
-      plan_.warnings.push_back(
-          fmt::format("the settings in line {} select no machine", entry.node->key_position.line));
+    if (ids.empty()) {  // perhaps by a typing mistake, after which --prune would unset these values everywhere
+      plan_.holds_back_removals = fmt::format("the settings in line {}", entry.node->key_position.line);
+      plan_.remainders.push_back(
+          {Remainder::Kind::differs, plan_.holds_back_removals, "no machine matches their selector"});
+    }
     for (const std::string& id : ids)
       for (const SettingsEntry::Setting& setting : entry.settings) {
         const SettingsEntry::Setting& first =
