@@ -129,5 +129,23 @@ class Variables(ApplyCase):
         self.assertEqual(self.exported()["vars"], {})
 
 
+class Restored(ApplyCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.net = cls.enterClassContext(cluster("hub", "web", services={"shop": SHOP}))
+        cls.hub = cls.user = cls.net["hub"]
+
+    def test_a_value_that_only_the_restored_coordinator_has_does_not_match(self):
+        hub = self.hub
+        self.apply(host(WEB, "db-1"))
+        hub.run("backup", "state.tar.gz")
+        self.apply(host(WEB, "db-8"))
+        hub.forget_state()
+        hub.run("restore", "state.tar.gz")
+        hub.start("coordinator", ready=False)
+        until(lambda: "lost a change of the variable HOST" in hub.ran("status").stdout, "the restored coordinator", 60)
+        self.assertIn("lost a change of the variable HOST", self.check(host(WEB, "db-1"), code=DIFFERS))
+
+
 if __name__ == "__main__":
     unittest.main()
