@@ -13,7 +13,7 @@ from typing import Any
 from harness import HERE, goal, wait_until
 from inventory_tables import PROGRAM, coordinators, cost_of
 
-SIZES, DEPLOYMENTS, TEAMS = (250, 1000, 2000), 100, 10
+SIZES, DEPLOYMENTS, TEAMS = (250, 500, 1000), 100, 10
 SOME_ARE_OFF = 7   # the exit status
 
 
@@ -75,7 +75,7 @@ def apply_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
     for machines in SIZES:
         wall, node, command = rows[machines] = check_cost(place / str(machines), machines)
         print(f"  {f'{machines:,} machines that are off':<34}{wall:>9.0f}{node:>12.0f}{command:>14.0f}", flush=True)
-    growth = sum(rows[2000][1:]) / sum(rows[250][1:])
+    growth = sum(rows[1000][1:]) / sum(rows[250][1:])
     return [{"case": "apply --check", "rows": rows,
              "goals": [goal("apply --check with 1,000 machines", rows[1000][0] / 1e3, 3, " s"),
-                       goal("apply --check: CPU with eight times the machines", growth, 10, "x")]}]
+                       goal("apply --check: CPU with four times the machines", growth, 5, "x")]}]

@@ -94,6 +94,8 @@ class Deployments(ApplyCase):
         self.assertIn("machine web9: it has not joined", self.apply(text, code=REMAINS))
         self.wait_for_copies("few", "web1")
         self.assertIn("1 of 2 copies", self.check(text, code=1))
+        with self.nothing_written():
+            self.apply(entry("renamed", 'select = { labels = ["team=typo"] }'), "--prune", code=REMAINS)
 
     def test_a_failed_rollout_stops_the_run_and_removals_come_last_in_reverse(self):
         self.folder("files/broken", settings='[program]\nrun = ["./missing"]\n')
@@ -118,6 +120,12 @@ class Deployments(ApplyCase):
             with self.nothing_written():
                 self.assertIn("it has canaries", self.apply(file, "--prune", code=REMAINS))
         self.assertIn("it has canaries", self.export(REMAINS))
+
+    def test_the_export_lists_a_service_after_the_one_by_which_it_selects(self):
+        self.apply(entry("db", 'select = { nodes = ["web1"] }'))
+        until(lambda: "db" in self.hub.run("services"), self.hub.text, 90)
+        self.apply(entry("api", 'select = { service = "db" }'))
+        self.assertEqual(list(self.exported()["deployments"]), ["db", "api"])
 
     def test_a_bad_entry_is_refused_with_its_line(self):
         self.refused(entry("a", "canary = true"), "unknown member canary", at="canary")

@@ -230,7 +230,8 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
 
 void keep_unsettled_nodes(DeploymentPage& page) {
   std::erase_if(page.nodes, [](const DeployedNode& node) {
-    return node.is_pending || (node.is_ready && node.running == node.wanted && !node.edits && !node.error);
+    if (node.is_pending) return node.wanted.has_value();
+    return node.is_ready && node.running == node.wanted && !node.edits && !node.error;
   });
 }
 

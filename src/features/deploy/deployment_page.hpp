@@ -15,7 +15,8 @@ namespace p2p {
 [[nodiscard]] DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& fleet,
                                              const std::string& stalled = {});
 
-/// Leaves only the live nodes that are not ready with the files that they should have.
+/// Leaves only the live nodes that are not ready with the files that they should have, and those that are off and may
+/// have a copy to remove.
 void keep_unsettled_nodes(DeploymentPage& page);
 
 /// `current` may be null.

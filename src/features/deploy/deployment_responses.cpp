@@ -81,7 +81,12 @@ constexpr std::array deployment_page_fields{
     field<&DeploymentPage::definition>("definition",
                                        "What was asked for, as the members of a request that do not have "
                                        "their defaults. Absent if the service should not run on any node")
-        .omit_empty(),
+        .omit_empty()
+        .schema(R"({"type": "object", "properties": {
+          "package": {"type": "string"}, "copies": {"type": ["integer", "string"]}, "replace": {"type": "boolean"},
+          "replace_after_ms": {"type": "integer"}, "replace_unhealthy_ms": {"type": "integer"},
+          "failover_ms": {"type": "integer"},
+          "select": {"type": "object", "additionalProperties": {"type": "array", "items": {"type": "string"}}}}})"),
     field<&DeploymentPage::digest>("digest", "Of the definition and the canaries, for `if_match`")
         .omit_empty(),
     field<&DeploymentPage::is_dry_run>("dry_run", "Only in the response to a dry run").omit_empty(),

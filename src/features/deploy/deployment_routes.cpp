@@ -1,7 +1,6 @@
 // The routes /deployments, which respond to a change when its audit record is on disk, and the report for other nodes.
 #include "deploy/deploy.hpp"
 #include "deploy/deployment_follow.hpp"
-#include "deploy/deployment_page.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "model/rights.hpp"
 #include "service_layer/api_context.hpp"
@@ -57,14 +56,13 @@ void list_deployments(Deployments& deployments, ApiContext& api, const Request& 
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   const bool is_brief = query->has("brief") && query->get("brief") != "0";
-  deployments.list([&api, is_brief, caller = request.caller,
-                    respond = responder(api, request, exchange)](DeploymentList all) {
+  deployments.list(is_brief, [&api, caller = request.caller,
+                              respond = responder(api, request, exchange)](DeploymentList all) {
     const auto is_hidden = [&](const std::string& service) {
       return !check_deploys(api, caller, Role::operator_, service);
     };
     std::erase_if(all.deployments, [&](const DeploymentPage& page) { return is_hidden(page.service); });
     std::erase_if(all.skipped, [&](const auto& row) { return is_hidden(row.first); });
-    if (is_brief) std::ranges::for_each(all.deployments, &keep_unsettled_nodes);
     respond(to_response(all));
   });
 }

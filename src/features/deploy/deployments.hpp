@@ -56,7 +56,7 @@ class Deployments final : public Placements {
   [[nodiscard]] bool is_followed_closely(std::string_view service) const;
 
   /// These two ask the nodes for their state, unless they have just reported it.
-  void list(std::move_only_function<void(DeploymentList)> done);
+  void list(bool is_brief, std::move_only_function<void(DeploymentList)> done);
   void read(const std::string& service, Done done);
   /// Changes. They fail with the address of the coordinator on a node that may not make them. A dry run gives the
   /// deployment as it would be.

@@ -140,14 +140,18 @@ void Deployments::read_known(const std::string& service, Done done) {
   reports_.refresh(nodes_to_ask(), max_age, table_.snapshot().version, {}, std::move(respond));
 }
 
-void Deployments::list(std::move_only_function<void(DeploymentList)> done) {
+void Deployments::list(bool is_brief, std::move_only_function<void(DeploymentList)> done) {
   refresh_table();
-  auto respond = [this, done = std::move(done)]() mutable {
+  auto respond = [this, is_brief, done = std::move(done)]() mutable {
     const FleetNodes nodes = fleet();
     DeploymentList all;
-    for (const Deployment& deployment : table_.snapshot().deployments)
-      if (is_listed(deployment, nodes))
-        all.deployments.push_back(deployment_page(deployment, nodes, stalled_));
+    for (const Deployment& deployment : table_.snapshot().deployments) {
+      const bool is_shown = is_listed(deployment, nodes);
+      if (!is_shown && !is_brief) continue;
+      DeploymentPage page = deployment_page(deployment, nodes, stalled_);
+      if (is_brief) keep_unsettled_nodes(page);
+      if (is_shown || !page.nodes.empty()) all.deployments.push_back(std::move(page));
+    }
     for (const SkippedEntry& row : skipped_entries(table_.snapshot())) all.skipped[row.name] = row.reason;
     done(std::move(all));
   };

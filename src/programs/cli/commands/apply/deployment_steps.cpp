@@ -83,12 +83,18 @@ void warn_of_lost_copies(const Value& page, const DeployedIds& leaving, const Cl
 /// Deploying the same package again restores edited files, and gives a copy that has failed another try.
 void add_copy_repairs(const std::string& object, const Value& page, Differences& repairs, ApplyPlan& plan) {
   if (page["rollout"]["status"] == Value("failed")) repairs.add(object, "rollout", "failed", "done");
+  for (const std::string& problem : listed_names(page["proxy_problems"]))
+    plan.remainders.push_back({Remainder::Kind::differs, object, problem});
   for (const Value& node : page["nodes"].as_array()) {
     const std::string copy = object + " on " + string_or_empty(node["node_id"]);
     const std::string error = string_or_empty(node["error"]);
-    if (node["wanted"].is_null()) {
-      if (node["running"].is_string() && !error.empty())
-        plan.remainders.push_back({Remainder::Kind::differs, copy, "it has not been removed: " + error});
+    if (is_pending(node)) {
+      plan.remainders.push_back(
+          {Remainder::Kind::unknown, "machine " + string_or_empty(node["node_id"]), "it is off"});
+    } else if (node["wanted"].is_null()) {
+      if (node["running"].is_string())
+        plan.remainders.push_back({Remainder::Kind::differs, copy,
+                                   "it has not been removed" + (error.empty() ? " yet" : ": " + error)});
     } else if (node["state"] == Value("waiting") && !error.empty()) {
       plan.remainders.push_back({Remainder::Kind::unknown, copy, error});
     } else if (node["running"] != node["wanted"]) {
@@ -97,6 +103,9 @@ void add_copy_repairs(const std::string& object, const Value& page, Differences&
       repairs.add(copy, "files", node["edits"], "as deployed");
     } else if (node["state"] == Value("failed")) {
       repairs.add(copy, "state", "failed", "running");
+    } else if (node["state"] != Value("running") && node["state"] != Value("rolled_back")) {
+      plan.remainders.push_back(
+          {Remainder::Kind::unknown, copy, "it is still " + string_or_empty(node["state"])});
     }
   }
 }
@@ -124,6 +133,7 @@ class DeploymentPlanner {
     DeployedIds leaving = ids_without(deployed_machines(page_, input_.now, false), wanted_);
     if (const std::string_view why = obstacle(leaving); !why.empty()) {
       plan_.remainders.push_back({Remainder::Kind::differs, entry_.object(), std::string(why)});
+      plan_.holds_back_removals = entry_.object();
       return {};
     }
     if (auto accepted = use_preview(leaving); !accepted) return accepted;
@@ -257,6 +267,16 @@ void plan_deployment_removal(const std::string& service, const Value& page, cons
   plan.steps.push_back(std::move(step));
 }
 
+/// Adds the service to `order`, after those by which it selects its machines.
+void add_in_export_order(const std::string& service, const KnownDeployments& known,
+                         std::set<std::string>& seen, std::vector<std::string>& order) {
+  if (!seen.insert(service).second) return;
+  for (const std::string& glob : listed_names(known.page(service)["definition"]["select"]["service"]))
+    for (const std::string& other : known.pages | std::views::keys)
+      if (matches_glob(glob, other)) add_in_export_order(other, known, seen, order);
+  order.push_back(service);
+}
+
 }  // namespace
 
 const Value& KnownDeployments::page(const std::string& service) const {
@@ -270,7 +290,10 @@ Result<void> plan_deployment_steps(const std::vector<DeploymentEntry>& entries, 
   std::set<std::string> listed;
   for (const DeploymentEntry& entry : entries) {
     listed.insert(entry.request.service);
-    if (is_left_alone(entry.request.service, known, plan)) continue;
+    if (is_left_alone(entry.request.service, known, plan)) {
+      plan.holds_back_removals = entry.object();
+      continue;
+    }
     if (auto planned = DeploymentPlanner(entry, known, input, plan).run(); !planned) return planned;
   }
   if (!input.prunes) return {};
@@ -283,7 +306,12 @@ Result<void> plan_deployment_steps(const std::vector<DeploymentEntry>& entries, 
 std::string deployments_toml(const KnownDeployments& known, const ClusterModel& now, ApplyPlan& gaps) {
   for (const std::string& service : known.order) (void)is_left_alone(service, known, gaps);
   std::string text;
-  for (const auto& [service, page] : known.pages) {
+  std::set<std::string> seen;
+  std::vector<std::string> order;
+  for (const std::string& service : known.pages | std::views::keys)
+    add_in_export_order(service, known, seen, order);
+  for (const std::string& service : order) {
+    const Value& page = known.page(service);
     if (!page["definition"].is_object()) continue;
     text += "\n[deployments." + toml_key(service) + "]\n";
     for (const auto& [key, value] : page["definition"].as_object())

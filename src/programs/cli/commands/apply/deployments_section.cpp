@@ -46,7 +46,7 @@ void add_lagging_copies(const Value& page, ApplyPlan& outcome) {
     outcome.remainders.push_back({Remainder::Kind::differs, object, problem});
 }
 
-/// A removal has no rollout, but the steps after it take away the service's variables.
+/// Machines remove a service after its rollout, if there is one, and later steps may take away the service's variables.
 Result<Value> await_service_removal(const std::string& service, const ApplyConnection& connection) {
   constexpr std::chrono::milliseconds pause{250};
   constexpr std::chrono::minutes longest_removal{10};
@@ -153,7 +153,11 @@ class DeploymentsSection final : public FileSection {
     if (!page) return fail(page.error());
     add_lagging_copies(*page, outcome);
     const Value& rollout = (*page)["rollout"];
-    if (is_removal || rollout["status"] == Value("done")) return {};
+    if (is_removal) return {};
+    if (rollout["status"] == Value("done")) {
+      const Result<Value> cleared = await_service_removal(service, connection);
+      return cleared ? Result<void>() : fail(cleared.error());
+    }
     return fail(Errc::method_failed,
                 fmt::format("the rollout {}: {}",
                             rollout["status"] == Value("rolled_back") ? "was rolled back" : "has stopped",
