@@ -68,7 +68,8 @@ AccessTable::RemovedUser removal_of(const User& user) {
 bool has_complete_removal(const AccessTable& table, const AccessTable::RemovedUser& wanted) {
   return std::ranges::any_of(table.removed_users, [&wanted](const AccessTable::RemovedUser& known) {
     return known.name == wanted.name && known.created == wanted.created &&
-           (!wanted.sso || wanted.sso->identity.empty() || (known.sso && known.sso->identity == wanted.sso->identity));
+           (!wanted.sso || wanted.sso->identity.empty() ||
+            (known.sso && known.sso->identity == wanted.sso->identity));
   });
 }
 

@@ -61,7 +61,7 @@ std::string remainders_text(const ApplyPlan& plan) {
   return text;
 }
 
-std::string plan_text(const ApplyPlan& plan) {
+std::string apply_plan_text(const ApplyPlan& plan) {
   return differences_text(Value{{"changes", changes_of_steps(plan.steps)}}) + remainders_text(plan);
 }
 
@@ -78,7 +78,7 @@ int report_comparison(const Invocation& args, CliContext& cli, const ApplyPlan& 
     if (differs)
       summary = fmt::format("the cluster differs from the file; apply would take {}",
                             quantity(plan.steps.size(), "step"));
-    cli.terminal.out(plan_text(plan) + summary +
+    cli.terminal.out(apply_plan_text(plan) + summary +
                      (args.has("dry-run") ? "\ndry run: nothing was changed\n" : "\n"));
   }
   if (differs && args.has("check")) return exit_differs;
@@ -147,9 +147,9 @@ Result<int> apply_description(ClusterDescription& file, ApplyConnection& connect
   if (plan->steps.empty()) return report_applied(cli, *plan, *plan);
   print_plan_warnings(cli, plan->warnings);
   if (is_machine_readable(cli.output))
-    cli.terminal.note(plan_text(*plan));
+    cli.terminal.note(apply_plan_text(*plan));
   else
-    cli.terminal.out(plan_text(*plan));
+    cli.terminal.out(apply_plan_text(*plan));
   if (auto agreed = confirm_risk(args, cli,
                                  "apply would change the cluster in " + quantity(plan->steps.size(), "step"));
       !agreed)
