@@ -120,7 +120,8 @@ std::string setting_words_pattern(std::string_view words) {
 }
 
 Value setting_value_schema(const ConfigKey& key) {
-  const Value text{{"type", "string"}}, amount{{"type", Value::array({"string", "integer"})}};
+  Value text{{"type", "string"}};
+  const Value amount{{"type", Value::array({"string", "integer"})}};
   switch (key.kind) {
     case ConfigKind::boolean: return {{"type", "boolean"}};
     case ConfigKind::integer: return {{"type", "integer"}, {"minimum", key.min}, {"maximum", key.max}};
