@@ -26,6 +26,7 @@ ROUTES = [
     ("GET", "/ui", "open"),
     ("GET", "/ui/", "open"),
     ("GET", "/ui/index.html", "open"),
+    ("GET", "/ui/callback.html", "open"),
     ("GET", "/ui/services/probe", "open"),
     ("GET", "/ui/services/probe/index.html", "open"),
     ("GET", "/peer/pages/probe/index.html", "node"),

@@ -81,6 +81,7 @@ constexpr RoleRow role_table[] = {
     {"GET", "/", "yyyyyy"},
     {"GET", "/ui", "yyyyyy"},
     {"GET", "/ui/", "yyyyyy"},
+    {"GET", "/ui/callback.html", "yyyyyy"},
     {"GET", "/ui/{file}", "yyyyyy"},
     {"GET", "/docs", "yyyyyy"},
     {"GET", "/ui/services/{name}", "yyyyyy"},
