@@ -46,6 +46,14 @@ void add_lagging_copies(const Value& page, ApplyPlan& outcome) {
     outcome.remainders.push_back({Remainder::Kind::differs, object, problem});
 }
 
+/// Whether a live machine is still stopping a copy that is no longer wanted, as after an interrupted run.
+bool is_being_removed(const Value& page) {
+  return page["nodes"].is_array() && std::ranges::any_of(page["nodes"].as_array(), [](const Value& node) {
+           return !is_pending(node) && node["running"].is_string() && node["wanted"].is_null() &&
+                  node["error"].is_null();
+         });
+}
+
 /// Machines remove a service after its rollout, if there is one, and later steps may take away the service's variables.
 Result<Value> await_service_removal(const std::string& service, const ApplyConnection& connection) {
   constexpr std::chrono::milliseconds pause{250};
@@ -179,14 +187,24 @@ class DeploymentsSection final : public FileSection {
   /// A running rollout may still be rolled back. Those of services that the file leaves alone do not matter.
   Result<void> fetch_after_rollouts(const ApplyConnection& connection) {
     const bool needs_all = connection.is_export || (is_in_file_ && connection.args.has("prune"));
-    for (;;) {
+    for (std::set<std::string> awaited;;) {
       Result<KnownDeployments> known = fetch_known_deployments(connection.session.client());
       if (!known) return fail(known.error());
       known_ = *std::move(known);
       const auto rolling = std::ranges::find_if(known_.order, [&](const std::string& service) {
         return is_rolling(known_.page(service)) && (needs_all || find_entry(service) != nullptr);
       });
-      if (rolling == known_.order.end()) return {};
+      if (rolling == known_.order.end()) {
+        const auto leaving = std::ranges::find_if(known_.order, [&](const std::string& service) {
+          return is_being_removed(known_.page(service)) && (needs_all || find_entry(service) != nullptr);
+        });
+        if (connection.is_export || leaving == known_.order.end() || !awaited.insert(*leaving).second)
+          return {};
+        connection.cli.terminal.note(
+            fmt::format("waiting for the removal of {}\n", cell_text(Value(*leaving))));
+        if (auto ended = await_service_removal(*leaving, connection); !ended) return fail(ended.error());
+        continue;
+      }
       connection.cli.terminal.note(
           fmt::format("waiting for the rollout of {}\n", cell_text(Value(*rolling))));
       if (auto ended = await_rollout(connection.cli, connection.session, *rolling); !ended)
