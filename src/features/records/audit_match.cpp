@@ -65,7 +65,7 @@ bool AuditMatch::is_about(const std::string& action, std::string_view line) cons
   if (params["user"].is_string()) names.push_back(params["user"].as_string());
   if (action != "rule.remove" && action != "rule.expire" && !action.starts_with("sso.")) {
     const std::string object =
-        plain_text(record["object"]);  // "eve unit:nginx"; "sso:eve" for a refused stranger
+        plain_text(record["object"]);  // "eve unit:nginx", or "sso:eve" for a refused login
     names.push_back(object.substr(0, object.find(' ')));
     if (object.starts_with("sso:")) names.push_back(object.substr(4));
   }

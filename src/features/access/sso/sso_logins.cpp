@@ -200,7 +200,7 @@ void SsoLogins::admit(const LoginPtr& login, const SsoProvider& provider) {
   const Result<SsoIdentity> person = read_identity(login->claims, provider);
   AccessTable trial = *control_->table();
   const Result<SsoAdmission> admitted = person ? admit_identity(trial, *person, now) : fail(person.error());
-  // A stranger may have the name of a user.
+  // The prefix keeps a refused person from being mistaken for a user of the same name.
   const std::string sub = login->claims["sub"].as_string();
   const std::string actor = admitted ? admitted->user : "sso:" + (person ? person->name.value_or(sub) : sub);
   login->event.caller =
