@@ -31,7 +31,8 @@ from machines import NetworkCase, cluster
 
 DIFFERS, INVALID, REMAINS = 1, 2, 7  # exit statuses
 FILE = "cluster.toml"
-NO_CHANGE = {"token.issue", "request"}  # every command gets a token, and refusals are recorded
+# Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
+NO_CHANGE = {"token.issue", "request", "certificate.renew"}
 
 
 def file_bytes(text):

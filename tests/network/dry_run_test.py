@@ -23,7 +23,8 @@ class Run(BaseService):
         return self.calls
 '''}
 FILES = "access.json", "enrolment.json", "deployments.json", "tls/ca.next.key"
-NO_CHANGE = {"token.issue", "request"}  # every command gets a token, and refusals are recorded
+# Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
+NO_CHANGE = {"token.issue", "request", "certificate.renew"}
 
 
 def state_of(machines):
