@@ -34,7 +34,7 @@ add_subdirectory(${PROJECT_SOURCE_DIR}/tests/windows)
 add_subdirectory(${PROJECT_SOURCE_DIR}/tests/limits)
 if(P2P_RELEASE)
   p2p_check(areas tools/choose_tests.py ${PROJECT_BINARY_DIR} check)
-  add_test(NAME demo COMMAND tools/demo.sh WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  add_test(NAME demo COMMAND tests/tools/demo_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(demo PROPERTIES TIMEOUT 180 RESOURCE_LOCK port_8001 ENVIRONMENT "P2P_ADMIN=${PROJECT_BINARY_DIR}/p2p_admin")
 endif()
 add_subdirectory(${PROJECT_SOURCE_DIR}/tests/schedule)   # after all tests

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# The tour that ./run demo starts after the build: a Python service runs on two workers, one copy breaks, calls keep
-# succeeding, and `status` names the copy. Every step is checked, and the exit status is 1 if one fails.
+# The tour that ./run demo starts after the build. A web server is updated on two workers under continuous requests.
+# Then one copy of a Python service breaks, calls keep succeeding, and `status` names the copy. Every step is checked,
+# and the exit status is 1 if one fails, or if a single request is lost.
 #
 # On a terminal, the coordinator loads the checkout's services folder, and the nodes keep running until Ctrl-C.
 # All other files are in a temporary folder, which is deleted at the end. Arguments are passed to every node.
@@ -12,8 +13,10 @@ readonly CALLS=200 WAIT_SECONDS=30
 export no_proxy="127.0.0.1,${no_proxy:-}"
 unset P2P_CONTEXT P2P_API_TOKEN  # these belong to another cluster
 PLACE=$(mktemp -d "${TMPDIR:-/tmp}/p2p_admin.demo.XXXXXX")
+readonly SITE=$PLACE/site UPSTREAMS=$PLACE/endpoints/nginx.conf
 PIDS=()
 PORTS=()
+SENDER=""  # the process that sends requests to the web server
 BUSIER=""  # the worker that answered most of the last counted calls
 BROKEN=""
 
@@ -44,8 +47,17 @@ stop_node() {
   wait "$pid"
 }
 
+# The sender finishes its request first, so that every request is counted.
+stop_requests() {
+  local pid=$SENDER
+  SENDER=""
+  rm -f "$PLACE/sending"
+  [ -z "$pid" ] || wait "$pid"
+}
+
 leave() {
   trap '' INT TERM HUP
+  stop_requests || true
   stop_nodes || true
   rm -rf "$PLACE"
 }
@@ -83,7 +95,8 @@ start_cluster() {
     say "demo: port $port is in use; using a free port instead"
     port=0
   fi
-  start_node coordinator --port "$port" --services-dir "$services" --state-dir "$PLACE/state" "$@" || return 1
+  P2P_ENDPOINTS_WRITE=true P2P_ENDPOINTS_DIR=$PLACE/endpoints \
+    start_node coordinator --port "$port" --services-dir "$services" --state-dir "$PLACE/state" "$@" || return 1
   export P2P_COORD=127.0.0.1:${PORTS[0]}
   for name in worker-1 worker-2; do
     mkdir -m 700 "$PLACE/$name"
@@ -129,33 +142,113 @@ count_calls() {
   ((first + second == CALLS)) || fail "some calls failed, for example: $(grep -m 1 -v signed_by <<<"$answers")"
 }
 
-tour() {
-  say "# 1. A coordinator and two workers are running on this machine."
-  wait_for '3 alive' p2p_admin nodes
-  step '3 alive' 'p2p_admin nodes'
+write_site() {
+  mkdir -m 700 "$SITE"
+  say "version 1" >"$SITE/index.html"
+  cat >"$SITE/service.toml" <<'END'
+[program]
+run = ["python3", "-m", "http.server", "-b", "${HOST}", "${PORT}"]
+port = "auto"
+check = "/"
+linger = "2s"
+END
+}
 
-  say "" "# 2. Set a secret, which nothing reads yet, and then deploy a Python service that uses it to both workers." \
-    "#    On machines with the package, the service would get its own account."
+listed_copies() { sed -n '/^upstream p2p-site /,/^}/ s/^ *server \([^ ;]*\).*/\1/p' "$UPSTREAMS"; }
+
+# Takes the place of a proxy, so that the demo need not install one: the listed copies get requests in turn.
+# Prints one line for each request, with the page or the error.
+send_requests() {
+  local copies answer turn=0
+  while [ -e "$PLACE/sending" ] && kill -0 $$ 2>/dev/null; do
+    mapfile -t copies < <(listed_copies)
+    if ((${#copies[@]} == 0)); then
+      answer="no copy is listed"
+    else
+      answer=$(curl -fsS --max-time 10 "http://${copies[turn % ${#copies[@]}]}/" 2>&1) || true
+    fi
+    say "${answer//$'\n'/ }"
+    turn=$((turn + 1))
+  done
+}
+
+count_requests() {
+  local old new total failed
+  old=$(grep -cx 'version 1' "$PLACE/answers") || true
+  new=$(grep -cx 'version 2' "$PLACE/answers") || true
+  total=$(wc -l <"$PLACE/answers")
+  failed=$((total - old - new))
+  say "$failed of $total requests failed: $old got version 1, and $new got version 2."
+  ((failed == 0)) || fail "the update lost requests, for example: $(grep -m 1 -vx 'version [12]' "$PLACE/answers")"
+}
+
+# A request could still be lost when an old version stops, so requests continue until its port has closed.
+wait_until_closed() {
+  local address deadline=$((SECONDS + WAIT_SECONDS))
+  for address in "$@"; do
+    while taken "${address##*:}"; do
+      ((SECONDS < deadline)) || fail "the old version at $address did not stop within $WAIT_SECONDS s"
+      sleep 0.2
+    done
+  done
+}
+
+# shellcheck disable=SC2016  # step expands $SITE
+update_a_program() {
+  local old_copies
+  say "" "# 2. Deploy an existing program, Python's web server, to both workers. \$SITE is a temporary folder." \
+    "#    The warning is expected: a service gets its own account only on machines with the package."
+  write_site
+  step '^\[program\]' 'cat "$SITE/service.toml"'
+  step 'runs on 2 nodes' 'p2p_admin deploy "$SITE" --role worker --batch 2 --healthy-for 0s'
+  wait_for '^2$' grep -c '# worker-[12]$' "$UPSTREAMS"
+  step 'upstream p2p-site' 'p2p_admin endpoints site -o nginx'
+  mapfile -t old_copies < <(listed_copies)
+
+  say "" "# 3. Update it under continuous requests. The coordinator keeps that list in a file for your proxy." \
+    "#    Here a loop reads the file in place of nginx, and sends requests with curl, which retries nothing."
+  touch "$PLACE/sending"
+  send_requests >"$PLACE/answers" &
+  SENDER=$!
+  wait_for '^version 1$' cat "$PLACE/answers"
+  step 'runs on 2 nodes' 'echo version 2 >"$SITE/index.html" && p2p_admin deploy "$SITE" --same-nodes --healthy-for 0s'
+  wait_until_closed "${old_copies[@]}"
+  wait_for '^version 2$' tail -n 1 "$PLACE/answers"
+  stop_requests || fail "the loop that sends requests exited with status $?"
+  count_requests
+  step 'removed from 2 nodes' 'p2p_admin deploy rm site --yes'
+}
+
+break_a_service() {
+  say "" "# 4. Set a secret, which nothing reads yet, and then deploy a Python service that uses it to both workers."
   step '^done' "echo demo-key | p2p_admin var set NOTARY_KEY --node '*' --for notary"
   step 'runs on 2 nodes' 'p2p_admin deploy services/examples/notary --role worker --batch 2 --healthy-for 1s'
   wait_for 'on 2 nodes' p2p_admin methods notary.sign
 
-  say "" "# 3. Call it by name. The coordinator prefers the faster worker, whose copy calls the coordinator for the time."
+  say "" "# 5. Call it by name. The coordinator prefers the faster worker, whose copy calls the coordinator for the time."
   step '"signed_by":"worker-[12]","time_from":"coordinator-' 'p2p_admin call notary.sign text=hello'
   count_calls
 
   BROKEN=$BUSIER
-  say "" "# 4. Break the copy on $BROKEN, which got most of the calls. Its method and its health check now fail."
+  say "" "# 6. Break the copy on $BROKEN, which got most of the calls. Its method and its health check now fail."
   step '"broken":true' "p2p_admin call notary.set_broken broken=true --node $BROKEN"
   step 'simulated outage' "! p2p_admin call notary.sign text=hello --node $BROKEN"
 
-  say "" "# 5. Calls by name keep succeeding: the coordinator retries on the other copy, and then avoids the broken one."
+  say "" "# 7. Calls by name keep succeeding: the coordinator retries on the other copy, and then avoids the broken one."
   count_calls
 
-  say "" "# 6. status names the broken copy."
+  say "" "# 8. status names the broken copy."
   local problem="^problem: notary: 1 of 2 copies unhealthy \($BROKEN"
   wait_for "$problem" p2p_admin status
   step "$problem" 'p2p_admin status'
+}
+
+tour() {
+  say "# 1. A coordinator and two workers are running on this machine."
+  wait_for '3 alive' p2p_admin nodes
+  step '3 alive' 'p2p_admin nodes'
+  update_a_program
+  break_a_service
 }
 
 keep_running() {

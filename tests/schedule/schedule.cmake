@@ -10,12 +10,12 @@ function(slow seconds)
   set_tests_properties(${ARGN} PROPERTIES COST ${seconds} LABELS slow)   # ctest adds to the labels
 endfunction()
 
-takes(30 api.calls cli.shell guide.web-pages network.labels network.quorum_history system)
+takes(30 api.calls cli.shell demo guide.web-pages network.labels network.quorum_history system)
 takes(20 apply.access sso.expiry api.map api.moving_service network.service_impact simulation.services)
 takes(10 cli.config_shown cli.hints cli.var_types host.node_sdk_conformance host.node_sdk_process)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
   api.exclusive network.dial_out_trust)
-takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial demo
+takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial
   guide.deploy-services guide.first-steps network.upgrade package.install)
 takes(10 api.host_python api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
