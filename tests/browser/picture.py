@@ -1,10 +1,11 @@
-"""Makes the pictures of the dashboard in docs/ anew: four nodes with some calls, one of which has just died.
+"""Makes the pictures of the dashboard in docs/ anew: four nodes, one of which has just died, with the README's services.
 
-    P2P_ADMIN=build/release/p2p_admin tests/browser/picture.py
+    P2P_ADMIN=build/release/p2p_admin python3 tests/browser/picture.py
 """
 
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import threading
@@ -18,6 +19,12 @@ from wire import until  # noqa: E402
 CHROMIUM = os.environ.get("CHROMIUM", "/usr/bin/chromium")
 
 
+def put_services_of_readme(folders):
+    readme = (HERE.parents[1] / "README.md").read_text(encoding="utf-8")
+    for name, file, text in re.findall(r"(?s)file services/(\w+)/(\S+) -->\n```\w+\n(.*?)```", readme):
+        folders.put(name, {file: text})
+
+
 def call_until(done, node):
     while not done.wait(0.02):
         node.call("system/ping")
@@ -25,6 +32,7 @@ def call_until(done, node):
 
 def make():
     folders = Folders()
+    put_services_of_readme(folders)
     tools = npm_packages.install(HERE)
     options = {"folders": folders, "env": {"REDIS_URL": ""}}
     nodes = [Node(args=["--node-id", "control"], **options)]

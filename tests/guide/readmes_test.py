@@ -36,8 +36,17 @@ class Readmes(unittest.TestCase):
         self.assertIn("./run demo", english)
         self.assertEqual(english, code_of(read("README.ru.md")))
 
-    def test_the_readme_is_short(self):
-        self.assertLessEqual(len(read("README.md").splitlines()), README_LINES)
+    def test_the_readmes_are_short(self):
+        for name in ("README.md", "README.ru.md"):
+            self.assertLessEqual(len(read(name).splitlines()), README_LINES, name)
+
+    def test_the_readme_shows_a_python_service_and_a_program(self):
+        self.assertLessEqual({"class Run(BaseService):", "[program]"}, set(code_of(read("README.md"))))
+
+    def test_root_access_and_host_keys_are_explained_before_the_first_setup(self):
+        before = read("README.md").partition("p2p_admin setup")[0]
+        self.assertIn("`--allow-root`", before)
+        self.assertIn("host keys", before)
 
 
 class Manual(unittest.TestCase):
