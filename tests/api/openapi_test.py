@@ -1,7 +1,5 @@
 """GET /openapi.json: all routes, and the methods of all nodes as they come and go. tests/openapi has it read by others."""
 
-import pathlib
-import re
 import unittest
 
 import node as harness
@@ -71,12 +69,12 @@ class OpenApi(unittest.TestCase):
         again = self.first.get("/openapi.json", headers={"If-None-Match": etag})
         self.assertEqual((again.status, again.body), (304, b""))
 
-    def test_a_job_has_the_members_that_the_reference_lists(self):
-        page = (pathlib.Path(__file__).parents[2] / "docs/reference/http-api-cluster.md").read_text(encoding="utf-8")
-        tables = page[page.index("Every job has these members"):page.index("### Job output")]
-        listed = {name for cell in re.findall(r"(?m)^\| (`[^|]+)\|", tables) for name in re.findall(r"`(\w+)`", cell)}
+    def test_the_members_of_a_job_are_described(self):
+        """docs/reference/http-api-cluster.md leaves them to these schemas."""
         schemas = self.first.get("/openapi.json").json["components"]["schemas"]
-        self.assertEqual({name for part in ("Job", "JobPlan", "JobNode") for name in schemas[part]["properties"]}, listed)
+        bare = {name for part in ("Job", "JobPlan", "JobNode") for name, member in schemas[part]["properties"].items()
+                if not member.keys() & {"description", "enum", "$ref"}}
+        self.assertEqual(bare, {"job_id", "node_id", "started_at", "ended_at"})
 
     def test_requests_that_are_wrong(self):
         self.assertEqual(self.first.request("GET", "/openapi.json").status, 401)

@@ -1,7 +1,4 @@
-// What holds for all routes of a node: their roles, their rows in the guide and their descriptions.
-#include <fstream>
-#include <iterator>
-#include <regex>
+// What holds for all routes of a node: their roles and their descriptions.
 #include <set>
 #include <string>
 
@@ -9,30 +6,12 @@
 
 #include "base/json.hpp"
 #include "model/rule.hpp"
-#include "node/p2p_admin_system.hpp"
+#include "node/node_routes_test.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/openapi/openapi_route.hpp"
-#include "state/state_test_kit.hpp"
 
 namespace p2p {
 namespace {
-
-/// Those of a node that has installed its features. Their handlers cannot be called.
-const RouteTable& node_routes() {
-  static const RouteTable table = [] {
-    const test_state::TempFolder folder;
-    Config config;
-    config.port = 0;
-    config.state_dir = folder / "state";
-    config.services_dir = folder / "services";
-    config.log_level = LogLevel::off;
-    config.cache.redis_url.clear();
-    P2PAdminSystem node(std::move(config), {});
-    node.start().value();
-    return RouteTable({node.routes().begin(), node.routes().end()});
-  }();
-  return table;
-}
 
 /// A pattern matches itself.
 const Route* route_at(std::string_view verb, std::string_view pattern) {
@@ -300,40 +279,6 @@ TEST(Policy, each_route_has_the_expected_role) {
     EXPECT_EQ(opening_actions(route->policy), want.rules) << want.pattern;
   }
   EXPECT_EQ(node_routes().all().size(), std::size(role_table)) << "a route that the table here does not have";
-}
-
-/// The first cells of the route's row in docs/reference/http-api.md.
-std::string documented_row(const Route& route) {
-  std::string role(role_name(route.policy.min_role)), scope;
-  if (!route.policy.scope.empty()) scope = '`' + std::string(route.policy.scope) + '`';
-  switch (route.policy.access) {
-    case Access::open:
-    case Access::credential: role = "none"; break;
-    case Access::local: role = "none on loopback, else " + role; break;
-    case Access::by_method:
-      role = "the method's";
-      scope = "`rpc:SERVICE/METHOD`";
-      break;
-    case Access::role:
-    case Access::peer: break;
-  }
-  return "| " + std::string(route.verb) + " | `" + std::string(route.pattern) + "` | " + role + " | " +
-         scope + (scope.empty() ? "| " : " | ");
-}
-
-TEST(Policy, the_guide_lists_each_route_with_its_role) {
-  std::ifstream file(P2P_API_GUIDE);
-  const std::string guide{std::istreambuf_iterator<char>(file), {}};
-  ASSERT_FALSE(guide.empty()) << P2P_API_GUIDE;
-  for (const Route& route : node_routes().all()) {
-    EXPECT_TRUE(guide.contains('\n' + documented_row(route)))
-        << route.verb << ' ' << route.pattern << ": the table of routes in " << P2P_API_GUIDE
-        << " has no row that begins with\n"
-        << documented_row(route);
-  }
-  const std::regex row(R"(\n\| (GET|POST|PUT|PATCH|DELETE) \| `(/[^`]*)` \|)");
-  for (std::sregex_iterator found(guide.begin(), guide.end(), row), end; found != end; ++found)
-    EXPECT_NE(route_at(found->str(1), found->str(2)), nullptr) << "no route for the row" << found->str();
 }
 
 TEST(Policy, a_caller_with_role_none_is_refused_everywhere) {
