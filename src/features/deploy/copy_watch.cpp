@@ -9,16 +9,15 @@
 namespace p2p {
 namespace {
 
-/// A rollback must not return to the nodes that were replaced meanwhile.
-void follow_in_before(Deployment::Before& before, const std::string& id, const FleetNode* added,
-                      bool allows_surplus = false) {
+/// A rollback must not return to the nodes that were replaced meanwhile. It keeps a replacement even beyond the
+/// wanted number, because the copy that it replaces is dropped only later.
+void follow_in_before(Deployment::Before& before, const std::string& id, const FleetNode* added) {
   before.canaries.erase(id);
   if (!before.copies) return;
   std::vector<std::string> ids = before.select.exact_ids();
   std::erase(ids, id);
   if (added != nullptr && before.copies->among.matches(added->row) &&
-      (before.copies->count == 0 || ids.size() < before.copies->count ||
-       (allows_surplus && !before.copies->is_exclusive)))
+      (ids.empty() || !before.copies->is_exclusive))
     ids.push_back(id);
   before.select = selector_of_ids(std::move(ids));
 }
@@ -40,9 +39,7 @@ void drop_holder(Deployment& deployment, const std::string& id, const FleetNode*
 void add_holder(Deployment& deployment, const FleetNode& node) {
   Rollout& rollout = deployment.rollout;
   std::erase(rollout.removes, node.id);
-  // The program that this one replaces may still be stopping when the rollout fails.
-  if (deployment.before)
-    follow_in_before(*deployment.before, node.id, &node, !deployment.live_programs().empty());
+  if (deployment.before) follow_in_before(*deployment.before, node.id, &node);
   if (deployment.is_rolling() && !rollout.is_rolling_back && !rollout.is_canary &&
       rollout.find(node.id) == nullptr)
     rollout.nodes.push_back({.id = node.id, .step = rollout.step});

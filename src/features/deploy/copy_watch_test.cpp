@@ -66,6 +66,7 @@ class KeptCopies : public testing::Test {
                                             .has_failed = fails,
                                             .is_unhealthy = unhealthy_.contains(each.id),
                                             .is_cut_off_from_store = storeless_.contains(each.id)});
+    report.healthy_for = std::chrono::seconds(unchecked_.contains(each.id) ? 0 : 1);
     each.heard_at = now_;
   }
   /// "1-2x": the version on each node; x: it is off.
@@ -94,7 +95,7 @@ class KeptCopies : public testing::Test {
   CopyWatch watch_;
   RolloutWatch rollout_;
   Instant now_{};
-  std::string broken_, slow_, busy_, unhealthy_, forbidden_, disabled_, unleased_, storeless_;
+  std::string broken_, slow_, busy_, unhealthy_, forbidden_, disabled_, unleased_, storeless_, unchecked_;
 };
 
 TEST_F(KeptCopies, a_dead_node_is_replaced_unless_it_returns_and_a_new_leader_counts_afresh) {
@@ -143,6 +144,30 @@ TEST_F(KeptCopies, a_death_during_a_rollout_is_replaced_and_a_rollback_keeps_the
   EXPECT_EQ(after(2), "2-2-");
   power('a', false);
   EXPECT_EQ(after(32), "x11-") << "the version may have taken its node down";
+}
+
+TEST_F(KeptCopies, a_rollback_keeps_the_replacement_of_a_drained_copy) {
+  start(1);
+  ASSERT_TRUE(deploy('2'));
+  web().rollout.healthy_for = std::chrono::minutes(5);
+  node('a').drain = DrainStage::idle;
+  ASSERT_EQ(after(20), "-2--");
+  const auto epochs = web().epochs;
+  store(plan_rollback(web(), fleet_, {}).value());
+  EXPECT_EQ(web().epochs, epochs);
+  EXPECT_EQ(after(1), "-1--");
+}
+
+TEST_F(KeptCopies, a_rollback_awaits_a_health_check_of_the_previous_version) {
+  start(1);
+  ASSERT_TRUE(deploy('2'));
+  after(5);
+  unchecked_ = "a";
+  store(plan_rollback(web(), fleet_, {}).value());
+  EXPECT_EQ(after(3), "1---");
+  unhealthy_ = "a";
+  after(1);
+  EXPECT_EQ(web().rollout.status, RolloutStatus::failed);
 }
 
 TEST_F(KeptCopies, a_replacement_does_not_get_a_version_that_has_failed) {

@@ -421,7 +421,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
   const Batch batch =
       next.has_program_that_stops_first() ? DeploymentRequest().batch : Batch{.number = 100, .percent = true};
   next.rollout = {.max_failures = chosen.size(),
-                  .healthy_for = std::chrono::milliseconds(0),
+                  .healthy_for = std::chrono::milliseconds(1),  // one passed check
                   .may_roll_back = false,
                   .nodes = steps_for(chosen, next, batch),
                   .removes = losing(current, next, fleet)};

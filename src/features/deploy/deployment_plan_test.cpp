@@ -68,6 +68,7 @@ struct PlannedCluster {
       if (wanted.kind == Wanted::Kind::nothing ||
           (wanted.kind == Wanted::Kind::own_before && report.package == wanted.package))
         report = {};
+      report.healthy_for = std::chrono::seconds(1);
       report.state = report.package.empty()            ? ServiceState::absent
                      : report.package.starts_with('f') ? ServiceState::failed
                                                        : ServiceState::running;

@@ -41,6 +41,7 @@ class DeployedPrograms : public testing::Test {
       if (const Wanted wanted = node.wanted(web()); wanted.kind == Wanted::Kind::package) {
         report.package = report.wanted = wanted.package;
         report.state = ServiceState::running;
+        report.healthy_for = std::chrono::seconds(1);
       }
       versions += report.package.empty() ? '-' : report.package.front();
     }

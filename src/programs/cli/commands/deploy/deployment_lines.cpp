@@ -167,7 +167,7 @@ std::string step_text(const Value& deployment, std::int64_t number, bool is_stop
   if (!is_stopped) {
     const std::int64_t healthy = number_at(deployment["rollout"], "healthy_for_ms");
     parts.push_back(fmt::format("{} of {} running", step.running, step.total));
-    if (healthy > 0 && step.running > 0)
+    if (healthy > 1 && step.running > 0)  // 1 ms stands for the single check of a rollback
       parts.back() += ", healthy for " + text_of_duration(std::chrono::milliseconds(healthy));
   }
   parts.insert(parts.end(), step.failed.begin(), step.failed.end());
