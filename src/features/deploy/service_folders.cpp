@@ -20,6 +20,7 @@
 #include "base/file_io.hpp"
 #include "base/json.hpp"
 #include "base/user_name.hpp"
+#include "hosting/remove_tree.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {
@@ -283,7 +284,7 @@ Result<void> ServiceFolders::clean_up() const {
 Result<void> ServiceFolders::finish_interrupted() const {
   std::error_code error;
   for (fs::directory_iterator entry(place("new"), error), end; !error && entry != end; entry.increment(error))
-    fs::remove_all(entry->path(), error);
+    remove_tree(entry->path(), error);
   std::vector<std::string> names;
   for (fs::directory_iterator entry(place("swap"), error), end; !error && entry != end;
        entry.increment(error))
@@ -365,7 +366,7 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
   if (done) done = sync_folder(fresh, *archive);  // the files must be on disk before the exchange is
   if (done) done = move(fresh, swap);
   std::error_code ignored;  // finish_interrupted tries again
-  if (!done) fs::remove_all(fresh, ignored);
+  if (!done) remove_tree(fresh, ignored);
   return done;
 }
 
@@ -383,7 +384,7 @@ Result<ServiceFolders::Change> ServiceFolders::undo_edits(const Mark& mark, cons
                                                 place("kept") / mark.service)
                                 : fail(ready.error());
   std::error_code ignored;  // finish_interrupted tries again
-  fs::remove_all(fresh, ignored);
+  remove_tree(fresh, ignored);
   if (!kept) return fail(kept.error());
   return Change{true, *std::move(kept)};
 }
@@ -458,9 +459,9 @@ void ServiceFolders::discard_changed(const std::string& service) const {
 void ServiceFolders::discard(const fs::path& folder) const {
   std::error_code ignored;  // finish_interrupted tries again
   const fs::path rubbish = place("new") / (folder.filename().native() + set_aside);
-  fs::remove_all(rubbish, ignored);
+  remove_tree(rubbish, ignored);
   fs::rename(folder, rubbish, ignored);
-  fs::remove_all(rubbish, ignored);
+  remove_tree(rubbish, ignored);
 }
 
 }  // namespace p2p

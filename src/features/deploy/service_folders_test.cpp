@@ -292,6 +292,21 @@ TEST(ServiceFolders, a_folder_that_cannot_be_written_is_named) {
   EXPECT_THAT(refused.error().message(), HasSubstr("services: cannot be written: Not a directory"));
 }
 
+TEST(ServiceFolders, read_only_folders_of_a_discarded_version_are_deleted_without_following_links) {
+  const Services at;
+  const bool is_root = ::geteuid() == 0;
+  ASSERT_TRUE(!is_root || (::chown((at.temp / "").c_str(), 65534, 65534) == 0 && ::seteuid(65534) == 0));
+  const fs::path cache = at.temp / "services/.deploy/new/web.old/cache", outside = at.temp / "outside";
+  put(cache / "module/file", "");
+  fs::create_directory(outside);
+  fs::create_directory_symlink(outside, cache / "link");
+  for (const fs::path& folder : {cache / "module", cache, outside}) fs::permissions(folder, fs::perms{0500});
+  EXPECT_TRUE(at.folders.clean_up());
+  ASSERT_TRUE(!is_root || ::seteuid(0) == 0);
+  EXPECT_EQ(at.leftovers(), "");
+  EXPECT_EQ(fs::status(outside).permissions(), fs::perms{0500});
+}
+
 TEST(ServiceFolders, a_folder_that_has_become_read_only_is_named) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root";
   const Services at;

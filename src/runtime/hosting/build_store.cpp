@@ -15,6 +15,7 @@
 #include "base/read_text.hpp"
 #include "base/staged_file.hpp"
 #include "hosting/compile_command.hpp"
+#include "hosting/remove_tree.hpp"
 
 namespace p2p {
 namespace {
@@ -192,7 +193,7 @@ void BuildStore::remove_old(const std::string& service) const {
 
 void BuildStore::remove_work_folder(const std::string& work) const {
   std::error_code error;
-  fs::remove_all(work, error);
+  remove_tree(work, error);
 }
 
 std::string BuildStore::run_name(const std::string& service, std::uint64_t number) const {
@@ -229,7 +230,7 @@ void BuildStore::remove_unused(fs::file_time_type now) const {
   std::vector<fs::path> old;
   for (fs::directory_iterator it(root_, error), end; !error && it != end; it.increment(error))
     if (it->is_directory(error) && now - last_use(it->path(), now) > unused_for) old.push_back(it->path());
-  for (const fs::path& path : old) fs::remove_all(path, error);
+  for (const fs::path& path : old) remove_tree(path, error);
 }
 
 void BuildStore::remove_leftovers() const {
@@ -239,7 +240,7 @@ void BuildStore::remove_leftovers() const {
     std::vector<fs::path> old;
     for (fs::directory_iterator in(it->path(), inside), last; !inside && in != last; in.increment(inside))
       if (is_leftover(in->path().filename().string())) old.push_back(in->path());
-    for (const fs::path& path : old) fs::remove_all(path, inside);
+    for (const fs::path& path : old) remove_tree(path, inside);
   }
 }
 

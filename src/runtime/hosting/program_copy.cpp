@@ -5,12 +5,13 @@
 #include <fcntl.h>
 
 #include "archive/package.hpp"
+#include "hosting/remove_tree.hpp"
 
 namespace p2p {
 
 ProgramCopy::~ProgramCopy() {
   std::error_code ignored;  // BuildStore::remove_leftovers tries again
-  std::filesystem::remove_all(work_, ignored);
+  remove_tree(work_, ignored);
 }
 
 HostingResult<void> ProgramCopy::unpack(const AccountPackage& package) {
