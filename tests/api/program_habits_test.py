@@ -17,6 +17,7 @@ LEVELS = {
 SERVER = f"""
 import os, socket, sys
 print(*{list(LEVELS)}, sep="\\n", file=sys.stderr)
+print("я" * 5000)
 server = socket.create_server((os.environ["HOST"], int(os.environ["PORT"])))
 while True:
     with server.accept()[0] as client:
@@ -55,6 +56,9 @@ class Habits(unittest.TestCase):
         for text, level in LEVELS.items():
             self.worker.wait_log(text)
             self.assertIn(f"| {level:5} | Service.shop | {text}", self.worker.log())
+
+    def test_a_long_line_is_cut_between_characters_and_marked(self):
+        self.worker.wait_log("я... [cut]\n")
 
     def test_a_redirect_to_https_does_not_hide_a_broken_application(self):
         self.addCleanup(write, self.status, "200 OK")
