@@ -106,6 +106,23 @@ class Checks(RunnerCase):
             self.assertRegex(node.health().get("reason", ""), reason, head)
         node.wait_line(f"Host: {LOOP}:{self.port}")   # Python has not buffered it
 
+    def test_http_judges_the_response_after_early_hints_and_relative_redirects(self):
+        node = self.serve()
+        (node.folder / "app").mkdir()
+        for path, head in (("bad", "503 No"), ("app/bad", "502 No"), ("app/home", "302 M|Location: bad")):
+            (node.folder / path).write_text(head)
+        for head, reason in (("103 Hints|Link: </a>||HTTP/1.0 200 OK", "^$"), ("103 A||HTTP/1.0 103 B||HTTP/1.0 500 No", "500"),
+                             ("302 M|Location: ./absent/../bad#top", "503"), ("302 M|Location: app/home", "502")):
+            with self.subTest(head):
+                (node.folder / "health").write_text(head)
+                self.assertRegex(node.health().get("reason", ""), reason)
+
+    def test_a_check_command_is_found_in_a_relative_folder_of_the_path(self):
+        node = self.played(unit=True)
+        (node.folder / "tools").mkdir()
+        (node.folder / "tools/probe").symlink_to("/bin/true")
+        node.start(["sleep", "600"], env={"PATH": "tools:${PATH}"}, check_command=["probe"]).expect("ready")
+
     def test_an_ipv6_address_gets_brackets_before_a_port(self):
         try:
             socket.create_server(("::1", 0), family=socket.AF_INET6).close()

@@ -44,6 +44,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
         keeps_connection_(request.keeps_connection),
         timeout_(request.timeout),
         connect_timeout_(request.connect_timeout),
+        body_limit_(request.body_limit),
         done_(std::move(done)) {
     const std::string host = is_connect_                   ? request.target
                              : server_.socket_path.empty() ? server_.text()
@@ -65,10 +66,7 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
       request_ += "Connection: close\r\n";
     request_ += "\r\n";
     request_ += request.json;
-    parser_.header_limit(max_head);
-    parser_.body_limit(request.body_limit);
-    parser_.eager(true);
-    parser_.skip(is_connect_);
+    begin_response();
   }
 
   void start(StreamSocket kept) {
@@ -96,6 +94,19 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
   }
 
  private:
+  using Parser = http::response_parser<http::string_body>;
+
+  void begin_response() {
+    parser_ = std::make_unique<Parser>();
+    parser_->header_limit(max_head);
+    parser_->body_limit(body_limit_);
+    parser_->eager(true);
+    parser_->skip(is_connect_);
+  }
+
+  /// Such as 103 Early Hints, which precedes the final response (RFC 9110, section 15.2).
+  static bool is_interim(unsigned status) { return status / 100 == 1 && status != 101; }
+
   void connect() {
     const bool tells_if_sent = connect_timeout_.count() > 0;
     connect_to(loop_, server_, tells_if_sent ? connect_timeout_ : timeout_,
@@ -127,20 +138,21 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
     if (std::exchange(is_reused_, false)) exchange_acknowledgement_limit(socket_->socket(), usual_limit_ms_);
     const std::string cause = count < 0 ? socket_->socket().error_text() : "the connection was closed";
     Code failed;
-    if (count == 0 && parser_.got_some()) {
-      parser_.put_eof(failed);
+    if (count == 0 && parser_->got_some()) {
+      parser_->put_eof(failed);
     } else if (count <= 0) {
       return finish(fail(unreachable(server_.text(), cause)));
     }
     buffer_.commit(static_cast<std::size_t>(count));
-    while (!failed && !parser_.is_done() && !buffer_.empty()) {
-      buffer_.consume(parser_.put(boost::asio::buffer(buffer_.data(), buffer_.size()), failed));
+    while (!failed && !parser_->is_done() && !buffer_.empty()) {
+      buffer_.consume(parser_->put(boost::asio::buffer(buffer_.data(), buffer_.size()), failed));
+      if (parser_->is_done() && is_interim(parser_->get().result_int())) begin_response();
     }
     if (failed == http::error::need_more) failed = {};
     if (failed) return fail_unreadable(failed);
-    if (!parser_.is_done()) return count > 0 ? read() : finish(fail(unreachable(server_.text(), cause)));
-    const bool stays_open = keeps_connection_ && parser_.keep_alive() && buffer_.empty();
-    auto message = parser_.release();
+    if (!parser_->is_done()) return count > 0 ? read() : finish(fail(unreachable(server_.text(), cause)));
+    const bool stays_open = keeps_connection_ && parser_->keep_alive() && buffer_.empty();
+    auto message = parser_->release();
     HttpFetchResponse response{static_cast<int>(message.result_int()), std::move(message.body())};
     for (const auto& field : message) response.fields += field_line(field.name_string(), field.value());
     if (is_connect_ ? response.status / 100 == 2 : response.status == 101) {
@@ -165,13 +177,14 @@ class HttpFetch::Operation : public std::enable_shared_from_this<Operation> {
   const ServerAddress server_;
   const bool is_connect_, keeps_connection_;
   const std::chrono::milliseconds timeout_, connect_timeout_;
+  const std::size_t body_limit_;
   bool is_reused_ = false;  // the connection is that of an earlier request, and nothing has arrived on it yet
   unsigned usual_limit_ms_ = 0;          // of such a connection
   std::shared_ptr<AsyncSocket> socket_;  // null until connected
   HttpFetchCallback done_;
   std::string request_;
   ByteBuffer buffer_;
-  http::response_parser<http::string_body> parser_;
+  std::unique_ptr<Parser> parser_;
   Executor::TimerId timer_ = 0;
 };
 

@@ -1,5 +1,6 @@
 #include "runner/program_check.hpp"
 
+#include <filesystem>
 #include <ranges>
 
 #include <fmt/format.h>
@@ -26,6 +27,16 @@ std::string_view location_in(std::string_view headers) {
   return {};
 }
 
+/// Resolves a reference such as "../login" (RFC 3986, section 5.2), and returns other locations unchanged.
+std::string resolved_location(std::string_view location, std::string_view requested) {
+  const std::string_view path = location.substr(0, location.find_first_of("?#"));
+  const bool has_scheme = path.find(':') < path.find('/');
+  if (location.empty() || path.starts_with('/') || has_scheme) return std::string(location);
+  std::filesystem::path target(requested.substr(0, requested.find('?')));
+  if (!path.empty()) target.replace_filename(path);
+  return target.lexically_normal().string().append(location.substr(path.size()));
+}
+
 }  // namespace
 
 Result<Endpoint> free_program_address(const ProgramOrder& order) {
@@ -50,8 +61,9 @@ Result<Endpoint> free_program_address(const ProgramOrder& order) {
                           holder->text()));
 }
 
-std::string redirected_path(std::string_view headers, const Endpoint& server) {
-  std::string_view path = location_in(headers);
+std::string redirected_path(std::string_view headers, const Endpoint& server, std::string_view requested) {
+  const std::string location = resolved_location(location_in(headers), requested);
+  std::string_view path = location;
   if (const std::string origin = "http://" + server.text(); path.starts_with(origin))
     path.remove_prefix(origin.size());
   const bool is_local = path.starts_with('/') && !path.starts_with("//") &&
@@ -110,7 +122,7 @@ void ProgramCheck::get(const std::string& path, int redirects_left, Instant dead
     if (status / 100 == 3 && location_in(response->fields).starts_with("https://") &&
         !std::exchange(wants_https_, true))
       return get(path, redirects_left, deadline);
-    const std::string next = status / 100 == 3 ? redirected_path(response->fields, address_) : "";
+    const std::string next = status / 100 == 3 ? redirected_path(response->fields, address_, path) : "";
     if (!next.empty() && redirects_left > 0) return get(next, redirects_left - 1, deadline);
     if (next.empty() && status >= 200 && status < 400) return finish({});
     std::string why = fmt::format("GET {} returned status {}", path_, status);

@@ -15,7 +15,8 @@ namespace p2p {
 /// Where the program will be checked. conflict if another process listens there.
 [[nodiscard]] Result<Endpoint> free_program_address(const ProgramOrder& order);
 /// The path to which these response headers redirect; empty unless it is on `server`.
-[[nodiscard]] std::string redirected_path(std::string_view headers, const Endpoint& server);
+[[nodiscard]] std::string redirected_path(std::string_view headers, const Endpoint& server,
+                                          std::string_view requested = "/");
 
 class ProgramCheck {
  public:

@@ -77,7 +77,10 @@ Result<std::string> find_program(const ChildSpec& spec) {
   for (std::size_t begin = 0; begin <= path.size();) {
     const auto end = std::min(path.find(':', begin), path.size());
     auto candidate = fmt::format("{}/{}", path.substr(begin, end - begin), name);
-    if (end > begin && ::access(candidate.c_str(), X_OK) == 0) return candidate;
+    // A relative folder counts from the child's working directory.
+    const auto seen_from_here =
+        candidate.starts_with('/') || spec.directory.empty() ? candidate : spec.directory + '/' + candidate;
+    if (end > begin && ::access(seen_from_here.c_str(), X_OK) == 0) return candidate;
     begin = end + 1;
   }
   return fail(Errc::not_found, fmt::format("program '{}' not found in {}", name, path));
