@@ -44,7 +44,8 @@ class CommandLine(TeamCase):
     def visit(self, address):
         url = urllib.parse.urlsplit(address)
         with network_of(self.laptop), contextlib.closing(http.client.HTTPConnection(url.netloc, timeout=60)) as browser:
-            browser.request("GET", f"{url.path}?{url.query}")
+            of_other_ports = "; ".join(f"app{number}={'x' * 4000}" for number in range(10))
+            browser.request("GET", f"{url.path}?{url.query}", headers={"Cookie": of_other_ports})
             response = browser.getresponse()
             return response.status, response.read().decode()
 

@@ -102,6 +102,21 @@ class Logins(TeamCase):
         self.addCleanup(self.ctl.run, "sso", "set", "--name-claim", "email")
         self.assert_is(self.log_in("entra"), "entra", "operator")
 
+    def test_unsupported_settings_of_the_provider_are_refused_with_their_remedy(self):
+        for settings, remedy in (({"refuses_basic": True}, "client_secret_basic"), ({"signs_userinfo": True}, "turn off signing"),
+                                 ({"userinfo": {"groups": {"admins": {"7": "example.com"}}}}, "flat list")):
+            device = self.member("setup", "ops")
+            with self.subTest(settings), self.idp.changed(**settings):
+                self.assertIn(remedy, self.refusal("setup"))
+            self.assert_is(device, "setup@example.com", "operator")
+
+    def test_sso_set_refuses_a_provider_whose_document_or_keys_it_cannot_get(self):
+        before = self.ctl.json("sso", "show")
+        for endpoint in "discovery", "keys":
+            with self.subTest(endpoint), self.idp.changed(redirects=endpoint):
+                self.assertIn("redirects are not followed", self.ctl.ran("sso", "set", "--scope", "groups").stderr)
+                self.assertEqual(self.ctl.json("sso", "show"), before)
+
     def test_rules_precede_the_first_login_and_stay_when_the_address_changes(self):
         name, call = "rita@example.com", ("call", "system.list_processes", "--target")
         self.ctl.run("user", "add", name, "--sso", "--role", "viewer")
@@ -119,6 +134,15 @@ class Logins(TeamCase):
         self.assertIn("--claim-value", self.refusal("irish"))
         self.ctl.run("user", "add", "obrien", "--sso", "--claim-value", "O'Brien+p2p@example.com")
         self.assert_is(self.log_in("irish"), "obrien", "operator")
+        self.idp.account("irish", sub="created-anew")
+        self.assertIn("user add obrien --sso --role none --claim-value", self.refusal("irish"))
+
+    def test_a_claim_value_changes_only_before_the_first_login(self):
+        self.ctl.run("user", "add", "lead", "--sso", "--claim-value", "typo@example.com")
+        self.ctl.run("user", "set", "lead", "--claim-value", "former@example.com", "--yes")
+        self.assert_is(self.member("former"), "lead", "viewer")
+        self.assertIn("user rm lead", self.ctl.run("user", "set", "lead", "--claim-value", "next@example.com", "--yes", code=1))
+        self.assertEqual(users_of(self.ctl)["lead"]["claim_value"], "former@example.com")
 
     def test_another_account_gets_a_known_name_only_after_the_remedy(self):
         name, first = "twin@example.com", self.member("twin", "ops")

@@ -60,23 +60,24 @@ async function misbehave(context, next) {
   await next();
   if (context.status !== 200) return;
   if (context.path === "/token") context.body = { ...context.body, id_token: altered(context.body.id_token) };
-  if (context.path === "/me") context.body = withoutNulls({ ...context.body, ...settings.userinfo });
+  if (context.path === "/me" && !settings.signs_userinfo) context.body = withoutNulls({ ...context.body, ...settings.userinfo });
 }
 
 /** A new provider forgets its sessions and codes, so it is replaced only when it must be. */
 function provider() {
   keys ??= newKeys();
-  const { algorithm, conform, client_id, client_secret, redirect_uris } = settings;
-  const made = JSON.stringify([keys.RS256.kid, algorithm, conform, client_id, client_secret, redirect_uris]);
+  const { algorithm, conform, client_id, client_secret, redirect_uris, signs_userinfo } = settings;
+  const made = JSON.stringify([keys.RS256.kid, algorithm, conform, client_id, client_secret, redirect_uris, signs_userinfo]);
   if (built.made === made) return built;
   const secret = client_secret ? { client_secret } : { token_endpoint_auth_method: "none" };
+  const signing = signs_userinfo ? { userinfo_signed_response_alg: algorithm } : {};
   const oidc = new Provider(issuer, {
-    clients: [{ client_id, redirect_uris, id_token_signed_response_alg: algorithm, ...secret }],
+    clients: [{ client_id, redirect_uris, id_token_signed_response_alg: algorithm, ...secret, ...signing }],
     jwks: { keys: Object.values(keys).map(({ kid, secret }) => ({ ...secret.export({ format: "jwk" }), kid, use: "sig" })) },
     claims: { email: ["email", "email_verified"], groups: ["groups"], profile: ["name", "preferred_username", "roles", "realm_access"] },
     conformIdTokenClaims: conform,
     cookies: { keys: [randomUUID()] },
-    features: { devInteractions: { enabled: false }, rpInitiatedLogout: { enabled: false } },
+    features: { devInteractions: { enabled: false }, rpInitiatedLogout: { enabled: false }, jwtUserinfo: { enabled: true } },
     pkce: { required: () => true },
     ttl: { AccessToken: HOUR, AuthorizationCode: 600, Grant: HOUR, IdToken: HOUR, Interaction: HOUR, Session: HOUR },
     clientBasedCORS: () => false,
@@ -124,6 +125,10 @@ async function serve(request, response) {
   if (endpoint && settings.fail_once === endpoint) {
     settings.fail_once = null;
     return response.writeHead(503).end("try again later");
+  }
+  if (endpoint && settings.redirects === endpoint) return response.writeHead(307, { Location: `/moved${pathname}` }).end();
+  if (endpoint === "token" && settings.refuses_basic && request.headers.authorization) {
+    return response.writeHead(401).end(JSON.stringify({ error: "invalid_client" }));
   }
   return pathname.startsWith("/interaction/") ? interact(request, response) : provider().handle(request, response);
 }

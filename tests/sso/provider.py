@@ -31,13 +31,16 @@ import npm_packages
 DEFAULTS = {
     "accounts": {},  # by login: its claims, and `disabled`
     "groups_in": "both",  # or "id_token", which needs conform=False, or "userinfo"
-    # A change of these five makes the provider forget its sessions and codes, as replace_keys() does.
+    # A change of these six makes the provider forget its sessions and codes, as replace_keys() does.
     "client_id": "p2p",
     "client_secret": None,  # None: a public client
     "redirect_uris": ["http://127.0.0.1:8019/callback"],  # that address is accepted with any port; add the dashboard's
     "algorithm": "RS256",  # or "ES256"
     "conform": True,  # conformIdTokenClaims: the ID token has only `sub`, and UserInfo the rest
+    "signs_userinfo": False,
     # Misbehaviour.
+    "refuses_basic": False,  # as for a client that is registered for client_secret_post
+    "redirects": None,  # an endpoint, as for fail_once: its responses are 307
     "down": False,  # closes every connection without a response
     "fail_once": None,  # "discovery", "token", "keys" or "userinfo": its next response is 503
     "id_token": {},  # claims to replace in a correctly signed token, e.g. aud, nonce, exp, _claim_names; None removes one

@@ -112,7 +112,13 @@ Result<void> AccessTable::set_claim_value(const std::string& name, const std::st
       if (&other != user && other.is_sso_user() && other.claim_value() == user->claim_value())
         return fail(Errc::conflict,
                     fmt::format("{} already stands for this name at the provider", other.name));
-    return {};
+    // Only a first login looks at the claim value.
+    if (user->sso->identity.empty() || user->claim_value() == before) return {};
+    return fail(
+        Errc::conflict, name + " has logged in, and that account would keep its access under any claim value",
+        Value{{"hint", fmt::format("to admit another account, run 'p2p_admin user rm {0}' and 'p2p_admin "
+                                   "user add {0} --sso --claim-value TEXT', and add the rules again",
+                                   name)}});
   }
   if (user->claim_value() == before) return {};
   std::vector<std::string> members;

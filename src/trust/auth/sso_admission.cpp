@@ -77,14 +77,16 @@ Result<void> check_new_name(AccessTable& table, const SsoIdentity& person, const
   // Without it, they would keep a role of their own after leaving their groups.
   const std::string role = named_groups(table, person).empty() ? "" : " --role none";
   if (known != nullptr)
-    return fail(login_refusal("name_taken",
-                              fmt::format("the name {} belongs to {}", known->name,
-                                          known->sso ? "another account or provider"
-                                                     : "a local user, who cannot use single sign-on"),
-                              fmt::format("if that is you, an administrator can run 'p2p_admin user rm {0}' "
-                                          "and then 'p2p_admin user add {0} --sso{1}'; "
-                                          "its rules must be added again",
-                                          known->name, role)));
+    return fail(
+        login_refusal("name_taken",
+                      fmt::format("the name {} belongs to {}", known->name,
+                                  known->sso ? "another account or provider"
+                                             : "a local user, who cannot use single sign-on"),
+                      fmt::format("if that is you, an administrator can run 'p2p_admin user rm {0}' "
+                                  "and then 'p2p_admin user add {0} --sso{1}{2}'; "
+                                  "its rules must be added again",
+                                  known->name, role,
+                                  known->name == name ? "" : " --claim-value YOUR_NAME_AT_THE_PROVIDER")));
   if (is_blocked(table, person, name))
     return fail(login_refusal("blocked", name + " was removed from this cluster",
                               "an administrator can admit you again: " + admitting_command(name) +

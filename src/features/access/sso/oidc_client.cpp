@@ -38,7 +38,9 @@ std::string error_of_provider(const Value& body, const std::vector<std::string>&
   const bool is_about_client =
       body["error"] == Value("invalid_client") || body["error"] == Value("unauthorized_client");
   return fmt::format(" ({}){}", quoted_from_provider(text),
-                     is_about_client ? "; an administrator must check the client's id and secret" : "");
+                     is_about_client ? "; an administrator must check the client's id and secret, and that a "
+                                       "client with a secret may use client_secret_basic"
+                                     : "");
 }
 
 Result<Value> object_in_response(const Result<OutsideResponse>& response, const char* what,
@@ -46,6 +48,11 @@ Result<Value> object_in_response(const Result<OutsideResponse>& response, const 
   const std::string failed = fmt::format("cannot get the {} from the identity provider: ", what);
   if (!response) return provider_failure(Errc::unavailable, failed + response.error().message());
   Value body = json::parse(response->body).value_or(Value());
+  if (response->status / 100 == 3)
+    return provider_failure(Errc::unavailable,
+                            fmt::format("{}HTTP status {}; redirects are not followed, so check --issuer, "
+                                        "and let the provider or its proxy respond at that address",
+                                        failed, response->status));
   if (response->status != 200) {
     const bool is_refusal =
         response->status / 100 == 4 && response->status != 429 && body["error"].is_string();
@@ -55,6 +62,10 @@ Result<Value> object_in_response(const Result<OutsideResponse>& response, const 
   }
   if (response->is_cut)
     return provider_failure(Errc::unavailable, failed + "its response is incomplete, or longer than 1 MiB");
+  if (response->body.starts_with("eyJ"))  // {" in Base64
+    return provider_failure(Errc::unavailable, failed +
+                                                   "its response is a JWT; an administrator must turn off "
+                                                   "signing and encryption of this response at the provider");
   if (!body.is_object())
     return provider_failure(Errc::unavailable, failed + "its response is not a JSON object");
   return body;
@@ -104,8 +115,15 @@ void OidcClient::check(const SsoProvider& provider, AccessDone<void> done) {
   run_on_pool(node_.loop, alive_, &load_cjose,
               [this, provider, done = std::move(done)](const Result<void>& loaded) mutable {
                 if (!loaded) return done(loaded);
-                discover(provider, [done = std::move(done)](const Result<OidcEndpoints>& found) mutable {
-                  done(found ? Result<void>() : fail(found.error()));
+                discover(provider, [this, provider,
+                                    done = std::move(done)](const Result<OidcEndpoints>& found) mutable {
+                  if (!found) return done(fail(found.error()));
+                  // They may be on another host, which a firewall blocks.
+                  fetch(provider_request(provider, found->keys), "signing keys", {},
+                        [done = std::move(done)](const Result<Value>& keys) mutable {
+                          if (!keys) return done(provider_failure(Errc::unavailable, keys.error().message()));
+                          done({});
+                        });
                 });
               });
 }

@@ -121,9 +121,9 @@ Result<std::vector<std::string>> groups_in_claims(const Value& claims, const Sso
   std::vector<std::string> groups;
   for (const Value& group : claim.is_array() ? claim.as_array() : Array{claim}) {
     if (!group.is_string() && group.kind() != Value::Kind::integer)
-      return unusable_claim(
-          "the claim " + provider.groups_claim + " is not a list of names",
-          "an administrator can choose another with 'p2p_admin sso set --groups-claim CLAIM'");
+      return unusable_claim("the claim " + provider.groups_claim + " is not a list of names",
+                            "an administrator can let the provider send a flat list, or choose another claim "
+                            "with 'p2p_admin sso set --groups-claim CLAIM'");
     groups.push_back(group.is_string() ? group.as_string() : std::to_string(group.as_int()));
   }
   return groups;

@@ -24,6 +24,8 @@ constexpr std::chrono::seconds time_to_send_page{1};
 HttpLimits callback_limits() {
   HttpLimits limits;
   limits.request_line = SsoCallback::max_address_bytes;
+  // Browsers send the cookies of all other servers on 127.0.0.1 too, whatever their ports.
+  limits.header_line = limits.headers = std::size_t{256} << 10;
   return limits;
 }
 
