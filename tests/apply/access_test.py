@@ -1,6 +1,8 @@
 """Users, groups and rules in the cluster's file."""
 
 import pathlib
+import re
+import shlex
 import sys
 import unittest
 from unittest.mock import patch
@@ -83,6 +85,7 @@ class Access(Team, ApplyCase):
         self.assertNotIn("eve", self.hub.run("allow", "ls"))
         self.assertEqual(self.hub.json("nodes", "web")["labels"], {"env": "prod"})
         self.check(text, code=DIFFERS)
+        self.assertIn("cannot apply user eve", self.dry_run(text, code=REMAINS))
         self.hub.run("user", "add", "eve", "--role", "operator")
         self.apply(text)
         self.matches(text)
@@ -142,6 +145,54 @@ class Groups(Team, ApplyCase):
         self.apply(later, "--prune")
         self.assert_is_out(bob)
         self.assert_is(alice, "alice@example.com", "admin")
+
+
+class ClaimValues(Team, ApplyCase):
+    NAMES, SPARE = ("hub",), ("laptop",)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.ctl, cls.laptop = cls.net.all.values()
+        cls.idp = cls.enterClassContext(Provider([cls.ctl]))
+        cls.ca_hash = cls.ctl.json("sso", "set", *cls.idp.options())["ca_hash"]
+
+    @staticmethod
+    def person(name, account):
+        return f'users.{name} = {{ role = "operator", sso = true, claim_value = "{account}@example.com" }}\n'
+
+    def run_offered(self, printed):
+        for command in re.findall(r"p2p_admin (user [^&\n]+)", printed):
+            self.hub.run(*shlex.split(command), *(["--yes"] if " rm " in command else []))
+
+    def test_a_user_passes_to_another_account_only_by_a_removal(self):
+        self.apply(self.person("lead", "ann"))
+        ann, text = self.member("ann"), self.person("lead", "ben")
+        self.run_offered(self.refused(text, "after the first login", at="lead"))
+        self.matches(text)
+        self.assert_is_out(ann)
+        self.assert_is(self.member("ben"), "lead", "operator")
+
+    def test_a_name_at_the_provider_that_is_taken_is_refused_before_any_change(self):
+        self.apply(self.person("day", "cy") + self.person("night", "di"))
+        for users in self.person("other", "cy"), self.person("day", "di") + self.person("night", "cy"):
+            self.refused('labels.hub = { new = "1" }\n' + users, "already stands for", at="users.")
+        self.apply(self.person("other", "cy"), "--prune")
+        self.assert_is(self.member("cy"), "other", "operator")
+
+    def test_the_command_that_readmits_a_group_admits_no_other(self):
+        text = """users."group:staff" = { role = "admin", claim_value = "Cluster's Staff" }"""
+        self.apply(text)
+        self.hub.run("user", "rm", "group:staff", "--yes")
+        self.run_offered(self.apply(text, code=REMAINS))
+        self.idp.account("clerk", groups=["staff"])
+        self.refusal("clerk")
+        self.matches(text)
+
+    def test_a_group_loses_its_rules_before_it_gets_other_members(self):
+        self.apply('users."group:db" = { role = "viewer", rules = [{ action = "reboot", nodes = ["hub"] }] }')
+        steps = self.plan('users."group:db" = { role = "viewer", claim_value = "everyone" }')["steps"]
+        self.assertEqual([step.split()[:2] for step in steps], [["allow", "rm"], ["user", "set"]])
 
 
 if __name__ == "__main__":

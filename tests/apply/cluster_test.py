@@ -109,7 +109,7 @@ class Example(ApplyCase):
         with self.nothing_written():
             outputs = [self.without_secrets, self.shown, json.dumps(self.document), self.applied, self.export(),
                        json.dumps(self.plan(EXAMPLE.replace("secret = true", 'value = "plain"').replace("120_000", "1_000")
-                                            .split("[[vars.DB_PASSWORD]]")[0] + "[receivers]", "--prune"))]
+                                            .split("[[vars.DB_PASSWORD]]")[0] + "[receivers]", "--prune", code=REMAINS))]
             for old, new in (("secret = true", 'value = "plain"'), ('for = ["shop"]', 'for = ["till"]'), ("120_000", "60_000")):
                 for options in (), ("-o", "json"), ("-v",):
                     ran = self.ran_apply(EXAMPLE.replace(old, new), "--dry-run", *options)
@@ -188,6 +188,14 @@ class Changes(ApplyCase):
         self.matches(text)
         self.assertEqual([row["node_id"] for row in self.hub.ran_json("can", "eve", "runbook:shop")["nodes"] if row["allowed"]],
                          ["web2"])
+
+    def test_an_empty_list_never_selects_every_machine(self):
+        for text in ('settings = [{ select = { labels = [] }, config = { "log.ring" = 77 } }]',
+                     'vars.A = [{ nodes = [], labels = ["env=prod"], value = "a" }]',
+                     'runbooks.a.job = { command = "true", select = { labels = [] } }',
+                     'users.a = { role = "viewer", rules = [{ action = "reboot", nodes = [], labels = ["env=prod"] }] }'):
+            with self.subTest(text):
+                self.refused(text, "the list is empty", "--dry-run", at="[]")
 
     def test_prune_empties_an_empty_section_and_no_other(self):
         self.write("greeter/main.py", SOURCE.format(word="one"))

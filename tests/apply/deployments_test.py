@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from apply_kit import REMAINS, ApplyCase
+from apply_kit import REMAINS, ApplyCase, changes_recorded
 from wire import until
 
 PROGRAM = '[program]\nrun = ["sh", "run.sh"]\n'
@@ -83,7 +83,10 @@ class Deployments(ApplyCase):
     def test_an_edited_copy_is_a_difference_and_is_repaired(self):
         text = entry("edited", 'select = { nodes = ["web1"] }')
         self.apply(text)
+        web1 = self.net["web1"]
+        known = len(changes_recorded(web1))
         self.copies("edited")["web1"].write_text("# by hand\n" + RUNS)
+        until(lambda: any(each["action"] == "service.load" for each in changes_recorded(web1)[known:]), web1.text, 90)
         until(lambda: self.pages()["edited"]["nodes"][0]["edits"], self.hub.text, 90)
         self.assertIn("edited on web1", self.differs(text))
         self.apply(text)

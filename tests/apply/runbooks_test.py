@@ -50,6 +50,10 @@ class RunbooksAndReceivers(ApplyCase):
                       DISK + 'params = [{ name = "a", pattern = "b", default = "b" }]'):
             self.differs(other)
 
+    def test_the_plan_shows_a_job_without_options(self):
+        for kind in "reboot", "patch":
+            self.assertIn(f"job.{kind}", self.dry_run(f"runbooks.nightly.job.{kind} = {{}}"))
+
     def test_a_runbook_of_the_command_line_is_exported_unchanged(self):
         self.hub.run("runbook", "set", "vacuum", "--param", r"table=\w+", "--cron", "0 3 * * *", "--default", "table=users",
                      "--node", "hub", "--", 'echo "$P2P_PARAM_TABLE"\ntrue')

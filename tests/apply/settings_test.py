@@ -111,7 +111,7 @@ class Settings(ApplyCase):
         self.hub.run(*command.replace("VALUE", "unix:///none/hunter2").split())
         self.hub.run("config", "set", "node.tags=git=https://bob:hunter2@127.0.0.1/x", "--node", "hub")
         self.matches(text)
-        self.assertNotIn("hunter2", self.round_trip() + self.dry_run(entry("hub", "node.tags = {}")))
+        self.assertNotIn("hunter2", self.round_trip() + self.dry_run(entry("hub", "node.tags = {}"), code=REMAINS))
         with self.nothing_written():
             self.assertIn("config unset node.tags --node hub", self.apply(entry("hub", "node.tags = {}"), code=REMAINS))
             printed = self.apply("settings = []", "--prune", "-o", "json", code=REMAINS)

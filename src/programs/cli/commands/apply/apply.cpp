@@ -82,7 +82,7 @@ int report_comparison(const Invocation& args, CliContext& cli, const ApplyPlan& 
                      (args.has("dry-run") ? "\ndry run: nothing was changed\n" : "\n"));
   }
   if (differs && args.has("check")) return exit_differs;
-  return is_complete ? 0 : exit_partial;
+  return plan.remainders.empty() ? 0 : exit_partial;
 }
 
 Error stopped_run(const ApplyPlan& plan, const PlanRun& run) {

@@ -1,6 +1,7 @@
 #include "cli/commands/apply/cluster_file.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
@@ -58,6 +59,55 @@ void hold_back_removals(ApplyPlan& plan) {
       plan.remainders.push_back({Remainder::Kind::differs, step.title,
                                  "it waits until " + plan.holds_back_removals + " can be applied"});
   std::erase_if(plan.steps, is_removal);
+}
+
+/// A problem during which machines may act on other tables than the coordinator lists.
+struct TableFault {
+  std::string_view code, section;  ///< no section: it concerns every file
+  Remainder::Kind kind = Remainder::Kind::unknown;
+};
+constexpr std::array table_faults{TableFault{"no_majority", ""},
+                                  TableFault{"writer_missing", ""},
+                                  TableFault{"change_not_applied", ""},
+                                  TableFault{"table_awaits_merge", ""},
+                                  TableFault{"access_diverged", "users"},
+                                  TableFault{"access_not_saved", "users"},
+                                  TableFault{"access_rows_unreadable", "users"},
+                                  TableFault{"variable_change_lost", "vars", Remainder::Kind::differs},
+                                  TableFault{"variables_not_saved", "vars", Remainder::Kind::differs},
+                                  TableFault{"deployments_not_saved", "deployments"}};
+
+/// Any coordinator may have later tables than the one that was asked, and any worker may still admit a removed user.
+void add_unheard_machines(const Value& outcomes, const NodeRows& machines, bool with_workers,
+                          ApplyPlan& plan) {
+  std::set<std::string> silent;
+  for (const Value& row : outcomes.as_array())
+    if (row["outcome"] != Value("ok") && row["outcome"] != Value("no_such_method"))
+      silent.insert(string_or_empty(row["node_id"]));
+  for (const NodeRow& row : machines) {
+    if (!with_workers && !row.is_coordinator()) continue;
+    if (row.is_off() && row.in_inventory && !row.is_ephemeral)
+      add_absent_machine(row.id, &row, plan);
+    else if (!row.is_off() && silent.contains(row.id))
+      plan.remainders.push_back({Remainder::Kind::unknown, "machine " + row.id, "it has not responded"});
+  }
+}
+
+/// The sections compare the tables of one coordinator. This adds the reasons to doubt that those are in force everywhere.
+/// `file` is null for an export.
+Result<void> add_doubts(P2PClient& client, const NodeRows& machines, const TomlNode* file, ApplyPlan& plan) {
+  const Result<Value> problems = client.get("/cluster/problems");
+  if (!problems) return fail(problems.error());
+  const auto concerns = [file](std::string_view section) {
+    return file == nullptr || section.empty() || file->find(section) != nullptr;
+  };
+  add_unheard_machines((*problems)["nodes"], machines, concerns("users"), plan);
+  for (const Value& row : (*problems)["summary"].as_array())
+    for (const auto& [code, section, kind] : table_faults)
+      if (row["code"] == Value(code) && concerns(section))
+        plan.remainders.push_back({kind, std::string(section.empty() ? "the coordinators" : section),
+                                   string_or_empty(row["text"]), "p2p_admin status"});
+  return {};
 }
 
 Result<void> check_heading(const TomlNode& root, const FileSections& sections) {
@@ -160,6 +210,8 @@ Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool 
     for (ApplyStep& step : plan.steps)
       if (step.section == nullptr) step.section = section.get();
   }
+  if (auto asked = add_doubts(connection.session.client(), facts->machines, root_.get(), plan); !asked)
+    return fail(asked.error());
   order_by_phase(plan.steps);
   hold_back_removals(plan);
   drop_repetitions(plan);
@@ -185,6 +237,8 @@ Result<std::string> export_cluster(ApplyConnection& connection, ApplyPlan& gaps)
     else
       tables += part;
   }
+  if (auto asked = add_doubts(connection.session.client(), facts->machines, nullptr, gaps); !asked)
+    return fail(asked.error());
   drop_repetitions(gaps);
   return text + tables;
 }

@@ -38,11 +38,8 @@ Result<void> check_deployment_members(const TomlNode& node, const std::string& o
     if (std::ranges::count(deployment_selectors, member.key) == 0)
       return invalid_at(member, fmt::format("{}: select: unknown member {:.64}; expected {}", object,
                                             member.key, fmt::join(deployment_selectors, ", ")));
-    if (member.value.is_array() && member.value.size() == 0)
-      return invalid_at(member, fmt::format("{}: select.{}: the list is empty; remove it, or add a value",
-                                            object, member.key));
   }
-  return {};
+  return check_no_empty_selector(select, object);
 }
 
 /// Git records neither who may read a file nor an empty folder, and both are part of the hash.

@@ -49,6 +49,17 @@ Result<void> check_table_list(const TomlNode& node, const std::string& heading) 
                     fmt::format("{0}: expected a list of tables, each with the heading [[{0}]]", heading));
 }
 
+Result<void> check_no_empty_selector(const TomlNode* table, const std::string& object) {
+  if (table == nullptr) return {};
+  for (const char* key : {"nodes", "labels", "role", "tags", "service", "status", "where"})
+    if (const TomlNode* const list = table->find(key); list != nullptr && list->value == Value::array())
+      return invalid_at(
+          *list,
+          fmt::format("{}: {}: the list is empty, which would exclude no machine; remove it, or add a value",
+                      object, key));
+  return {};
+}
+
 Error in_file(const std::string& path, const Error& error) {
   const Value& line = error.detail()["line"];
   if (line.kind() != Value::Kind::integer) return error;

@@ -28,6 +28,10 @@ template <class T>
 /// Fails unless `node` is a list of tables, which are then its `items`.
 [[nodiscard]] Result<void> check_table_list(const TomlNode& node, const std::string& heading);
 
+/// Fails if a list in `table` that narrows a selection is empty. Requests take it for an omitted one, which selects everything.
+/// `table` may be null.
+[[nodiscard]] Result<void> check_no_empty_selector(const TomlNode* table, const std::string& object);
+
 /// "cluster.toml:12: ...", if the error has a line.
 [[nodiscard]] Error in_file(const std::string& path, const Error& error);
 

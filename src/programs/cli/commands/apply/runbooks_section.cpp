@@ -37,6 +37,15 @@ Value runbook_members(Runbook runbook) {
   return members;
 }
 
+/// Differences have no row for an empty table, but `reboot = {}` is all that such a job says.
+Value shown_runbook(const Runbook& runbook) {
+  Value members = runbook_members(runbook), job = std::as_const(members)["job"];
+  for (auto& [key, member] : job.make_object())
+    if (member == Value::object()) member = Value("{}");
+  members.set("job", std::move(job));
+  return members;
+}
+
 /// The node revokes grants only for an explicit empty list.
 Value runbook_request(Runbook runbook) {
   runbook.services = runbook.grantees();
@@ -110,15 +119,18 @@ class RunbooksSection final : public FileSection {
 
   [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
     for (const std::string& name : changed_) {
+      // An unchanged one is not checked, so that an export can always be applied.
+      if (const TomlNode* const job = node_->find(name)->find("job"))
+        if (auto valid = check_no_empty_selector(job->find("select"), "runbook " + name); !valid)
+          return valid;
       ApplyStep step{.phase = ApplyPhase::runbooks,
                      .title = "set runbook " + name,
                      .path = "/runbooks",
                      .body = Value::object().set("runbooks", Array(1, runbook_request(listed_.at(name)))),
                      .object = "runbook " + name,
                      .digest = digest_of(name)};
-      step.differences.compare(step.object,
-                               known_.contains(name) ? runbook_members(known_.at(name)) : Value(),
-                               runbook_members(listed_.at(name)));
+      step.differences.compare(step.object, known_.contains(name) ? shown_runbook(known_.at(name)) : Value(),
+                               shown_runbook(listed_.at(name)));
       plan.steps.push_back(std::move(step));
     }
     for (const auto& [name, runbook] : known_) {
@@ -132,7 +144,7 @@ class RunbooksSection final : public FileSection {
                      .object = "runbook " + name,
                      .digest = digest_of(name),
                      .has_impact = true};
-      step.differences.compare(step.object, runbook_members(runbook), Value());
+      step.differences.compare(step.object, shown_runbook(runbook), Value());
       plan.steps.push_back(std::move(step));
     }
     return {};

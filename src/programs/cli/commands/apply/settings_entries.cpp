@@ -94,6 +94,8 @@ Result<SettingsEntry> read_settings_entry(const TomlNode& node) {
   if (!members) return fail(members.error());
   Result<NodeSelector> select = read_targets(members->select);
   if (!select) return invalid_at(*node.find("select"), "settings", select.error());
+  if (auto valid = check_no_empty_selector(node.find("select"), "settings"); !valid)
+    return fail(valid.error());
   if (!select->services.empty() || !select->status.empty())
     return invalid_at(*node.find("select"),
                       "settings: select: a machine would lose its settings whenever its service or status "

@@ -45,6 +45,7 @@ Result<void> read_rule_entries(const TomlNode& node, const std::string& object, 
   std::vector<RuleEntry> rules;
   for (std::size_t i = 0; i < entry.rules.size(); ++i) {
     const TomlNode& at = i < list->items.size() ? list->items[i] : *list;
+    if (auto valid = check_no_empty_selector(&at, object); !valid) return valid;
     const Result<Rule> rule = checked_rule(entry.rules[i].rule);
     if (!rule) return invalid_at(at, object, rule.error());
     if (std::ranges::any_of(rules, [&rule](const RuleEntry& other) { return other.rule.is_like(*rule); }))

@@ -7,6 +7,7 @@
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/user_entries.hpp"
 #include "model/definition_digest.hpp"
+#include "state/ownership.hpp"
 
 namespace p2p {
 namespace {
@@ -34,11 +35,8 @@ class UserSteps {
     step.differences.compare(step.object, to_request(known_->entry), {});
   }
 
+  /// Rules are removed first, so that the members of another claim value never have them.
   void make(const UserEntry& wanted) {
-    if (known_ == nullptr)
-      create(wanted);
-    else
-      change(wanted);
     const UserEntry none;
     const UserEntry& current = known_ != nullptr ? known_->entry : none;
     for (const auto& [rule] : current.rules)
@@ -46,6 +44,10 @@ class UserSteps {
         add(ApplyPhase::take_access, fmt::format("allow rm {} ({} {})", rule.id, name_, rule.action),
             "/admin/rules/" + rule.id, {})
             .differences.compare("rule of " + name_ + " for " + rule.action, rule_entry_value(rule), {});
+    if (known_ == nullptr)
+      create(wanted);
+    else
+      change(wanted);
     for (const auto& [rule] : wanted.rules)
       if (!has_rule_like(current, rule))
         add(ApplyPhase::give_access, fmt::format("allow {} {}", name_, rule.action), "/admin/rules",
@@ -145,9 +147,44 @@ void warn_of_missing_runbooks(const std::string& name, const UserEntry& entry, c
           fmt::format("a rule of {} names the runbook {}, which will not exist", name, act->object));
 }
 
+/// Without the claim value, it would give the role to whomever the provider calls `name`.
 std::string readmitting_command(const std::string& name, const UserEntry& entry) {
-  return fmt::format("p2p_admin user add {}{} --role {}", name, entry.is_sso ? " --sso" : "",
-                     role_name(entry.role));
+  return fmt::format("p2p_admin user add {}{} --role {}{}", name, entry.is_sso ? " --sso" : "",
+                     role_name(entry.role),
+                     entry.claim_value.empty() ? "" : " --claim-value " + shell_quote(entry.claim_value));
+}
+
+/// What the node would refuse only after earlier steps have run. `user` is null for a new one.
+Result<void> check_same_person(const std::string& name, const UserEntry& entry, const Known* user) {
+  if (user == nullptr) return {};
+  const bool is_other_kind = user->entry.is_sso != entry.is_sso;
+  const bool is_other_account =
+      user->row.has_logged_in == true && user->entry.claim_value != entry.claim_value;
+  if (!is_other_kind && !is_other_account) return {};
+  return invalid_at(*entry.node,
+                    fmt::format("user {0}: {1}; first run: p2p_admin user rm {0} && {2}", name,
+                                is_other_kind ? "sso cannot be changed"
+                                              : "claim_value cannot be changed after the first login",
+                                readmitting_command(name, entry)));
+}
+
+/// Two people cannot have one name at the provider, not even between two steps.
+Result<void> check_claims_are_free(const UserEntries& wanted, const KnownUsers& known, bool prunes) {
+  std::map<std::string, std::string> holders;
+  for (const auto& [name, user] : known.users)
+    if (user.entry.is_sso && (!prunes || wanted.contains(name) || user.is_from_group()))
+      holders[user.row.claim_value] = name;
+  for (const auto& [name, entry] : wanted) {
+    const bool is_skipped = !known.users.contains(name) && known.removed.contains(name);
+    const auto holder = holders.find(entry.claim_value.empty() ? name : entry.claim_value);
+    if (entry.is_sso && !is_skipped && holder != holders.end() && holder->second != name)
+      return invalid_at(
+          *entry.node,
+          fmt::format(
+              "user {}: {} already stands for this name at the provider; change or remove that user first",
+              name, holder->second));
+  }
+  return {};
 }
 
 }  // namespace
@@ -155,6 +192,7 @@ std::string readmitting_command(const std::string& name, const UserEntry& entry)
 Result<void> plan_users(const UserEntries& wanted, const KnownUsers& known, const TomlNode& section,
                         const PlanInput& input, ApplyPlan& plan) {
   if (auto safe = check_administrators_remain(wanted, known, section, input); !safe) return safe;
+  if (auto unique = check_claims_are_free(wanted, known, input.prunes); !unique) return unique;
   for (const auto& [name, user] : known.users) {
     if (!input.prunes || wanted.contains(name) || !user.is_declared()) continue;
     // Removing a member of a group would block them.
@@ -173,11 +211,7 @@ Result<void> plan_users(const UserEntries& wanted, const KnownUsers& known, cons
            readmitting_command(name, entry)});
       continue;
     }
-    if (user != nullptr && user->entry.is_sso != entry.is_sso)
-      return invalid_at(
-          *entry.node,
-          fmt::format("user {0}: sso cannot be changed; first run 'p2p_admin user rm {0}' and '{1}'", name,
-                      readmitting_command(name, entry)));
+    if (auto same = check_same_person(name, entry, user); !same) return same;
     UserSteps(name, user, plan).make(entry);
     warn_of_missing_runbooks(name, entry, input.future, plan);
   }

@@ -48,6 +48,7 @@ Result<ListedVar> read_listed_var(const std::string& name, const TomlNode& node)
   if (listed->entry.selection.empty())
     return invalid_at(node,
                       object + R"(: it selects no machines; add labels or nodes, or nodes = ["*"] for all)");
+  if (auto valid = check_no_empty_selector(&node, object); !valid) return fail(valid.error());
   Value body = listed->rollout_options();
   for (const char* member : {"nodes", "labels", "for"})
     if (const TomlNode* const given = node.find(member)) body.set(member, given->value);

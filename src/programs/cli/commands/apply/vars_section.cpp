@@ -39,7 +39,7 @@ class VarsSection final : public FileSection {
       const Value& change = (*listing)["change"];
       if (change["status"] != Value("running") || !(is_in_file_ || connection.is_export)) {
         known_ = KnownVariables::of(*listing);
-        return is_in_file_ ? fetch_faults(connection.session.client()) : Result<void>();
+        return {};
       }
       connection.cli.terminal.note("waiting for the change of variables that " + cell_text(change["by"]) +
                                    " has started\n");
@@ -56,7 +56,6 @@ class VarsSection final : public FileSection {
     leaving_.clear();
     for (const std::string& service : input.now.services)
       if (!input.future.services.contains(service)) leaving_.insert(service);
-    plan.remainders.insert(plan.remainders.end(), faults_.begin(), faults_.end());
     return plan_variables(listed_, known_, input, plan);
   }
 
@@ -114,19 +113,6 @@ class VarsSection final : public FileSection {
   }
 
  private:
-  /// After a restore or on a full disk, machines have other values than the list shows.
-  [[nodiscard]] Result<void> fetch_faults(P2PClient& client) {
-    const Result<Value> problems = client.get("/cluster/problems");
-    if (!problems) return fail(problems.error());
-    faults_.clear();
-    for (const Value& row : (*problems)["summary"].as_array())
-      if (row["code"] == Value("variable_change_lost") || row["code"] == Value("variables_not_saved"))
-        faults_.push_back(
-            {Remainder::Kind::differs, "variables", string_or_empty(row["text"]), "p2p_admin status"});
-    return {};
-  }
-
-  std::vector<Remainder> faults_;
   ListedVariables listed_;
   KnownVariables known_;
   bool is_in_file_ = false;
