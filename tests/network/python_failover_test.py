@@ -95,6 +95,25 @@ class Failover(NetworkCase):
         with self.subTest("Ansible"):
             self.check_ansible()
 
+    def test_calls_avoid_a_drained_coordinator_unless_they_are_about_it(self):
+        client, note = self.connect(self.key), f"{self.hub.at} is drained; connected to {self.hub2.at} instead"
+        ping = "call", "system.ping", "--target", "web"
+        client.nodes()
+        self.hub.run("drain", "hub", "--yes")
+        for target in (None, "local", "hub"):
+            self.assertRaises(p2p.Unavailable, client.call, "system.ping", target=target)
+        self.assertRaises(p2p.Unavailable, self.connect(self.key, self.hub.at).call, "system.ping", target="web")
+        self.assertEqual([client.call("system.ping", target="web")["node_id"] for _ in range(2)], ["web", "web"])
+        self.assertEqual([str(each.message) for each in self.caught if each.category is p2p.ClusterWarning], [note])
+        ran = self.laptop.ran(*ping)
+        self.assertIn(note, ran.stderr)
+        self.assertEqual(json.loads(ran.stdout)["node_id"], "web")
+        self.assertEqual(self.laptop.ran(*ping, "--coord", self.hub.at).returncode, 3)
+
+        self.hub.run("drain", "hub2", "--yes")
+        self.assertRaises(p2p.Unavailable, client.call, "system.ping", target="web")
+        self.assertEqual(self.laptop.ran(*ping).returncode, 3)
+
     def check_ansible(self):
         if not shutil.which("ansible"):
             self.skipTest("Ansible is not installed")

@@ -31,6 +31,12 @@ Error revoked_error(const Caller& caller) {
   return {Errc::unauthenticated, "revoked: the token of " + caller.subject + " is no longer valid"};
 }
 
+/// Tells a client that its call is not about this node, so that another one may be asked.
+Error for_other_node(Error refusal, const RpcCall& call) {
+  if (call.from_node().empty()) refusal.with("try_other_node", true);
+  return refusal;
+}
+
 }  // namespace
 
 void RpcCall::call_ended(Result<Value> result) {
@@ -177,7 +183,8 @@ bool RPCMethods::may_run_elsewhere(const CallRequest& request, const MethodEntry
 
 /// A caller whose role and rules are not enough is refused here already. The other node checks again.
 void RPCMethods::send_remote(CallRequest request, RpcCall& call) {
-  if (refuses(request.path)) return refuse(call, runner_.stats().unknown(), draining_error());
+  if (refuses(request.path))
+    return refuse(call, runner_.stats().unknown(), for_other_node(draining_error(), call));
   if (revocations().is_revoked(*request.caller))
     return refuse(call, runner_.stats().unknown(), revoked_error(*request.caller));
   if (const MethodEntry* known = find_public(request.path);
@@ -266,7 +273,10 @@ Result<void> RPCMethods::check_permission(CallRequest& request, const MethodEntr
     record_denial(request, method, call, "scope");
     return fail(Errc::forbidden, "the token lacks the scope rpc:" + method.path);
   }
-  if (refuses(request.path)) return fail(draining_error());
+  if (refuses(request.path)) {
+    const bool is_for_any_copy = request.target.empty() && request.path.service != "system";
+    return fail(is_for_any_copy ? for_other_node(draining_error(), call) : draining_error());
+  }
   const bool full = in_flight_.is_reached();
   if (full) ++refused_over_limit_;
   if (full)

@@ -14,6 +14,7 @@
 #include "cli/connection/secret_file.hpp"
 #include "cli/connection/transport.hpp"
 #include "client/own_token.hpp"
+#include "model/may_have_run.hpp"
 #include "net/host_port.hpp"
 #include "state/network_files.hpp"
 
@@ -329,15 +330,33 @@ Result<ChannelAccess> NodeSession::channel_access(const std::string& node, std::
   return client_->channel_access(node);
 }
 
+std::vector<std::string> NodeSession::alternatives() const {
+  if (args_ == nullptr) return {};
+  const Result<NodeTarget> target = resolve_node(*args_, cli_->environment);
+  if (!target) return {};
+  std::vector<std::string> addresses = other_coordinators(*args_, *target, cli_->environment);
+  if (!addresses.empty()) addresses.push_back(target->coord);
+  std::erase(addresses, address());
+  return addresses;
+}
+
 bool NodeSession::fail_over() {
-  if (args_ == nullptr) return false;
+  std::vector<std::string> addresses = alternatives();
+  return !addresses.empty() && !check_connection() && move_to(std::move(addresses), "does not respond");
+}
+
+bool NodeSession::leave_drained(const Error& refusal, std::vector<std::string>& drained) {
+  if (refusal.detail()["try_other_node"] != Value(true) || may_have_run(refusal).value_or(true)) return false;
+  drained.push_back(address());
+  std::vector<std::string> addresses = alternatives();
+  for (const std::string& each : drained) std::erase(addresses, each);
+  return !addresses.empty() && move_to(std::move(addresses), "is drained");
+}
+
+bool NodeSession::move_to(std::vector<std::string> addresses, std::string_view why) {
   Result<NodeTarget> target = resolve_node(*args_, cli_->environment);
-  std::vector<std::string> addresses =
-      target ? other_coordinators(*args_, *target, cli_->environment) : std::vector<std::string>();
-  if (addresses.empty() || check_connection()) return false;
-  addresses.push_back(target->coord);
+  if (!target) return false;
   const std::string lost = address();
-  std::erase(addresses, lost);
   addresses.push_back(lost);  // if no other responds, the client stays there: the link may only be slow
   for (const std::string& next : addresses) {
     target->coord = next;
@@ -345,7 +364,7 @@ bool NodeSession::fail_over() {
     if (!settings) continue;
     settings->timeout = client_->time_left().value_or(std::chrono::milliseconds(0));
     if (!client_->reconnect(*std::move(settings)) || next == lost || !check_connection()) continue;
-    cli_->terminal.note(fmt::format("{} does not respond; connected to {} instead\n", lost, next));
+    cli_->terminal.note(fmt::format("{} {}; connected to {} instead\n", lost, why, next));
     return true;
   }
   return false;

@@ -66,6 +66,9 @@ class NodeSession {
   /// For a long-lived command, after its connection has broken: if the node does not respond, the client
   /// continues with another coordinator. Returns whether it does.
   bool fail_over();
+  /// The same if `refusal` says that the node is drained and that another one can take the call. `drained` collects the
+  /// addresses that have refused this call.
+  bool leave_drained(const Error& refusal, std::vector<std::string>& drained);
   /// P2PClient::channel_access for a command that has run for a while. Without a prompt response it connects again, to another
   /// coordinator if necessary, and then waits for up to `limit`.
   [[nodiscard]] Result<ChannelAccess> channel_access(const std::string& node,
@@ -87,6 +90,10 @@ class NodeSession {
  private:
   [[nodiscard]] static Result<std::unique_ptr<NodeSession>> open_any(const Invocation& args, CliContext& cli,
                                                                      const NodeTarget& target, bool limited);
+  /// The coordinators that may take the place of the present one.
+  [[nodiscard]] std::vector<std::string> alternatives() const;
+  /// Connects to the first of these that responds, and says `why`. Otherwise it stays with the present node.
+  bool move_to(std::vector<std::string> addresses, std::string_view why);
   /// An error when the node does not respond, within a short time.
   [[nodiscard]] Result<void> check_connection();
   /// Updates the saved addresses of the nodes if they are stale. A failure leaves them as they are.

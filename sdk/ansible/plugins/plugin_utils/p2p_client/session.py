@@ -103,16 +103,23 @@ class Session:
         deadline = after(timeout or self.settings.timeout)
         named: Endpoint | None = None
         renewed: set[Endpoint] = set()
+        drained: set[Endpoint] = set()
         attempt, may_have_run = 0, False
         while True:
             try:
-                endpoint, wire, token = await self._open([named] if named else self._candidates(), attempt, deadline)
+                candidates = [named] if named else sorted(self._candidates(), key=lambda each: each in drained)
+                endpoint, wire, token = await self._open(candidates, attempt, deadline)
+                if self._current in drained and endpoint not in drained:
+                    self._move_to(endpoint, wire, f"{self._current.address} is drained")
                 return await self._attempt(endpoint, wire, token, request, deadline)
             except _Failure as caught:
                 error, effect, refused_token = caught.error, caught.effect, caught.refused_token
             may_have_run |= effect is Effect.POSSIBLE
             if refused_token and endpoint not in renewed and await endpoint.discard_token(refused_token):
                 renewed.add(endpoint)
+            elif (effect is Effect.NONE and error.detail.get("try_other_node") is True and len(candidates) > 1
+                  and endpoint not in drained):
+                drained.add(endpoint)
             elif effect is Effect.NONE and not named and (named := self._named_in(error)):
                 continue
             elif effect is Effect.NONE and not named and time.monotonic() < deadline and await self._finds_others(error):
@@ -162,13 +169,16 @@ class Session:
                 errors.append(error)
                 continue
             if errors and endpoint is not self._current:
-                self._current = endpoint
-                with contextlib.ExitStack() as on_error:  # a program may turn warnings into exceptions
-                    on_error.callback(wire.close)
-                    warn(f"{candidates[0].address} does not respond; connected to {endpoint.address} instead")
-                    on_error.pop_all()
+                self._move_to(endpoint, wire, f"{candidates[0].address} does not respond")
             return endpoint, wire, token
         raise _Failure(errors[0], Effect.NONE)
+
+    def _move_to(self, endpoint: Endpoint, wire: Wire, why: str) -> None:
+        self._current = endpoint
+        with contextlib.ExitStack() as on_error:  # a program may turn warnings into exceptions
+            on_error.callback(wire.close)
+            warn(f"{why}; connected to {endpoint.address} instead")
+            on_error.pop_all()
 
     async def _attempt(self, endpoint: Endpoint, wire: Wire, token: str, request: Request, deadline: float) -> Response:
         try:

@@ -150,6 +150,14 @@ Error with_trace_shown(const Invocation& args, Error error) {
   return error;
 }
 
+Result<CallOutcome> call_past_drained_nodes(NodeSession& session, const MethodCall& call) {
+  std::vector<std::string> drained;
+  while (true) {
+    Result<CallOutcome> outcome = call_method(session.client(), call);
+    if (outcome || !session.leave_drained(outcome.error(), drained)) return outcome;
+  }
+}
+
 Result<int> call(const Invocation& args, CliContext& cli) {
   const auto repeat = args.number("repeat", 1, 1, most_repeats);
   if (!repeat) return fail(repeat.error());
@@ -180,7 +188,7 @@ Result<int> call(const Invocation& args, CliContext& cli) {
       stay_below_limit_of_method(client, known);
     else
       client.set_timeout(limit_of_method(known));
-    const Result<CallOutcome> outcome = call_method(client, call);
+    const Result<CallOutcome> outcome = call_past_drained_nodes(**session, call);
     printer.end_items(outcome && outcome->streamed);
     if (cli.terminal.reader_has_gone()) return 0;
     if (!outcome) {
