@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <time.h>
 
+#include "base/cut_text.hpp"
 #include "base/json.hpp"
 #include "base/utf8.hpp"
 
@@ -104,13 +105,7 @@ void LogLine::append_json(std::string_view node, std::string& out) const {
   out += '}';
 }
 
-std::string cut_message(std::string_view text) {
-  if (text.size() <= max_message_bytes) return std::string(text);
-  constexpr std::string_view mark = "... [cut]";
-  std::size_t end = max_message_bytes - mark.size();
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) --end;
-  return std::string(text.substr(0, end)).append(mark);
-}
+std::string cut_message(std::string_view text) { return cut_text(text, max_message_bytes); }
 
 std::string escape_control(std::string_view text) {
   std::string out;

@@ -7,6 +7,7 @@
 
 #include "archive/package.hpp"
 #include "base/backoff.hpp"
+#include "base/cut_text.hpp"
 #include "base/transient_error.hpp"
 
 namespace p2p {
@@ -18,7 +19,7 @@ using LoadedState = ServiceKeeper::Loaded::State;
 constexpr std::chrono::milliseconds between_program_checks{900};  // their rollouts call `keep` more often
 
 std::string first_line(const std::string& text) {
-  return text.substr(0, std::min(text.find('\n'), std::size_t{500}));
+  return cut_text(std::string_view(text).substr(0, text.find('\n')), 500);
 }
 
 }  // namespace

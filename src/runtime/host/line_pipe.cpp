@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/cut_text.hpp"
 #include "base/known_secrets.hpp"
 
 namespace p2p {
@@ -13,13 +14,6 @@ namespace {
 
 constexpr int max_final_reads =
     64;  // enough for the 64 KiB in a pipe; a remaining grandchild may write forever
-
-void cut_with_mark(std::string& line) {
-  constexpr std::string_view mark = "... [cut]";
-  std::size_t end = LinePipe::max_line_length - mark.size();
-  while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xC0) == 0x80) --end;  // inside a character
-  line.replace(end, line.npos, mark);
-}
 
 }  // namespace
 
@@ -49,7 +43,7 @@ void LinePipe::split_lines(std::string_view bytes) {
     const std::size_t end = std::min(bytes.find('\n'), bytes.size());
     if (!too_long_) partial_line_.append(bytes.substr(0, end));
     if (partial_line_.size() > max_line_length) {
-      cut_with_mark(partial_line_);
+      partial_line_ = cut_text(partial_line_, max_line_length);
       too_long_ = true;
     }
     if (end == bytes.size()) return;
