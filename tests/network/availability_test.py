@@ -13,8 +13,12 @@ from wire import until
 
 # A file such as sick-web1 breaks the service on that node.
 SOURCE = '''
-import pathlib
+import pathlib, time
 from service_framework import BaseService, service_method
+
+while pathlib.Path({marks!r}, "slow").exists():
+    pathlib.Path({marks!r}, "loading").touch()
+    time.sleep(0.05)
 
 class Run(BaseService):
     def is_marked(self, name):
@@ -85,6 +89,18 @@ class Availability(NetworkCase):
         self.mark("sick-web2").unlink()
         self.assertEqual(self.under_calls("drain", "web1", "--keep-available"), 0)
         self.assertEqual(self.where(), "web2")
+
+    def test_a_stopped_copy_that_is_starting_again_is_protected(self):
+        self.deploy("shop", "--copies", "1", "--node", "web1", settings="exclusive = true")
+        self.said("service", "disable", "shop", "--node", "web1", "--yes")
+        until(lambda: "shop" not in self.said("drain", "web1", "--dry-run"), self.ctl.text)
+        self.mark("slow").touch()
+        enabling = self.ctl.beside("service", "enable", "shop", "--node", "web1", "--yes")
+        until(self.mark("loading").exists, self.ctl.text, 60)
+        plan = self.said("drain", "web1", "--dry-run")
+        self.mark("slow").unlink()
+        enabling.wait(60)
+        self.assertIn("shop: no ready copy remains without web1", plan)
 
     def test_plans_and_drains_name_the_outages_that_they_cannot_avoid(self):
         self.deploy("shop", "--role", "worker")

@@ -79,8 +79,10 @@ ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
   const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
                     slot->order == ServiceSlot::Order::run;
   const bool is_stopped = slot->order == ServiceSlot::Order::disable;
+  // A stopped copy keeps that order until its next process has been loaded.
+  const bool is_returning = slot->status == ServiceStatus::starting;
   loaded.facts = {.runs = runs,
-                  .is_disabled = is_stopped && slot->lease == ServiceSlot::Lease::none,
+                  .is_disabled = is_stopped && !is_returning && slot->lease == ServiceSlot::Lease::none,
                   .is_blocked = slot->activity == ServiceSlot::Activity::waiting && slot->has_waited_long,
                   .awaits_lease = !is_stopped && slot->lease == ServiceSlot::Lease::awaited,
                   .lacks_variable = !runs && slot->reason && slot->reason->step == "vars",

@@ -194,6 +194,30 @@ std::optional<Clearance> Reservations::awaited_work(const std::string& node, con
   return work;
 }
 
+/// Whether the last copies of the service must leave other machines of the job, and can only move to `node`. If it were
+/// drained at the same time, two machines could each be left with a copy that only the other can take.
+bool Reservations::is_needed_as_spare(const std::string& node, const ServiceCopies& service,
+                                      const std::string& job) const {
+  const auto is_leaving = [&](const std::string& id) {
+    const auto [first, last] = entries_.equal_range(id);
+    return std::any_of(first, last,
+                       [&](const auto& each) { return each.second.job == job && !each.second.is_down; });
+  };
+  if (!service.can_move) return false;
+  bool must_move = std::ranges::any_of(service.moving_from, is_leaving), is_replacement = false;
+  for (const KnownCopy& copy : service.copies) {
+    if (is_leaving(copy.node))
+      must_move = must_move || copy.may_serve();
+    else if (copy.serves())
+      return false;
+    else if (copy.node == node)
+      is_replacement = copy.may_serve();
+  }
+  const auto is_other_spare = [&](const std::string& id) { return id != node && !entries_.contains(id); };
+  return must_move && (is_replacement || (std::ranges::count(service.spares, node) > 0 &&
+                                          std::ranges::none_of(service.spares, is_other_spare)));
+}
+
 /// Whether waiting may give the service a ready copy elsewhere.
 Clearance Reservations::prospect(const ServiceCopies& service, const MachineClaim& claim,
                                  const Entry& own) const {
@@ -226,6 +250,9 @@ void Reservations::judge(const ReservationRequest& request, const MachineClaim& 
     if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)
       hold_back(clearance, service.is_warming_up ? Verdict::queued : Verdict::wait,
                 "the copy of " + service.service + " is moving");
+    if (claim.kind == ClaimKind::reboot && !claim.has_begun && !request.is_one_batch &&
+        is_needed_as_spare(claim.node, service, request.job))
+      hold_back(clearance, Verdict::queued, "the last copy of " + service.service + " must move here first");
     const bool stops_writer = reboots && service.is_exclusive && takes_down(claim, copies.only_writer);
     const bool stops_own = claim.kind != ClaimKind::reboot && clearance.services.contains(service.service);
     if (!stops_writer && !stops_own && claim.dependants.empty()) continue;

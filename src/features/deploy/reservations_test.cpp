@@ -103,6 +103,26 @@ TEST_F(ReservedMachines, a_machine_outwaits_another_of_its_job_and_stays_up_if_t
   EXPECT_EQ(claim("", {.node = "b", .insists = true}).verdict, refused);
 }
 
+TEST_F(ReservedMachines, a_job_does_not_drain_a_last_copy_together_with_its_only_spare) {
+  const auto verdict_for_b = [this](bool is_one_batch = false) {
+    return send("ctl", {"one", {{"a", reboot, {}, true}, {"b", reboot}}, false, is_one_batch})
+        .at("b")
+        .verdict;
+  };
+  shop() = {.service = "shop", .copies = {{"a"}}, .can_move = true, .spares = {"b", "c"}};
+  EXPECT_EQ(verdict_for_b(), granted);
+  shop().spares = {"b"};
+  EXPECT_EQ(verdict_for_b(true), granted);
+  EXPECT_EQ(verdict_for_b(), queued);
+  shop() = {.service = "shop",
+            .copies = {{"b", KnownCopy::State::starting}},
+            .can_move = true,
+            .moving_from = {"a"}};
+  EXPECT_EQ(verdict_for_b(), queued);
+  shop().copies = {{"b"}};
+  EXPECT_EQ(verdict_for_b(), granted);
+}
+
 TEST_F(ReservedMachines, a_later_drain_does_not_overtake_a_reboot_that_still_moves_its_copies) {
   claim("one", {"a", reboot});
   EXPECT_EQ(claim("", {"b"}).verdict, wait);
