@@ -74,12 +74,14 @@ class Run(BaseService):
                 return False
 
     async def heal(self, machine: cluster.Machine) -> Optional[str]:
-        """Returns why nginx stays down, or None once it responds."""
+        """Returns why nginx stays down, or None once it responds or its machine has gone."""
         saved = (await cluster.store_get(self, machine.id)).value
         incident = Incident(**saved) if saved else Incident(uuid.uuid4().hex)
         while not await self.responds(machine, after=PAUSE_SECONDS if incident.restarts < self.config["restarts"] else 0):
             if incident.restarts >= self.config["restarts"]:
                 return f"gave up after {incident.restarts} restarts; {incident.last_result}"
+            if all(each.status != "alive" for each in await cluster.nodes(self) if each.id == machine.id):
+                return None  # nginx has stopped because the machine is shutting down
             try:
                 job = await self.restart(machine.id, incident)
             except RpcError as error:

@@ -53,6 +53,12 @@ class Healer(unittest.TestCase):
         self.healer.advance(30)
         self.assertEqual(self.restarted(), [])
 
+    def test_a_machine_that_shuts_down_between_two_probes_is_left_alone(self) -> None:
+        self.crash("web-1", seconds=6)
+        self.watch("web-1", "left")
+        self.healer.advance(30)
+        self.assertEqual((self.restarted(), self.healer.problems), ([], {}))
+
     def test_a_failed_restart_is_reported_until_nginx_responds(self) -> None:
         self.fleet.grant(RUNBOOK, lambda node, params: Outcome(1, "unknown directive " + "é" * 400))
         self.crash("web-1", seconds=300)

@@ -13,7 +13,8 @@ signal.signal(signal.SIGTERM, lambda *_: stopping.set())
 database = redis.Redis.from_url(os.environ["REDIS_URL"], password=os.environ["REDIS_PASSWORD"], socket_timeout=5,
                                 decode_responses=True)
 
-with Cluster(coord=os.environ["COORDINATOR"], token_file=os.environ["KEY_FILE"]) as cluster:
+os.environ["P2P_COORD"] = os.environ["COORDINATOR"]  # unlike the argument `coord`, this lets other coordinators take over
+with Cluster(token_file=os.environ["KEY_FILE"]) as cluster:
     while not stopping.is_set():
         # The order stays in the queue until it has a receipt, so a crash loses nothing.
         if order := database.blmove("orders", "orders", timeout=1):
