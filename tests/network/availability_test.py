@@ -16,8 +16,9 @@ SOURCE = '''
 import pathlib, time
 from service_framework import BaseService, service_method
 
-while pathlib.Path({marks!r}, "slow").exists():
-    pathlib.Path({marks!r}, "loading").touch()
+if (slow := pathlib.Path({marks!r}, "slow")).exists():
+    slow.write_text("loading")
+while slow.exists():
     time.sleep(0.05)
 
 class Run(BaseService):
@@ -95,8 +96,9 @@ class Availability(NetworkCase):
         self.said("service", "disable", "shop", "--node", "web1", "--yes")
         until(lambda: "shop" not in self.said("drain", "web1", "--dry-run"), self.ctl.text)
         self.mark("slow").touch()
+        self.mark("slow").chmod(0o666)
         enabling = self.ctl.beside("service", "enable", "shop", "--node", "web1", "--yes")
-        until(self.mark("loading").exists, self.ctl.text, 60)
+        until(self.mark("slow").read_text, self.ctl.text, 60)
         plan = self.said("drain", "web1", "--dry-run")
         self.mark("slow").unlink()
         enabling.wait(60)
