@@ -67,13 +67,13 @@ class Workers(DoubtCase):
             self.assertIn("machine web", self.apply("[users]", "--prune", code=REMAINS))
         self.check("[runbooks]")
 
-    def test_users_and_variables_that_a_machine_cannot_save_do_not_match(self):
+    def test_users_labels_and_variables_that_a_machine_cannot_save_do_not_match(self):
         variable = 'vars.A = [{ labels = ["env=prod"], value = "a", healthy_for_ms = 0 }]'
         label, user = 'labels.web.env = "prod"', 'users.eve.role = "viewer"'
         self.apply(variable)
         with read_only(self.web.state, *self.web.state.glob("nodes/*")):
             self.ran_apply(f"{label}\n{user}", "--yes")
-            for text, words in (user, "from memory only"), (variable, "cannot be saved"):
+            for text, words in (user, "from memory only"), (variable, "cannot be saved"), (label, "inventory cannot be saved"):
                 with self.subTest(text):
                     self.wait_for_doubt(text, words)
         self.wait_for_match("\n".join((label, user, variable)))

@@ -565,7 +565,11 @@ Result<void> InventorySync::take_own_labels(const Value& document) {
   changed();
   poll_at_ = not_before_ = {};
   request_when_due();
-  if (is_taken) return write(inventory_);
+  if (is_taken) {
+    Result<void> written = write(inventory_);
+    if (!written) note_failure(written.error());
+    return written;
+  }
   return fail(Errc::conflict,
               "its copy of the inventory does not agree with the coordinator's yet; repeat the command");
 }
