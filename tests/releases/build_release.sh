@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# build_release.sh COMMIT FOLDER
+# build_release.sh COMMIT FOLDER [VERSION]
 #
 # Builds the program of an earlier commit, without optimisation, as FOLDER/build/quick/p2p_admin. FOLDER is kept, so a
-# second run has nothing to do.
+# second run has nothing to do. With VERSION, it also builds the Debian packages, into FOLDER/build/quick/packages.
 set -euo pipefail
-[ $# = 2 ] || { echo "usage: build_release.sh COMMIT FOLDER" >&2; exit 2; }
+[ $# = 2 ] || [ $# = 3 ] || { echo "usage: build_release.sh COMMIT FOLDER [VERSION]" >&2; exit 2; }
 commit=$1
 folder=$(readlink -m "$2")
 repository=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../..
@@ -23,4 +23,7 @@ cd "$folder"
 export CCACHE_BASEDIR=$folder CCACHE_NOHASHDIR=1   # other checkouts find these objects again
 [ -f build/quick/build.ninja ] ||
   cmake --preset release -B build/quick -DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON
-cmake --build build/quick --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target p2p_admin p2p_service_host
+cmake --build build/quick --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target p2p_admin p2p_service_host ${3:+p2p_package}
+if [ $# = 3 ] && ! compgen -G 'build/quick/packages/p2p-admin_*.deb' >/dev/null; then
+  P2P_PACKAGE_VERSION=$3 packaging/build build/quick
+fi
