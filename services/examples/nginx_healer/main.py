@@ -81,7 +81,8 @@ class Run(BaseService):
             if incident.restarts >= self.config["restarts"]:
                 return f"gave up after {incident.restarts} restarts; {incident.last_result}"
             if all(each.status != "alive" for each in await cluster.nodes(self) if each.id == machine.id):
-                return None  # nginx has stopped because the machine is shutting down
+                # The machine is shutting down, which neither begins an incident nor ends one.
+                return "its machine has gone" if incident.reported else None
             try:
                 job = await self.restart(machine.id, incident)
             except RpcError as error:

@@ -23,6 +23,10 @@ KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instan
     const bool is_due = node.problem.empty() && (deployment.has_number() || deployment.is_rolling());
     return {node.id, is_due ? starting : unready, "it is not installed", is_drained};
   }
+  // It was stopped for a move that has found no other node.
+  if (deployment.is_exclusive() && deployment.move_of(node.id) == CopyMove::stuck &&
+      report->state == ServiceState::starting && report->readiness() == Readiness::failed)
+    return {node.id, starting, "it is starting again", is_drained};
   if (report->readiness() != Readiness::ready)
     return {node.id, is_on_its_way(report->readiness()) ? starting : unready, report->unready_reason(),
             is_drained};

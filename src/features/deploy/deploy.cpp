@@ -79,19 +79,23 @@ ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
   const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
                     slot->order == ServiceSlot::Order::run;
   const bool is_stopped = slot->order == ServiceSlot::Order::disable;
-  // A stopped copy keeps that order until its next process has been loaded.
+  // A stopped copy keeps that order and its reason while it starts again.
   const bool is_returning = slot->status == ServiceStatus::starting;
+  const bool was_stopped =
+      slot->reason && (slot->reason->step == "disabled" || slot->reason->step == "standby");
   loaded.facts = {.runs = runs,
                   .is_disabled = is_stopped && !is_returning && slot->lease == ServiceSlot::Lease::none,
                   .is_blocked = slot->activity == ServiceSlot::Activity::waiting && slot->has_waited_long,
                   .awaits_lease = !is_stopped && slot->lease == ServiceSlot::Lease::awaited,
                   .lacks_variable = !runs && slot->reason && slot->reason->step == "vars",
-                  .has_failed = slot->reason.has_value(),
+                  .has_failed = slot->reason && !(is_returning && was_stopped),
                   .has_passed_check = node.health.has_passed(slot->service),
                   .is_warming_up = node.health.is_warming_up(slot->service),
                   .is_unhealthy = node.health.health_of(slot->service) == Health::unhealthy};
   if (runs)
     loaded.detail = node.health.last_failure(slot->service);
+  else if (is_returning && was_stopped)
+    loaded.detail = slot->step;
   else if (is_stopped)
     loaded.detail = slot->disabled_reason;
   else

@@ -134,6 +134,17 @@ TEST_F(DeployedPrograms, the_only_copy_blocks_a_restart_only_if_it_would_end) {
   EXPECT_FALSE(is_granted(MachineClaim::Kind::restart));
 }
 
+TEST_F(DeployedPrograms, an_exclusive_copy_that_was_stopped_for_a_failed_move_is_still_protected) {
+  run(plan('1', "", 1));
+  web().copies = Copies{.count = 1, .is_exclusive = true};
+  ServiceReport& report = fleet_[0].reports["web"];
+  report.state = ServiceState::starting;
+  report.stated_readiness = Readiness::failed;
+  EXPECT_TRUE(losses_of(survey(), {.stopped = {"a"}}).empty());
+  web().moves["a"] = CopyMove::stuck;
+  EXPECT_EQ(losses_of(survey(), {.stopped = {"a"}}).size(), 1U);
+}
+
 TEST_F(DeployedPrograms, stopping_the_last_ready_copy_gets_a_warning_unless_another_can_take_over) {
   run(plan('1', "port = 8080", 2));
   const auto warnings = [this](const char* port = "port = 8080") {

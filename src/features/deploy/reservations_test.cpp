@@ -192,6 +192,14 @@ TEST_F(ReservedMachines, every_wait_is_bounded) {
   EXPECT_FALSE(refusing.insists(now_ + limit));
 }
 
+TEST_F(ReservedMachines, a_long_queue_leaves_time_for_a_missing_report) {
+  ClearanceWait refusing(OutagePolicy::refuse, std::chrono::minutes(10), now_);
+  now_ += std::chrono::hours(1);
+  EXPECT_FALSE(refusing.refusal({queued}, now_));
+  EXPECT_FALSE(refusing.refusal({pending}, now_ + std::chrono::seconds(1)));
+  EXPECT_TRUE(refusing.refusal({pending}, now_ + ClearanceWait::longest_blocked));
+}
+
 TEST(CopyPlacer, a_writer_that_reaches_none_of_several_nodes_moves_nothing_and_counts_afresh) {
   FleetNodes fleet;
   for (const std::string id : {"a", "b", "ctl"})

@@ -98,7 +98,11 @@ bool ClearanceWait::insists(Instant now) const {
 std::optional<std::string> ClearanceWait::refusal(const Clearance& clearance, Instant now) {
   if (clearance.verdict != Clearance::Verdict::blocked) hopeful_at_ = now;
   if (clearance.verdict == Clearance::Verdict::refused) return clearance.obstacle;
-  if (clearance.verdict == Clearance::Verdict::queued) return std::nullopt;
+  if (clearance.verdict == Clearance::Verdict::queued) {
+    // The first clearance after a long queue may lack a report, which is no reason to refuse.
+    if (policy_ == OutagePolicy::refuse) deadline_ = std::max(deadline_, now + longest_blocked);
+    return std::nullopt;
+  }
   if (policy_ != OutagePolicy::refuse || (now < deadline_ && now - hopeful_at_ < longest_blocked))
     return std::nullopt;
   return clearance.obstacle + "; fix that, or omit --keep-available";
