@@ -122,7 +122,7 @@ class Jobs(ClusterCase):
     def test_a_command_that_ended_with_the_node_that_keeps_the_job_is_interrupted(self):
         count = self.folders.path / "count"
         job = self.start(f"echo x >> {count}; exec sleep 600", select={"nodes": [self.first.id]})
-        until(count.exists, "it runs")
+        until(lambda: count.exists() and count.read_text(), "it runs")
         self.assertEqual(self.first.stop(), 0)
         self.first.start()
         self.first.wait_ready()

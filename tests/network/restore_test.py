@@ -11,7 +11,8 @@ from wire import until
 
 
 def back_up(machine):
-    shutil.copytree(machine.state, machine.home / "backup", ignore=shutil.ignore_patterns("run"))
+    """Without the temporary files, which the running node may rename meanwhile."""
+    shutil.copytree(machine.state, machine.home / "backup", ignore=shutil.ignore_patterns("run", ".*.new"))
 
 
 def restore(machine):

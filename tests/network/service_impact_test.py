@@ -94,7 +94,11 @@ class ServiceImpact(HubCase):
         self.ctl.run("service", "enable", "till", "--node", "edge")
         self.wait_for_service()
         self.warns(OUTAGE, "label edge env=test", 0)
+        # The removed copy still responds for a moment, so a call does not show that it has been placed again.
+        placed = lambda: "edge" in self.ctl.ran_json("deploy", "ls")["deployments"][0]["select"]["nodes"]
+        until(lambda: not placed(), self.ctl.text)
         self.ctl.run("label", "edge", "env=prod")
+        until(placed, self.ctl.text)
         self.wait_for_service()
 
     def revoke_beside_a_silent_machine(self) -> None:
