@@ -4,7 +4,7 @@ import re
 import subprocess
 
 import images
-from company import HERE, STATE, Stream, eventually
+from company import HERE, STATE, eventually
 from program_guide_test import EXAMPLES, PAGE, PROGRAMS, blocks
 from store_upgrade_test import COUNTER
 from upgrades import version_of
@@ -46,7 +46,7 @@ def install(company, package):
 
 
 def use_the_old_release(company, _):
-    company.chat = Stream(company.laptop, f"chat {CHAT_PORT}")
+    company.chat.start(company.laptop, f"chat {CHAT_PORT}")
     copy_examples(company, OLD_TREE / "services/examples", "notary")
     company.laptop.put("/root/counter/main.py", COUNTER)
     log_in(company, "eve", "admin", "mkdir -p /home/eve && HOME=/home/eve")
@@ -89,6 +89,8 @@ def finish_the_upgrade(company, _):
         eventually("the store's conversion", lambda: machine.succeeds(f"test -e {STATE}/stores/counter.db"))
     assert company.ask("call counter.add") == count + 1
     company.enter("p2p_admin run --as root --yes -- systemctl enable --now p2p-admin-launch.socket")
+    company.laptop.run("kill $(cat /run/signatures.pid)")   # so far, it has used the old release's client
+    company.start_stream("signatures")
 
 
 def apply_the_file(company, _):

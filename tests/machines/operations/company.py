@@ -34,16 +34,19 @@ def mount_disks(folder, names):
 
 
 class Stream:
-    """The results of one process of outside.py, which ends with its machine."""
+    """The results of outside.py, which ends with its machine."""
 
-    def __init__(self, laptop, words, environment=""):
+    def __init__(self):
         self.results = []
-        self.process = laptop.start(f"HOME=$(mktemp -d) {environment} python3 /root/outside.py {words}", stdout=subprocess.PIPE)
-        threading.Thread(target=self._collect, daemon=True).start()
 
-    def _collect(self):
-        with self.process:
-            for line in self.process.stdout:
+    def start(self, laptop, words, environment=""):
+        process = laptop.start(f"echo $$ >/run/{words.split()[0]}.pid; "
+                               f"HOME=$(mktemp -d) {environment} exec python3 /root/outside.py {words}", stdout=subprocess.PIPE)
+        threading.Thread(target=self._collect, args=(process,), daemon=True).start()
+
+    def _collect(self, process):
+        with process:
+            for line in process.stdout:
                 self.results.append(json.loads(line))
 
     def since(self, moment):
@@ -71,7 +74,7 @@ class Company:
         self.coordinators = nodes[:len(COORDINATORS)]
         self.address = f"{nodes[0].address}:8001"
         self.laptop.put("/root/outside.py", (HERE / "outside.py").read_text())
-        self.streams, self.chat = {}, None
+        self.streams, self.chat = {}, Stream()
 
     def enter(self, command, code=0, on=None):
         """Prints a command of the administrator, and prints and returns its output."""
@@ -101,17 +104,17 @@ class Company:
 
     def start_stream(self, kind, *arguments):
         environment = f"P2P_COORD={self.address} P2P_API_TOKEN=$(cat /root/customer.key)"
-        self.streams[kind] = Stream(self.laptop, " ".join((kind, *arguments)), environment)
+        self.streams.setdefault(kind, Stream()).start(self.laptop, " ".join((kind, *arguments)), environment)
         self.streams[kind].next_values()
 
     def await_requests(self):
         for stream in self.streams.values():
             stream.next_values()
 
-    def await_event(self, since, **members):
-        """Waits for a notification in which each of these members contains the given value."""
+    def await_event(self, since, node=None, **members):
+        """Waits for a notification with these members, about the machine `node` if one is given."""
         def has_arrived():
-            return any(all(value in (event.get(name) or "") for name, value in members.items())
+            return any(members.items() <= event.items() and (node is None or node in event["nodes"])
                        for event in self.chat.values(since))
 
         eventually(lambda: f"a notification with {members}: {self.chat.values(since)}\n{self.status()}", has_arrived)

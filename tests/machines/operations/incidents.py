@@ -44,9 +44,10 @@ def change_a_secret(company, _):
 
 def stop_a_proxy(company, _):
     proxy = company.nodes["ctl-2"]
+    began = time.strftime("%FT%TZ", time.gmtime())
     company.enter("systemctl stop nginx", on=proxy)
     eventually(company.status, lambda: proxy.succeeds("systemctl is-active nginx"))
-    assert "heal-nginx" in company.enter("p2p_admin audit --user for:nginx_healer")
+    assert "heal-nginx" in company.enter(f"p2p_admin audit --user for:nginx_healer --since {began}")
 
 
 def drain_each_coordinator(company, _):
@@ -90,7 +91,7 @@ def cut_the_power_of_two(company, ledger):
         for machine in victims:
             cut_power(machine)
         for machine in victims:
-            company.await_event(began, event="problem", code="node_missing", nodes=machine.name)
+            company.await_event(began, event="problem", code="node_missing", node=machine.name)
     eventually(company.status, lambda: has_healer(spare))
     ledger.check_items()
     ledger.check_orders()
@@ -103,7 +104,7 @@ def fill_the_writers_disk(company, ledger):
     with ledger.outage_of("items", "signatures"):
         machine.run("fallocate -l $(($(df --output=avail / | tail -n 1) - 20000))K /var/log/runaway && systemd-run --collect "
                     "-u runaway sh -c 'while :; do cat /dev/zero >>/var/log/runaway 2>/dev/null; sleep 0.05; done'")
-        company.await_event(began, event="problem", kind="space", nodes=machine.name)
+        company.await_event(began, event="problem", kind="space", node=machine.name)
     ledger.check_items()
     company.enter(f"p2p_admin run --node {machine.name} --as root -- 'systemctl stop runaway && rm /var/log/runaway'")
     machine.run("test ! -e /var/log/runaway")

@@ -32,7 +32,7 @@ class Ledger:
                 for result in stream.results if "error" in result and not is_excused(name, result)]
 
     def open_problems(self):
-        latest = {(event["kind"], event["service"], node): event for event in self.company.chat.values()
+        latest = {(event["kind"], event.get("code"), event["service"], node): event for event in self.company.chat.values()
                   if event["event"] in ("problem", "resolved") for node in event["nodes"] or [None]}
         return [event["text"] for event in latest.values() if event["event"] == "problem"]
 
