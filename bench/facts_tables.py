@@ -13,7 +13,7 @@ import statistics
 import subprocess
 import time
 
-from harness import BESIDE, BUILD, CORES, Node, free_port, goal, process, status_kib, wait_until
+from harness import BESIDE, BUILD, CORES, NETWORK_MODE, Node, free_port, goal, process, status_kib, wait_until
 
 MACHINES, PACKAGES = 1000, 2000
 QUERIES = (["facts", "os.version", "kernel", "packages.openssl"],
@@ -57,7 +57,7 @@ def queries(place, full):
 
     @contextlib.contextmanager
     def coordinator():
-        argv = [BUILD / "p2p_admin", "coordinator", "--listen", "0.0.0.0", "--port", port]
+        argv = [BUILD / "p2p_admin", "coordinator", *NETWORK_MODE, "--port", port]
         with open(place / "node.log", "ab") as log, process(argv, CORES, env=env, cwd=place, stderr=log) as node:
             wait_until("the coordinator", lambda: command("facts").returncode == 0, 120, 0.05)
             yield node

@@ -21,6 +21,7 @@ BUILD = pathlib.Path(os.environ.get("P2P_BUILD", HERE.parent / "build/release"))
 # Another tree, such as that of an earlier commit: its nodes are measured in the same turns.
 BESIDE = pathlib.Path(os.environ["P2P_BUILD_BESIDE"]).resolve() if os.environ.get("P2P_BUILD_BESIDE") else None
 CORES = sorted(os.sched_getaffinity(0))
+NETWORK_MODE = ("--listen", "0.0.0.0", "--advertise", "127.0.0.1")   # TLS, with all traffic on loopback
 SECRET = "6f1d0c9b7a5e48332c1f0e9d8b7a6c5d4e3f2a1b"   # of the nodes that are measured, made for nothing else
 
 

@@ -11,7 +11,7 @@ import statistics
 import subprocess
 import time
 
-from harness import BUILD, CORES, free_port, goal, process, wait_for_port, wait_until
+from harness import BUILD, CORES, NETWORK_MODE, free_port, goal, process, wait_for_port, wait_until
 
 LINES = 5_000_000
 FILE_MB = 200
@@ -38,7 +38,7 @@ class Cluster:
 
     def start(self, stack, role, *flags):
         port = free_port()
-        argv = [BUILD / "p2p_admin", role, "--listen", "0.0.0.0", "--port", port, "--state-dir", self.place / "state", *flags]
+        argv = [BUILD / "p2p_admin", role, *NETWORK_MODE, "--port", port, "--state-dir", self.place / "state", *flags]
         log = stack.enter_context(open(self.place / f"{role}.log", "ab"))
         self.pids.append(stack.enter_context(process(argv, CORES, env=self.env, cwd=self.place, stderr=log)).pid)
         wait_until(f"the {role}", lambda: self.on_node(f"127.0.0.1:{port}", "health").returncode == 0, 60, 0.1)

@@ -3,12 +3,14 @@ import contextlib
 import json
 import os
 import shutil
+import statistics
 import subprocess
 
-from harness import BUILD, HERE, Server, compare, free_port, goal, http_request, process, wait_for_port, wait_until
+from harness import BUILD, HERE, NETWORK_MODE, Server, compare, free_port, goal, http_request, process, wait_for_port, wait_until
 
 PING = ("/rpc/system/ping", b'{"method":"ping","params":{},"id":"1"}')
 MANY = 100   # calls on their way at once
+SERVICE_BY_ROLE = {"viewer": "system", "default": "audited"}
 
 
 class Machine:
@@ -16,13 +18,14 @@ class Machine:
 
     def __init__(self, stack, place):
         self.stack, self.place, self.services = stack, place, place / "services"
-        shutil.copytree(HERE / "services/caller", self.services / "caller")
+        for name in ("caller", "audited"):
+            shutil.copytree(HERE / "services" / name, self.services / name)
         self.env = {k: v for k, v in os.environ.items() if not k.startswith("P2P_")}
         self.env |= {"P2P_STATE_DIR": str(place / "state"), "REDIS_URL": "", "P2P_GOSSIP_INTERVAL": "5s"}
 
     def start(self, role, *flags, core=0):
         port = free_port()
-        argv = [BUILD / "p2p_admin", role, "--address", "0.0.0.0", "--port", port, "--services-dir", self.services, *flags]
+        argv = [BUILD / "p2p_admin", role, *NETWORK_MODE, "--port", port, "--services-dir", self.services, *flags]
         child = self.stack.enter_context(process(argv, [core], env=self.env, cwd=self.place,
                                                  stderr=open(self.place / f"{role}.log", "ab")))
         wait_until(f"the {role}", lambda: self.ran(port, "health").returncode == 0, 60)
@@ -73,23 +76,29 @@ def requests(stack, place, machine, port, pid, full):
     return table
 
 
-def calls(machine, port, other, full):
-    best = 0.0
-    for _ in range(9 if full else 5):
-        told = json.loads(machine.run(port, "call", "caller.many", f"target={other}", "times=200000", f"in_flight={MANY}",
-                                      "--timeout", "2m", "-o", "json"))
-        best = max(best, 200_000 / told["seconds"])
-    print(f"\ncalls to another node over TLS, {MANY} in flight: {best:,.0f} a second")
-    return {"case": "calls between nodes over TLS", "rows": [{"per_s": best}],
-            "goals": [goal("calls a second", best, 300_000, "", ">=")]}
+def calls(machine, port, full):
+    def rate(service: str) -> float:
+        done = json.loads(machine.run(port, "call", "caller.many", "target=other", f"service={service}", "times=200000",
+                                      f"in_flight={MANY}", "--timeout", "2m", "-o", "json"))
+        return done["calls"] / done["seconds"]
+
+    turns = [{role: rate(service) for role, service in SERVICE_BY_ROLE.items()} for _ in range(9 if full else 5)]
+    rows = [{"role": role, "per_s": max(turn[role] for turn in turns),
+             "median_per_s": statistics.median(turn[role] for turn in turns)} for role in SERVICE_BY_ROLE]
+    print(f"\ncalls to another node over TLS, {MANY} in flight, {len(turns)} turns")
+    for row in rows:
+        print(f"  {row['role']} role: median {row['median_per_s']:,.0f} a second, best {row['per_s']:,.0f}")
+    return {"case": "calls between nodes over TLS", "rows": rows,
+            "goals": [goal("calls a second", rows[0]["per_s"], 300_000, "", ">=")]}
 
 
 def tls_tables(place, full):
     with contextlib.ExitStack() as stack:
         machine = Machine(stack, place)
         port, pid = machine.start("coordinator")
-        tables = [requests(stack, place, machine, port, pid, full)]
-        other, _ = machine.start("worker", "--coord", f"127.0.0.1:{port}", "--node-id", "other", core=1)
-        ping = ("call", "caller.many", "target=other", "times=1")
-        wait_until("a call to the other node", lambda: machine.ran(port, *ping).returncode == 0, 60)
-        return [*tables, calls(machine, port, "other", full)]
+        machine.start("worker", "--coord", f"127.0.0.1:{port}", "--node-id", "other", core=1)
+        # No compiler may be running during a measurement.
+        for target in ("local", "other"):
+            ping = ("call", "caller.many", f"target={target}", "service=audited", "times=1")
+            wait_until(f"a call to {target}", lambda words=ping: machine.ran(port, *words).returncode == 0, 180, 0.5)
+        return [requests(stack, place, machine, port, pid, full), calls(machine, port, full)]
