@@ -196,12 +196,14 @@ std::optional<Clearance> Reservations::awaited_work(const std::string& node, con
 
 /// Whether the last copies of the service must leave other machines of the job, and can only move to `node`. If it were
 /// drained at the same time, two machines could each be left with a copy that only the other can take.
+/// Without `job`, the machines of all jobs count.
 bool Reservations::is_needed_as_spare(const std::string& node, const ServiceCopies& service,
-                                      const std::string& job) const {
+                                      const std::optional<std::string>& job) const {
   const auto is_leaving = [&](const std::string& id) {
     const auto [first, last] = entries_.equal_range(id);
-    return std::any_of(first, last,
-                       [&](const auto& each) { return each.second.job == job && !each.second.is_down; });
+    return std::any_of(first, last, [&](const auto& each) {
+      return (!job || each.second.job == *job) && each.second.machine != node && !each.second.is_down;
+    });
   };
   if (!service.can_move) return false;
   bool must_move = std::ranges::any_of(service.moving_from, is_leaving), is_replacement = false;
@@ -250,9 +252,12 @@ void Reservations::judge(const ReservationRequest& request, const MachineClaim& 
     if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)
       hold_back(clearance, service.is_warming_up ? Verdict::queued : Verdict::wait,
                 "the copy of " + service.service + " is moving");
-    if (claim.kind == ClaimKind::reboot && !claim.has_begun && !request.is_one_batch &&
-        is_needed_as_spare(claim.node, service, request.job))
-      hold_back(clearance, Verdict::queued, "the last copy of " + service.service + " must move here first");
+    if (claim.kind == ClaimKind::reboot && !claim.has_begun) {
+      const bool is_for_own_job = is_needed_as_spare(claim.node, service, request.job);
+      if (is_for_own_job ? !request.is_one_batch : is_needed_as_spare(claim.node, service, std::nullopt))
+        hold_back(clearance, is_for_own_job ? Verdict::queued : Verdict::wait,
+                  "the last copy of " + service.service + " must move here first");
+    }
     const bool stops_writer = reboots && service.is_exclusive && takes_down(claim, copies.only_writer);
     const bool stops_own = claim.kind != ClaimKind::reboot && clearance.services.contains(service.service);
     if (!stops_writer && !stops_own && claim.dependants.empty()) continue;

@@ -58,7 +58,7 @@ class Reservations {
   [[nodiscard]] Entry work_behind(const ReservationRequest& request, const MachineClaim& claim) const;
   [[nodiscard]] std::optional<Clearance> awaited_work(const std::string& node, const Entry& own) const;
   [[nodiscard]] bool is_needed_as_spare(const std::string& node, const ServiceCopies& service,
-                                        const std::string& job) const;
+                                        const std::optional<std::string>& job) const;
   [[nodiscard]] Clearance prospect(const ServiceCopies& service, const MachineClaim& claim,
                                    const Entry& own) const;
 

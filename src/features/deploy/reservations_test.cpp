@@ -123,6 +123,17 @@ TEST_F(ReservedMachines, a_job_does_not_drain_a_last_copy_together_with_its_only
   EXPECT_EQ(verdict_for_b(), granted);
 }
 
+TEST_F(ReservedMachines, a_second_job_waits_a_limited_time_for_a_last_copy_to_move_to_its_machine) {
+  shop() = {.service = "shop", .copies = {{"a"}}, .can_move = true, .spares = {"b"}};
+  EXPECT_EQ(claim("one", {"a", reboot}).verdict, granted);
+  EXPECT_EQ(claim("two", {"b", reboot}).verdict, wait);
+  EXPECT_EQ(send("ctl", {.job = "two", .claims = {{"b", reboot}}, .is_one_batch = true}).at("b").verdict,
+            wait);
+  EXPECT_EQ(claim("two", {.node = "b", .kind = reboot, .insists = true}).verdict, granted);
+  shop() = {.service = "shop", .copies = {{"b"}}, .can_move = true};
+  EXPECT_EQ(claim("two", {"b", reboot}).verdict, granted);
+}
+
 TEST_F(ReservedMachines, a_later_drain_does_not_overtake_a_reboot_that_still_moves_its_copies) {
   claim("one", {"a", reboot});
   EXPECT_EQ(claim("", {"b"}).verdict, wait);
