@@ -43,6 +43,10 @@ class DryRuns(CliCase):
         for verb in ("rm", "pause", "resume"):
             self.assertEqual(self.cli("runbook", verb, "b", "--dry-run").code, self.cli("runbook", verb, "b").code)
 
+    def test_a_job_that_is_only_an_empty_table_is_shown(self):
+        self.dry("runbook apply - --yes", "would add runbook c", "job.reboot: (none) -> ", stdin="[c.job]\nreboot = {}\n")
+        self.dry("runbook rm c", "would remove runbook c", "job.reboot: ")
+
     def test_receivers_and_mutes(self):
         url = URL.format(self.node.port)
         self.dry("notify set ops", "would add receiver ops", "url: (none) -> (secret)", stdin=url)

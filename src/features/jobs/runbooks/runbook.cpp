@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/digest.hpp"
 #include "base/json.hpp"
@@ -195,6 +196,14 @@ Result<JobSpec> Runbook::expand(const JobSpec& request) const {
   }
   if (auto fits = complete_job_spec(*spec); !fits) return fail(fits.error());
   return spec;
+}
+
+Value with_visible_job(Value members) {
+  Value job = std::as_const(members)["job"];
+  for (auto& [key, member] : job.make_object())
+    if (member == Value::object()) member = Value("{}");
+  members.set("job", std::move(job));
+  return members;
 }
 
 }  // namespace p2p

@@ -150,7 +150,7 @@ Value compared_runbook(const StoredRunbook* row) {
   std::erase_if(members.make_object(), [](const Member& each) {
     return each.first == "name" || each.second == Value("") || each.second == Value::array();
   });
-  return members;
+  return with_visible_job(std::move(members));
 }
 
 /// Removes the job's environment, which may hold secrets, from such members, and returns it.

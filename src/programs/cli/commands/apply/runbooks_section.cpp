@@ -37,14 +37,7 @@ Value runbook_members(Runbook runbook) {
   return members;
 }
 
-/// Differences have no row for an empty table, but `reboot = {}` is all that such a job says.
-Value shown_runbook(const Runbook& runbook) {
-  Value members = runbook_members(runbook), job = std::as_const(members)["job"];
-  for (auto& [key, member] : job.make_object())
-    if (member == Value::object()) member = Value("{}");
-  members.set("job", std::move(job));
-  return members;
-}
+Value shown_runbook(const Runbook& runbook) { return with_visible_job(runbook_members(runbook)); }
 
 /// The node revokes grants only for an explicit empty list.
 Value runbook_request(Runbook runbook) {
