@@ -70,7 +70,7 @@ Command reboot_command() {
            {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed", "0"},
            {"--check", "COMMAND", "after the boot, repeat this shell command as root until it succeeds"},
            {.names = "--if-needed", .purpose = "reboot only machines whose fact reboot.pending is true"},
-           {"--timeout", "DUR", "time limit for each machine to drain, reboot and pass the check", "10m"},
+           {"--timeout", "DUR", "time limit for each step: locks, drain, and reboot with check", "10m"},
            wait_jobs_option,
            force_restart_option,
            allow_outage_option,
