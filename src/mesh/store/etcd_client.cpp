@@ -1,13 +1,13 @@
 #include "store/etcd_client.hpp"
 
 #include "base/json.hpp"
-#include "net/http_fetch.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::size_t max_etcd_response = std::size_t{128} << 20;  // far more than a page
 constexpr std::size_t max_kept_etcd_connections = 24;              // the largest change and its padding
+constexpr std::chrono::seconds max_etcd_extension{60};             // of a time limit, by blocking requests
 constexpr json::Limits etcd_limits{.depth = 16, .values = 2'000'000, .string = std::size_t{4} << 20};
 
 HttpFetchRequest gateway_request(std::string_view path, const Value& body,
@@ -32,13 +32,41 @@ Result<Value> gateway_result(const Result<HttpFetchResponse>& response) {
 
 }  // namespace
 
+struct EtcdClient::Pending {
+  std::chrono::milliseconds timeout;
+  HttpFetchCallback done;
+  HttpFetch fetch{};
+  Executor::TimerId timer = 0;
+};
+
+void EtcdClient::fetch(HttpFetchRequest request, HttpFetchCallback done, StreamSocket kept) {
+  const auto pending = std::make_shared<Pending>(request.timeout, std::move(done));
+  request.timeout += max_etcd_extension;
+  auto ended = [this, alive = std::weak_ptr(alive_), pending](Result<HttpFetchResponse> response) {
+    if (alive.expired()) return;
+    loop_.cancel(pending->timer);
+    pending->done(std::move(response));
+  };
+  pending->fetch = http_fetch(loop_, server_, std::move(request), std::move(ended), std::move(kept));
+  expire_later(pending, loop_.clock().now());
+}
+
+void EtcdClient::expire_later(const std::shared_ptr<Pending>& pending, Instant since) {
+  pending->timer =
+      loop_.post_at(since + pending->timeout, [this, alive = std::weak_ptr(alive_), pending, since] {
+        if (alive.expired()) return pending->fetch.cancel();
+        if (blocked_until_ > since) return expire_later(pending, blocked_until_);
+        pending->fetch.cancel();
+        pending->done(fail(Errc::timeout, "no response"));
+      });
+}
+
 void EtcdClient::request(std::string_view path, const Value& body, std::chrono::milliseconds timeout,
                          NodeDone done) {
-  http_fetch(loop_, server_, gateway_request(path, body, timeout),
-             [alive = std::weak_ptr(alive_),
-              done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
-               if (!alive.expired()) done(gateway_result(response));
-             });
+  fetch(gateway_request(path, body, timeout),
+        [done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
+          done(gateway_result(response));
+        });
 }
 
 void EtcdClient::request_repeatable(std::string_view path, const Value& body,
@@ -50,18 +78,16 @@ void EtcdClient::request_repeatable(std::string_view path, const Value& body,
     socket = std::move(kept_.back());
     kept_.pop_back();
   }
-  auto ended = [this, alive = std::weak_ptr(alive_),
-                done = std::move(done)](Result<HttpFetchResponse> response) mutable {
-    if (alive.expired()) return;
+  auto ended = [this, done = std::move(done)](Result<HttpFetchResponse> response) mutable {
     if (response && response->socket && kept_.size() < max_kept_etcd_connections)
       kept_.push_back(std::move(response->socket));
     done(gateway_result(response));
   };
-  http_fetch(loop_, server_, std::move(request), std::move(ended), std::move(socket));
+  fetch(std::move(request), std::move(ended), std::move(socket));
 }
 
 Result<Value> EtcdClient::request_now(std::string_view path, const Value& body,
-                                      std::chrono::milliseconds timeout) const {
+                                      std::chrono::milliseconds timeout) {
   Result<Value> result;
   Loop own(loop_.clock(), nullptr);
   http_fetch(own, server_, gateway_request(path, body, timeout),
@@ -70,6 +96,7 @@ Result<Value> EtcdClient::request_now(std::string_view path, const Value& body,
                own.stop();
              });
   own.run();
+  if (result) blocked_until_ = loop_.clock().now();
   return result;
 }
 

@@ -2,6 +2,9 @@
 //
 //   client.request("kv/range", Value{{"key", key}}, timeout, [](Result<Value> response) { ... });
 //
+// A blocking request keeps the loop from reading the responses to others. Each one that succeeds therefore restarts their time
+// limits, or else a burst of commits would look like a lost majority.
+//
 // Threads: the loop's. Lifetime: after its destruction no callback runs.
 #pragma once
 
@@ -12,6 +15,7 @@
 #include <vector>
 
 #include "fleet/peers.hpp"
+#include "net/http_fetch.hpp"
 #include "net/loop.hpp"
 
 namespace p2p {
@@ -33,12 +37,18 @@ class EtcdClient {
                           NodeDone done);
   /// As `request`, but it blocks, and nothing else happens on the loop meanwhile.
   [[nodiscard]] Result<Value> request_now(std::string_view path, const Value& body,
-                                          std::chrono::milliseconds timeout) const;
+                                          std::chrono::milliseconds timeout);
 
  private:
+  struct Pending;
+
+  void fetch(HttpFetchRequest request, HttpFetchCallback done, StreamSocket kept = {});
+  void expire_later(const std::shared_ptr<Pending>& pending, Instant since);
+
   Loop& loop_;
   const ServerAddress server_;
   std::vector<StreamSocket> kept_;
+  Instant blocked_until_{};  // the end of the last blocking request that succeeded
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 
