@@ -87,7 +87,7 @@ def calls(machine, port, full):
              "median_per_s": statistics.median(turn[role] for turn in turns)} for role in SERVICE_BY_ROLE]
     print(f"\ncalls to another node over TLS, {MANY} in flight, {len(turns)} turns")
     for row in rows:
-        print(f"  {row['role']} role: median {row['median_per_s']:,.0f} a second, best {row['per_s']:,.0f}")
+        print(f"  {row['role']} role: median {row['median_per_s']:,.0f} per second, best {row['per_s']:,.0f}")
     return {"case": "calls between nodes over TLS", "rows": rows,
             "goals": [goal("calls a second", rows[0]["per_s"], 300_000, "", ">=")]}
 

@@ -196,7 +196,7 @@ std::optional<Clearance> Reservations::awaited_work(const std::string& node, con
 
 /// Whether the last copies of the service must leave other machines of the job, and can only move to `node`. If it were
 /// drained at the same time, two machines could each be left with a copy that only the other can take.
-/// Without `job`, the machines of all jobs count.
+/// Without `job`, the machines of all jobs count, except `node` itself.
 bool Reservations::is_needed_as_spare(const std::string& node, const ServiceCopies& service,
                                       const std::optional<std::string>& job) const {
   const auto is_leaving = [&](const std::string& id) {
@@ -252,11 +252,13 @@ void Reservations::judge(const ReservationRequest& request, const MachineClaim& 
     if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)
       hold_back(clearance, service.is_warming_up ? Verdict::queued : Verdict::wait,
                 "the copy of " + service.service + " is moving");
-    if (claim.kind == ClaimKind::reboot && !claim.has_begun) {
-      const bool is_for_own_job = is_needed_as_spare(claim.node, service, request.job);
-      if (is_for_own_job ? !request.is_one_batch : is_needed_as_spare(claim.node, service, std::nullopt))
-        hold_back(clearance, is_for_own_job ? Verdict::queued : Verdict::wait,
-                  "the last copy of " + service.service + " must move here first");
+    if (claim.kind == ClaimKind::reboot && !claim.has_begun &&
+        is_needed_as_spare(claim.node, service, std::nullopt)) {
+      const std::string obstacle = "the last copy of " + service.service + " must move here first";
+      if (!is_needed_as_spare(claim.node, service, request.job))
+        hold_back(clearance, Verdict::wait, obstacle);
+      else if (!request.is_one_batch)
+        hold_back(clearance, Verdict::queued, obstacle);
     }
     const bool stops_writer = reboots && service.is_exclusive && takes_down(claim, copies.only_writer);
     const bool stops_own = claim.kind != ClaimKind::reboot && clearance.services.contains(service.service);

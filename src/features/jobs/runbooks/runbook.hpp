@@ -54,7 +54,7 @@ struct Runbook {
 [[nodiscard]] std::unexpected<Error> runbook_error(const std::string& name, const Error& error);
 /// "P2P_PARAM_TABLE" for "table".
 [[nodiscard]] std::string param_variable(std::string name);
-/// A runbook's members for Differences, which have no row for an empty table although `reboot = {}` is all that such a job says.
+/// Replaces each empty table in the job, such as `reboot = {}`, with the text "{}", because Differences would omit it.
 [[nodiscard]] Value with_visible_job(Value members);
 
 }  // namespace p2p
