@@ -436,7 +436,10 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
 
 /// The entry stays in the table: nodes that are off now learn from it that the service must go.
 Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet, const Author& author) {
-  if (current.package.empty() && !current.is_rolling()) return fail(no_deployment(current.service));
+  // A first deployment that was rolled back has no package, but is listed until it is removed.
+  if (current.package.empty() && !current.is_rolling() &&
+      current.rollout.status != RolloutStatus::rolled_back)
+    return fail(no_deployment(current.service));
   Deployment next{
       .service = current.service, .package = {}, .select = current.select, .by = author.by, .at = author.at};
   next.rollout = {.status = RolloutStatus::done, .removes = losing(current, next, fleet)};
