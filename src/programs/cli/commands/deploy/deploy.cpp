@@ -226,6 +226,14 @@ Result<std::filesystem::path> folder_of(const std::string& text) {
   return folder;
 }
 
+/// The last part of `text` if that is a symbolic link; otherwise empty.
+std::string link_name(const std::string& text) {
+  std::filesystem::path path(text);
+  if (!path.has_filename()) path = path.parent_path();
+  std::error_code error;
+  return std::filesystem::is_symlink(path, error) ? path.filename().string() : "";
+}
+
 /// The service that `text` names, also as a folder the way `deploy` takes it: "shop/", "services/shop".
 std::string service_named(std::string text) {
   if (text.find('/') == std::string::npos) return text;
@@ -392,6 +400,11 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
         Errc::invalid_params,
         service +
             ": invalid service name; rename the folder using a-z, 0-9, '_' and '-', starting with a letter");
+  if (const std::string link = link_name(args.text("FOLDER")); !link.empty() && link != service)
+    cli.terminal.err(
+        fmt::format("warning: {} is a symbolic link, so the service gets the name of its target, {}; to "
+                    "choose the name, deploy a copy of the folder\n",
+                    cell_text(Value(link)), service));
   Result<Value> body = deployment_body(args, service, *package);
   if (!body) return fail(body.error());
   if (body->find("program") != nullptr)
