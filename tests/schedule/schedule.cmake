@@ -77,7 +77,7 @@ slow(100 browser.sso)
 slow(40 sso.rights network.audit_changes)
 slow(20 sso.command_line apply.schemas apply.runbooks)
 slow(60 apply.cluster apply.interruptions apply.seeded apply.deployments)
-slow(35 apply.settings apply.vars)
+slow(35 apply.program_edits apply.settings apply.vars)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
 set_tests_properties(network.quorum network.failover network.store_flood PROPERTIES PROCESSORS 2)

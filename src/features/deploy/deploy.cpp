@@ -58,6 +58,7 @@ void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper
     loaded.facts = {};
   }
   if (slot.running == nullptr) return;
+  loaded.program_digest = slot.program;
   if (node.services_folder.has_stopping_unit(slot.folder)) loaded.is_stopping = true;
   loaded.ends_with_node = !slot.running->instance().outlives_node();
   if (slot.running->is_unlisted()) loaded.facts.runs = false;

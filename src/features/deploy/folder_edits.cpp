@@ -24,8 +24,16 @@ bool is_code_or_settings(const fs::path& file) {
          file.filename() == "requirements.txt" || file.filename() == "package.json";
 }
 
-/// A stricter mode is no edit, as long as a program stays executable.
-bool has_wrong_mode(mode_t mode, mode_t packed) {
+/// Whether a package would contain it, unless the ignore rules name it.
+bool is_packable(const fs::directory_entry& file) {
+  std::error_code error;
+  return file.path().filename() != deployed_mark && !file.is_socket(error) &&
+         !is_virtual_environment(file.path());
+}
+
+/// Unless it must be exact, a stricter mode is no edit, as long as an executable stays one.
+bool has_wrong_mode(mode_t mode, mode_t packed, bool must_be_exact) {
+  if (must_be_exact) return mode != packed;
   return (mode & ~packed) != 0 || (packed & ~mode & S_IXUSR) != 0;
 }
 
@@ -61,7 +69,7 @@ std::vector<FolderEdit> FolderEdits::find(const fs::path& folder) {
       seen = {.stamp = stamp};
       if (!has_content(path, facts, entry))
         seen.edits.push_back({entry.path, FolderEdit::Kind::changed});
-      else if (has_wrong_mode(package_mode(facts.st_mode), entry.mode))
+      else if (has_wrong_mode(package_mode(facts.st_mode), entry.mode, is_program_))
         seen.edits.push_back({entry.path, FolderEdit::Kind::mode});
       if (entry.type == S_IFDIR) find_added(folder, entry.path, seen.edits);
     }
@@ -78,13 +86,14 @@ void FolderEdits::find_added(const fs::path& folder, const std::string& inside,
   for (fs::directory_iterator file(folder / inside, error), end;
        !error && file != end && added.size() < max_package_files; file.increment(error)) {
     std::string path = (fs::path(inside) / file->path().filename()).native();
-    if (is_code_or_settings(path) && !std::ranges::binary_search(entries_, path, {}, &PackageEntry::path))
-      added.push_back(std::move(path));
+    if (std::ranges::binary_search(entries_, path, {}, &PackageEntry::path)) continue;
+    if (is_program_ ? is_packable(*file) : is_code_or_settings(path)) added.push_back(std::move(path));
   }
   if (added.empty()) return;
   const IgnoreRules rules = IgnoreRules::of_folder(folder).value_or(IgnoreRules());
   for (const std::string& path : added)
-    if (!rules.ignores(path, false)) edits.push_back({path, FolderEdit::Kind::added});
+    if (!rules.ignores(path, fs::is_directory(fs::symlink_status(folder / path, error))))
+      edits.push_back({path, FolderEdit::Kind::added});
 }
 
 std::string summarise_edits(const std::vector<FolderEdit>& edits) {

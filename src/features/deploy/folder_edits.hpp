@@ -1,6 +1,7 @@
 // FolderEdits: finds the files of a deployed service that were edited on the node, by comparing its folder with its
 // package. An edit is a file of the package that was changed or deleted, or a file with code or settings that was added
-// to one of the package's folders. Other new files are taken to be the service's own data.
+// to one of the package's folders. Other new files are taken to be the service's own data. A program runs in a copy of
+// the folder and keeps no data in it, so for programs anything that would change that copy is an edit.
 //
 //   FolderEdits edits(*list_package(archive));
 //   edits.find(folder);     // a later call reads only what has changed since
@@ -27,8 +28,8 @@ struct FolderEdit {
 class FolderEdits {
  public:
   /// `entries` are sorted by path.
-  explicit FolderEdits(std::vector<PackageEntry> entries)
-      : entries_(std::move(entries)), seen_(entries_.size()) {}
+  explicit FolderEdits(std::vector<PackageEntry> entries, bool is_program = false)
+      : entries_(std::move(entries)), seen_(entries_.size()), is_program_(is_program) {}
 
   /// Sorted by path.
   [[nodiscard]] std::vector<FolderEdit> find(const std::filesystem::path& folder);
@@ -46,6 +47,7 @@ class FolderEdits {
 
   std::vector<PackageEntry> entries_;
   std::vector<Seen> seen_;  // one for each entry
+  bool is_program_;
   std::size_t changed_bytes_ = 0;
 };
 

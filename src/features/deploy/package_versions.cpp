@@ -94,6 +94,8 @@ void PackageVersions::run_next() {
       const auto before = std::ranges::find(installed_, now.service, &Installed::service);
       const bool is_new = now.service == task.service && outcome.change;
       if (before != installed_.end() && !is_new) now.edits = before->edits;
+      if (before != installed_.end() && before->package == now.package)
+        now.program_digest = before->program_digest;
     }
     installed_ = std::move(outcome.installed);
     on_changed(std::move(task), std::move(outcome.change));
@@ -141,9 +143,11 @@ void PackageVersions::look() {
       [folders = folders_, store = store_, caches = edit_caches_] {
         std::vector<Installed> installed = folders.installed();
         EditCaches before = std::exchange(*caches, {});
-        for (Installed& each : installed)
-          each.edits =
-              folders.edits(each.service, store, (*caches)[each.service] = std::move(before[each.service]));
+        for (Installed& each : installed) {
+          ServiceFolders::EditCache& cache = (*caches)[each.service] = std::move(before[each.service]);
+          each.edits = folders.edits(each.service, store, cache);
+          if (cache.package == each.package) each.program_digest = cache.program_digest;
+        }
         return installed;
       },
       [this, tasks_before = tasks_done_](std::vector<Installed> installed) {

@@ -19,7 +19,10 @@
 #include "base/digest.hpp"
 #include "base/file_io.hpp"
 #include "base/json.hpp"
+#include "base/read_text.hpp"
 #include "base/user_name.hpp"
+#include "deploy/new_settings.hpp"
+#include "hosting/account_package.hpp"
 #include "hosting/remove_tree.hpp"
 #include "model/method_path.hpp"
 
@@ -232,6 +235,7 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
   if (!mark) return {};
   if (std::exchange(cache.package, mark->package) != mark->package) {
     cache.edits.reset();
+    cache.program_digest.clear();
     cache.calls_to_skip = 0;
   }
   if (cache.calls_to_skip > 0) {
@@ -241,15 +245,20 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
   cache.summary = "some files";  // unknown, so they must not be overwritten
   if (!cache.edits) {
     Result<std::vector<PackageEntry>> entries;
+    bool is_program = false;
     if (const Result<ArchiveFile> archive = store.load(mark->package)) {
       entries = list_package(*archive);
+      is_program = program_facts_in(*archive).has_value();
     } else {  // a folder that was deployed in its place may never have been a package on this machine
       const Package packed = pack_folder(folder, {}, &*entries).value_or(Package());
       cache.calls_to_skip = looks_to_skip(packed.file_count, packed.size);
       if (packed.hash != mark->content) return cache.summary;
+      is_program = ProgramFacts::of(read_text(folder / "service.toml")).has_value();
     }
     if (!entries) return cache.summary;
-    cache.edits.emplace(*std::move(entries));
+    // An archive from another tool may have files that the program's copy leaves out.
+    if (is_program && mark->content == mark->package) cache.program_digest = digest_of_entries(*entries);
+    cache.edits.emplace(*std::move(entries), is_program);
   }
   cache.summary = summarise_edits(cache.edits->find(folder));
   cache.calls_to_skip = looks_to_skip(cache.edits->size(), cache.edits->changed_bytes());
@@ -380,9 +389,10 @@ Result<ServiceFolders::Change> ServiceFolders::undo_edits(const Mark& mark, cons
   Result<void> ready = make_private_folder(fresh);
   if (ready) ready = unpack_package(*archive, fresh);
   if (ready) ready = sync_folder(fresh, *archive);
-  Result<fs::path> kept = ready ? restore_paths(FolderEdits(*std::move(entries)).find(folder), fresh, folder,
-                                                place("kept") / mark.service)
-                                : fail(ready.error());
+  FolderEdits edited(*std::move(entries), program_facts_in(*archive).has_value());
+  Result<fs::path> kept =
+      ready ? restore_paths(edited.find(folder), fresh, folder, place("kept") / mark.service)
+            : fail(ready.error());
   std::error_code ignored;  // finish_interrupted tries again
   remove_tree(fresh, ignored);
   if (!kept) return fail(kept.error());

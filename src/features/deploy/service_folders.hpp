@@ -41,6 +41,7 @@ class ServiceFolders {
     std::string package;
     std::optional<FolderEdits> edits;
     std::string summary;
+    std::string program_digest;     ///< as in ServiceVersions::Installed
     std::size_t calls_to_skip = 0;  ///< a large folder is compared less often
   };
   /// The files of a deployed service that differ from its package, as one line; empty when none do.

@@ -34,6 +34,7 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
     service.installed = found == installed.end() ? "" : found->package;
     service.previous = found == installed.end() ? std::vector<std::string>() : found->previous;
     service.edits = found == installed.end() ? "" : found->edits;
+    service.program_digest = found == installed.end() ? "" : found->program_digest;
     if (is_new) service.loaded = service.installed;  // the node has loaded it at its start
     if (is_new || service.wanted != order.wanted ||
         (order.is_deploying && service.attempt != order.attempt)) {
@@ -88,8 +89,16 @@ void ServiceKeeper::install(const Order& order, Service& service, const std::str
                       Service& installed = services_.at(name);
                       installed.installed = package;
                       installed.edits.clear();
+                      installed.program_digest.clear();
                       load(name, installed);
                     });
+}
+
+/// A program has a copy of its folder, which keeps an edit that was undone in a file that the node does not watch.
+bool ServiceKeeper::runs_other_files(const Service& service, const Loaded& loaded) {
+  return service.work == Work::none && service.loaded == service.installed &&
+         loaded.state == LoadedState::running && !service.program_digest.empty() &&
+         !loaded.program_digest.empty() && service.program_digest != loaded.program_digest;
 }
 
 /// Deploying the same version again undoes edits, and gives a service that has failed another try.
@@ -102,7 +111,9 @@ void ServiceKeeper::restore(const std::string& name, Service& service) {
     Service& repeated = services_.at(name);
     repeated.is_repeated = false;
     repeated.edits.clear();
-    if (*restored || !hooks_.loaded(name).error.empty() || repeated.unhealthy_since != Instant{})
+    const Loaded loaded = hooks_.loaded(name);
+    if (*restored || runs_other_files(repeated, loaded) || !loaded.error.empty() ||
+        repeated.unhealthy_since != Instant{})
       load(name, repeated);
   });
 }
@@ -212,6 +223,8 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   if (service.wanted.kind == Kind::package) report.wanted = service.wanted.package;
   report.error = service.error;
   report.edits = service.edits;
+  if (report.edits.empty() && loaded.error.empty() && runs_other_files(service, loaded))
+    report.edits = "those that the program was started with";
   report.fetch_progress = static_cast<std::int64_t>(versions_.fetch_progress(report.wanted));
   report.is_up = !service.installed.empty() &&
                  (loaded.state == LoadedState::running || loaded.is_leaving || loaded.is_stopping);

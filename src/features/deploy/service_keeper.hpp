@@ -56,6 +56,7 @@ class ServiceKeeper {
     std::string output{};                   ///< the last lines that belong to `error`
     Instant crashed_at{}, healthy_since{};  ///< by its periodic checks
     std::string crash{};                    ///< its cause, followed by the last lines
+    std::string program_digest{};           ///< of the files that it was started with
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {
@@ -84,8 +85,8 @@ class ServiceKeeper {
   struct Service {
     std::string installed;  // the package in its folder
     std::vector<std::string> previous;
-    std::string loaded;  // the package that was loaded last
-    std::string edits;
+    std::string loaded;                 // the package that was loaded last
+    std::string edits, program_digest;  // as in ServiceVersions::Installed
     Wanted wanted;
     std::string attempt;
     std::uint64_t epoch = 0;
@@ -112,6 +113,7 @@ class ServiceKeeper {
   void remove(const std::string& name, Service& service);
   void load(const std::string& name, Service& service);
   void check_health(const std::string& name, Service& service);
+  [[nodiscard]] static bool runs_other_files(const Service& service, const Loaded& loaded);
   static void add_readiness(const Service& service, const Loaded& loaded, ServiceReport& report);
   void end_work(const std::string& name, const std::string& what, const Result<void>& done);
 

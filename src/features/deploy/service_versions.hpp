@@ -22,6 +22,8 @@ class ServiceVersions {
     std::string service, package;
     std::vector<std::string> previous;  ///< packages that ran before and are kept, the last one first
     std::string edits{};                ///< the files that were edited here, as one line; a few seconds old
+    std::string
+        program_digest{};  ///< what a program runs if it has the files of `package`; empty: unknown, or no program
   };
 
   ServiceVersions() = default;

@@ -1,5 +1,6 @@
 #include "hosting/account_package.hpp"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <fcntl.h>
@@ -54,15 +55,16 @@ HostingResult<void> check_links_stay_inside(const fs::path& folder, const Folder
   return {};
 }
 
-std::string digest_of_entries(const std::vector<PackageEntry>& entries, bool has_page) {
+}  // namespace
+
+std::string digest_of_entries(const std::vector<PackageEntry>& entries) {
+  const bool has_page = std::ranges::count(entries, "ui/index.html", &PackageEntry::path) > 0;
   Sha256 digest;
   for (const PackageEntry& entry : entries)
     if (entry.path != service_toml_name && !(has_page && entry.path.starts_with("ui/")))
       digest.add(fmt::format("{}{}{} {}{}", entry.path, '\0', entry.mode, entry.content, '\0'));
   return hex(as_text(digest.finish()));
 }
-
-}  // namespace
 
 HostingResult<AccountPackage> pack_service(const AccountPolicy& policy, const std::string& services_dir,
                                            const FolderListing& listing) {
@@ -73,7 +75,7 @@ HostingResult<AccountPackage> pack_service(const AccountPolicy& policy, const st
   if (!package) return failed_step(package.error());
   std::erase_if(package->left_out, [](const std::string& path) { return path.ends_with("__pycache__/"); });
   return AccountPackage{{policy.port, listing.name, {{listing.name, package->file}}},
-                        digest_of_entries(entries, listing.has_page()),
+                        digest_of_entries(entries),
                         std::move(package->left_out)};
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "archive/package.hpp"
 #include "host/account_process.hpp"
 #include "hosting/account_choice.hpp"
 #include "hosting/folder_listing.hpp"
@@ -28,6 +29,9 @@ struct AccountPackage {
 [[nodiscard]] HostingResult<AccountPackage> pack_service(const AccountPolicy& policy,
                                                          const std::string& services_dir,
                                                          const FolderListing& listing);
+
+/// The `digest` of a package with these entries.
+[[nodiscard]] std::string digest_of_entries(const std::vector<PackageEntry>& entries);
 
 /// The archive is kept on the disk of `folder`, for as long as it is open.
 [[nodiscard]] HostingResult<AccountSpec::Archive> pack_archive(std::string name, const std::string& folder);
