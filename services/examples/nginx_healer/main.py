@@ -74,7 +74,7 @@ class Run(BaseService):
                 return False
 
     async def heal(self, machine: cluster.Machine) -> Optional[str]:
-        """Returns why nginx stays down, or None once it responds or its machine has gone."""
+        """Returns why nginx stays down, or None once it responds or if its machine goes before an incident is reported."""
         saved = (await cluster.store_get(self, machine.id)).value
         incident = Incident(**saved) if saved else Incident(uuid.uuid4().hex)
         while not await self.responds(machine, after=PAUSE_SECONDS if incident.restarts < self.config["restarts"] else 0):
