@@ -22,10 +22,15 @@ from session import main, run
 from wire import LOOP, until
 
 
-def is_running(pid):
+def state_of(pid):
+    """The kernel's letter; Z also for a process that is gone."""
     with contextlib.suppress(OSError):
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0] != "Z"
-    return False
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0]
+    return "Z"
+
+
+def is_running(pid):
+    return state_of(pid) != "Z"
 
 
 class Line:
@@ -123,7 +128,7 @@ class Shells(Fleet):
             shell.type("sh -c 'echo job $$; exec sleep 600'\r")
             job = shell.wait_for(r"job (\d+)\s")[1]
             shell.type(key)
-            until(lambda: not is_running(job) or ") T " in pathlib.Path(f"/proc/{job}/stat").read_text(), "the key has an effect")
+            until(lambda: state_of(job) in "ZT", "the key has an effect")
             self.assertEqual(shell.ask("echo alive"), "alive")
         self.assertRegex(shell.ask("jobs"), "Stopped.*sleep 600")
         shell.type("kill -9 %%; exec sh -c 'exit 42'\r")
