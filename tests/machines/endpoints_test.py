@@ -45,6 +45,11 @@ class Endpoints(MachinesTest):
         wait_for("the new version", lambda: ctl.succeeds(both.format("new")))
         self.assertFalse(ctl.succeeds(FAILED))
 
+        # Testing the configuration would open the ports of a stopped nginx, and here it would fail.
+        ctl.run("systemctl stop nginx && rm /etc/nginx/conf.d/p2p-admin.conf")
+        ctl.put("/etc/nginx/conf.d/broken.conf", "nonsense;")
+        ctl.run("systemctl restart p2p-admin-nginx && grep p2p-shop /etc/nginx/conf.d/p2p-admin.conf")
+
         ctl.run(f"echo 'access_log /root/log;' >>{FILES}/nginx.conf; touch {FILES}/.reload-nginx")
         wait_for("a refusal of other directives", lambda: ctl.succeeds(FAILED))
         self.assertNotIn("access_log", ctl.read("/etc/nginx/conf.d/p2p-admin.conf"))

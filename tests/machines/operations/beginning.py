@@ -99,7 +99,9 @@ def apply_the_file(company, _):
     text += (HERE / "additions.toml").read_text()
     company.laptop.put("/root/cluster.toml", re.sub(r"(?m)^folder = .*", r"\g<0>\nhealthy_for_ms = 3000", text))
     for machine in company.coordinators:
-        machine.run("systemctl enable --now nginx")
+        # Debian runs `nginx -t` before each start, which listens for a moment and resets whoever connects then.
+        machine.put("/etc/systemd/system/nginx.service.d/no-test.conf", "[Service]\nExecStartPre=\n")
+        machine.run("systemctl daemon-reload && systemctl enable --now nginx")
         for name in "web-1", "web-2":
             company.nodes[name].run(f"echo {machine.address} coordinators >>/etc/hosts")
     sources = {"REDIS_PASSWORD": "openssl rand -hex 24 | tee redis.password",
