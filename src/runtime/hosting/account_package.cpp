@@ -1,6 +1,5 @@
 #include "hosting/account_package.hpp"
 
-#include <algorithm>
 #include <filesystem>
 
 #include <fcntl.h>
@@ -58,10 +57,9 @@ HostingResult<void> check_links_stay_inside(const fs::path& folder, const Folder
 }  // namespace
 
 std::string digest_of_entries(const std::vector<PackageEntry>& entries) {
-  const bool has_page = std::ranges::count(entries, "ui/index.html", &PackageEntry::path) > 0;
   Sha256 digest;
   for (const PackageEntry& entry : entries)
-    if (entry.path != service_toml_name && !(has_page && entry.path.starts_with("ui/")))
+    if (entry.path != service_toml_name)
       digest.add(fmt::format("{}{}{} {}{}", entry.path, '\0', entry.mode, entry.content, '\0'));
   return hex(as_text(digest.finish()));
 }
@@ -74,6 +72,8 @@ HostingResult<AccountPackage> pack_service(const AccountPolicy& policy, const st
   auto package = store_archive(folder, policy.folder, &entries);
   if (!package) return failed_step(package.error());
   std::erase_if(package->left_out, [](const std::string& path) { return path.ends_with("__pycache__/"); });
+  if (listing.has_page())
+    std::erase_if(entries, [](const PackageEntry& entry) { return entry.path.starts_with("ui/"); });
   return AccountPackage{{policy.port, listing.name, {{listing.name, package->file}}},
                         digest_of_entries(entries),
                         std::move(package->left_out)};
