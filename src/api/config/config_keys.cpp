@@ -247,8 +247,9 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                 "file with the secret that signs access tokens (HS256), at least 32 bytes long; anyone who "
                 "knows the secret can create admin tokens",
                 "none; Ed25519 keys from the state directory are used"),
-    with_effect(duration<AT(token_ttl)>("auth.token_ttl", 1s, 24h),
-                "lifetime of access tokens (if unset, 1h in network mode); a stolen token can be used for this long"),
+    with_effect(
+        duration<AT(token_ttl)>("auth.token_ttl", 1s, 24h),
+        "lifetime of access tokens (if unset, 1h in network mode); a stolen token can be used for this long"),
     with_effect(boolean<AT(local_trust)>("auth.local_trust"),
                 "if true, root and the node's user get an access token on the node's machine without "
                 "credentials; if false, they must present a token that was issued earlier"),
