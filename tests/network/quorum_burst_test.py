@@ -3,14 +3,16 @@
 import concurrent.futures
 import contextlib
 import sys
+import time
 import unittest
 
 sys.dont_write_bytecode = True
 from machines import PROGRAM
-from quorum import QuorumCase, users
+from quorum import QuorumCase, table_of, users
 from wire import UnixConnection, exchange, until
 
 CLIENTS, CHANGES = 12, 36
+LONG_SYNC = 1.7   # seconds; longer than the time limit of a read from etcd
 STEPPED_DOWN = "this node is no longer the writer"
 
 
@@ -35,10 +37,14 @@ class Burst(QuorumCase):
         (writer.home / "slow").touch()
         names = [f"user{n}" for n in range(CHANGES)]
         with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
-            responses = list(pool.map(lambda name: self.post("/admin/users", {"name": name, "role": "viewer"}, token), names))
+            responses = pool.map(lambda name: self.post("/admin/users", {"name": name, "role": "viewer"}, token), names)
+            until(lambda: names[CLIENTS] in str(table_of(writer)), self.logs)
+            (writer.home / "stall").touch()
+            time.sleep(LONG_SYNC)
+            (writer.home / "stall").unlink()
         (writer.home / "slow").unlink()
 
-        self.assertEqual([each.json["detail"] for each in responses if each.status >= 300], [])
+        self.assertEqual([each.json["detail"] for each in responses if each.status >= 300], [], self.logs())
         self.assertEqual(writer.text().count(STEPPED_DOWN), earlier, writer.text()[-3000:])
         until(lambda: set(names) <= set(users(self.hub3)), self.logs)
 

@@ -80,7 +80,7 @@ slow(60 apply.cluster apply.interruptions apply.seeded apply.deployments)
 slow(35 apply.program_edits apply.settings apply.vars)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
-set_tests_properties(network.quorum network.failover network.store_flood PROPERTIES PROCESSORS 2)
+set_tests_properties(network.quorum network.quorum_burst network.failover network.store_flood PROPERTIES PROCESSORS 2)
 
 # Estimates, for the order within the part `machines` and for the time budget of --ci.
 takes(400 machines.ansible machines.availability machines.availability_fixed)

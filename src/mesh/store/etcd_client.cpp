@@ -7,7 +7,8 @@ namespace {
 
 constexpr std::size_t max_etcd_response = std::size_t{128} << 20;  // far more than a page
 constexpr std::size_t max_kept_etcd_connections = 24;              // the largest change and its padding
-constexpr std::chrono::seconds max_etcd_extension{60};             // of a time limit, by blocking requests
+constexpr std::chrono::seconds max_etcd_extension{60};  // of a time limit, while the loop is blocked
+constexpr std::chrono::milliseconds etcd_time_slice{100};
 constexpr json::Limits etcd_limits{.depth = 16, .values = 2'000'000, .string = std::size_t{4} << 20};
 
 HttpFetchRequest gateway_request(std::string_view path, const Value& body,
@@ -33,7 +34,7 @@ Result<Value> gateway_result(const Result<HttpFetchResponse>& response) {
 }  // namespace
 
 struct EtcdClient::Pending {
-  std::chrono::milliseconds timeout;
+  std::chrono::milliseconds time_left;
   HttpFetchCallback done;
   HttpFetch fetch{};
   Executor::TimerId timer = 0;
@@ -48,14 +49,16 @@ void EtcdClient::fetch(HttpFetchRequest request, HttpFetchCallback done, StreamS
     pending->done(std::move(response));
   };
   pending->fetch = http_fetch(loop_, server_, std::move(request), std::move(ended), std::move(kept));
-  expire_later(pending, loop_.clock().now());
+  expire_later(pending);
 }
 
-void EtcdClient::expire_later(const std::shared_ptr<Pending>& pending, Instant since) {
+/// Counts in slices, so a long turn of the loop costs only one.
+void EtcdClient::expire_later(const std::shared_ptr<Pending>& pending) {
   pending->timer =
-      loop_.post_at(since + pending->timeout, [this, alive = std::weak_ptr(alive_), pending, since] {
+      loop_.post_at(loop_.clock().now() + etcd_time_slice, [this, alive = std::weak_ptr(alive_), pending] {
         if (alive.expired()) return pending->fetch.cancel();
-        if (blocked_until_ > since) return expire_later(pending, blocked_until_);
+        pending->time_left -= etcd_time_slice;
+        if (pending->time_left.count() > 0) return expire_later(pending);
         pending->fetch.cancel();
         pending->done(fail(Errc::timeout, "no response"));
       });
@@ -87,7 +90,7 @@ void EtcdClient::request_repeatable(std::string_view path, const Value& body,
 }
 
 Result<Value> EtcdClient::request_now(std::string_view path, const Value& body,
-                                      std::chrono::milliseconds timeout) {
+                                      std::chrono::milliseconds timeout) const {
   Result<Value> result;
   Loop own(loop_.clock(), nullptr);
   http_fetch(own, server_, gateway_request(path, body, timeout),
@@ -96,7 +99,6 @@ Result<Value> EtcdClient::request_now(std::string_view path, const Value& body,
                own.stop();
              });
   own.run();
-  if (result) blocked_until_ = loop_.clock().now();
   return result;
 }
 

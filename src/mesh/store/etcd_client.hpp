@@ -2,8 +2,8 @@
 //
 //   client.request("kv/range", Value{{"key", key}}, timeout, [](Result<Value> response) { ... });
 //
-// A blocking request keeps the loop from reading the responses to others. Each one that succeeds therefore restarts their time
-// limits, or else a burst of commits would look like a lost majority.
+// Commits and writes to disk block the loop, which then reads no responses. That time does not count against the limits of other
+// requests, or else a burst of changes would look like a lost majority.
 //
 // Threads: the loop's. Lifetime: after its destruction no callback runs.
 #pragma once
@@ -37,18 +37,17 @@ class EtcdClient {
                           NodeDone done);
   /// As `request`, but it blocks, and nothing else happens on the loop meanwhile.
   [[nodiscard]] Result<Value> request_now(std::string_view path, const Value& body,
-                                          std::chrono::milliseconds timeout);
+                                          std::chrono::milliseconds timeout) const;
 
  private:
   struct Pending;
 
   void fetch(HttpFetchRequest request, HttpFetchCallback done, StreamSocket kept = {});
-  void expire_later(const std::shared_ptr<Pending>& pending, Instant since);
+  void expire_later(const std::shared_ptr<Pending>& pending);
 
   Loop& loop_;
   const ServerAddress server_;
   std::vector<StreamSocket> kept_;
-  Instant blocked_until_{};  // the end of the last blocking request that succeeded
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 
