@@ -49,7 +49,7 @@ class Masking(NetworkCase):
     def tearDown(self):
         for machine, store in ((self.hub, "vars.json"), (self.web, "own-vars.json")):
             for path in machine.home.rglob("*"):
-                if path.is_file() and not path.name.startswith(store):
+                if path.is_file() and not path.name.startswith(store) and path.name != f".{store}.new":   # while it is saved
                     self.assertFalse(MARK.encode() in path.read_bytes(), path)
         self.assertEqual(self.web.tool("grep", "-rls", f"{MARK}-job", self.web.home)[1], "")
 

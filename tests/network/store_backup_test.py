@@ -148,6 +148,7 @@ class Backups(QuorumCase):
         self.commit()
 
         self.assertIn("Its folder 'stores' stays", self.hub.ran("coordinator").stderr)
+        until(lambda: "hub" not in self.hub2.run("nodes", "--status", "alive,suspected", "-o", "name").split(), self.logs)
         token = self.hub2.run("token", "join", "--coordinator", "-q").strip()
         self.hub.start("coordinator", "--coord", self.hub2.at, "--join-token", token)
         until(lambda: is_converted(self.hub) and saved(self.hub) == saved(self.hub2), self.logs)
