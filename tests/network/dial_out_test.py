@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import time
 import unittest
 
 sys.dont_write_bytecode = True
@@ -177,6 +178,16 @@ class Administration(HubCase):
         net["edge1"].start("worker")  # it knows the new hub, although --hub named the old one
         net.wait_via("edge1", "web1")
         self.assertEqual(net.ctl.run("audit", "--action", "hub.remove").count("dmz1"), 2)
+
+    def test_the_tunnels_of_a_hub_that_was_just_added_stay_open_for_the_news_of_its_removal(self):
+        net = self.enterContext(hub_cluster(edges=("edge1",), workers=("web1", "web2")))
+        net.dial("edge1")
+        for name in "web1", "web2":
+            net.add_hub(net[name])
+            retires_at = time.monotonic() + 3  # at the earliest
+            net.ctl.run("hub", "rm", name)
+            tunnels = [tunnel["hub"] for tunnel in net.ctl.json("hub", "ls")["tunnels"]]
+            self.assertTrue(name in tunnels or time.monotonic() > retires_at, tunnels)
 
     def test_a_machine_finds_the_hub_that_has_replaced_its_own_at_the_same_address(self):
         net = self.enterContext(hub_cluster(edges=("edge1",), workers=("web1",)))

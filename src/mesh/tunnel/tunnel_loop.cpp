@@ -94,7 +94,7 @@ void TunnelLoop::choose_uplinks() {
     if (known != uplinks_.end())
       known->set_target(target);
     else if (is_named(target) || lacks_hub)
-      uplinks_.emplace_back(parts_, target);
+      uplinks_.emplace_back(parts_, target).wanted_at = loop_.clock().now();
   }
 }
 
