@@ -94,8 +94,6 @@ void PackageVersions::run_next() {
       const auto before = std::ranges::find(installed_, now.service, &Installed::service);
       const bool is_new = now.service == task.service && outcome.change;
       if (before != installed_.end() && !is_new) now.edits = before->edits;
-      if (before != installed_.end() && before->package == now.package)
-        now.program_digest = before->program_digest;
     }
     installed_ = std::move(outcome.installed);
     on_changed(std::move(task), std::move(outcome.change));
@@ -146,7 +144,6 @@ void PackageVersions::look() {
         for (Installed& each : installed) {
           ServiceFolders::EditCache& cache = (*caches)[each.service] = std::move(before[each.service]);
           each.edits = folders.edits(each.service, store, cache);
-          if (cache.package == each.package) each.program_digest = cache.program_digest;
         }
         return installed;
       },

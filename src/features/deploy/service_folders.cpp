@@ -106,12 +106,25 @@ Value read_object(const fs::path& file) {
   return read && read->is_object() ? *read : Value();
 }
 
-/// What the folder contains, as the hash of a package; for one that cannot be packed, a name that stays with it.
-std::string content_of(const fs::path& folder) {
-  if (Result<Package> packed = pack_folder(folder); packed) return packed->hash;
+bool is_program_folder(const fs::path& folder) {
+  const fs::path settings = folder / "service.toml";
+  std::error_code error;
+  return fs::is_regular_file(settings, error) && ProgramFacts::of(read_text(settings)).has_value();
+}
+
+struct FolderContent {
+  std::string hash;  // as a package; for a folder that cannot be packed, a name that stays with it
+  std::string program_digest{};
+};
+
+FolderContent content_of(const fs::path& folder) {
+  const bool is_program = is_program_folder(folder);
+  std::vector<PackageEntry> entries;
+  if (Result<Package> packed = pack_folder(folder, {}, is_program ? &entries : nullptr); packed)
+    return {packed->hash, is_program ? digest_of_entries(entries) : ""};
   struct stat facts{};
   if (::lstat(folder.c_str(), &facts) != 0) return {};
-  return hex(as_text(sha256("inode " + std::to_string(facts.st_ino))));
+  return {hex(as_text(sha256("inode " + std::to_string(facts.st_ino))))};
 }
 
 /// How many looks for edits are skipped after one that has read so much.
@@ -177,12 +190,13 @@ std::optional<ServiceFolders::Mark> ServiceFolders::read_mark(const fs::path& fo
   if (!name.is_string() || name.as_string() != service || !package.is_string() ||
       !is_package_hash(package.as_string()))
     return std::nullopt;
-  const Value& content = read["content"];
+  const Value &content = read["content"], &digest = read["program_digest"];
   Mark mark{service,
             std::string(package.as_string()),
             {},
             std::string(content.is_string() ? content.as_string() : package.as_string()),
-            read["by_hand"] == Value(true)};
+            read["by_hand"] == Value(true),
+            std::string(digest.is_string() ? digest.as_string() : "")};
   if (previous.is_array())
     for (const Value& hash : previous.as_array())
       if (hash.is_string() && is_package_hash(hash.as_string())) mark.previous.emplace_back(hash.as_string());
@@ -197,6 +211,7 @@ Result<void> ServiceFolders::write_mark(const fs::path& folder, const Mark& mark
              {"previous", std::move(previous)},
              {"content", mark.content.empty() ? mark.package : mark.content},
              {"by_hand", mark.by_hand}};
+  if (!mark.program_digest.empty()) text.set("program_digest", mark.program_digest);
   fs::path place_of_mark = folder / deployed_mark;
   struct stat facts{};
   if (::lstat(folder.c_str(), &facts) != 0) return system_failure(folder.native(), "lstat");
@@ -222,7 +237,10 @@ std::vector<ServiceVersions::Installed> ServiceFolders::installed() const {
     const std::string name = entry->path().filename().native();
     if (!is_service_name(name)) continue;
     if (std::optional<Mark> mark = read_mark(entry->path(), name))
-      all.push_back({name, std::move(mark->package), std::move(mark->previous)});
+      all.push_back({.service = name,
+                     .package = std::move(mark->package),
+                     .previous = std::move(mark->previous),
+                     .program_digest = std::move(mark->program_digest)});
   }
   std::ranges::sort(all, {}, &ServiceVersions::Installed::service);
   return all;
@@ -235,7 +253,6 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
   if (!mark) return {};
   if (std::exchange(cache.package, mark->package) != mark->package) {
     cache.edits.reset();
-    cache.program_digest.clear();
     cache.calls_to_skip = 0;
   }
   if (cache.calls_to_skip > 0) {
@@ -253,11 +270,9 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
       const Package packed = pack_folder(folder, {}, &*entries).value_or(Package());
       cache.calls_to_skip = looks_to_skip(packed.file_count, packed.size);
       if (packed.hash != mark->content) return cache.summary;
-      is_program = ProgramFacts::of(read_text(folder / "service.toml")).has_value();
+      is_program = is_program_folder(folder);
     }
     if (!entries) return cache.summary;
-    // An archive from another tool may have files that the program's copy leaves out.
-    if (is_program && mark->content == mark->package) cache.program_digest = digest_of_entries(*entries);
     cache.edits.emplace(*std::move(entries), is_program);
   }
   cache.summary = summarise_edits(cache.edits->find(folder));
@@ -332,13 +347,14 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
     EditCache cache;
     if (mark && mark->package == package && (!restore || edits(service, store, cache).empty()))
       return Change{};
-    const std::string content = content_of(folder);
+    const FolderContent content = content_of(folder);
     next.previous = mark ? mark->previous : std::vector<std::string>();
-    next.previous.insert(next.previous.begin(), mark ? mark->package : content);
+    next.previous.insert(next.previous.begin(), mark ? mark->package : content.hash);
     std::erase(next.previous, package);
     if (next.previous.size() > max_previous) next.previous.resize(max_previous);
-    if (content == package) {  // whoever deploys from the services folder has it there already
+    if (content.hash == package) {  // whoever deploys from the services folder has it there already
       next.by_hand = true;
+      next.program_digest = content.program_digest;
       if (auto written = write_mark(folder, next); !written) return fail(written.error());
       return Change{true, {}};
     }
@@ -364,14 +380,21 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
     const std::optional<Mark> before = read_mark(kept, mark.service);
     if (auto moved = move(kept, swap); !moved) return moved;
     mark.by_hand = !before || before->by_hand;
+    if (const FolderContent content = content_of(swap); content.hash == mark.package)
+      mark.program_digest = content.program_digest;
     return write_mark(swap, mark);
   }
   const Result<ArchiveFile> archive = store.load(mark.package);
   if (!archive) return fail(archive.error());
   if (auto made = make_private_folder(fresh); !made) return made;
   Result<void> done = unpack_package(*archive, fresh);
-  if (done) mark.content = content_of(fresh);
-  if (done) done = write_mark(fresh, mark);
+  if (done) {
+    // Not from the archive: one from another tool may have files that a program's copy leaves out.
+    const FolderContent content = content_of(fresh);
+    mark.content = content.hash;
+    mark.program_digest = content.program_digest;
+    done = write_mark(fresh, mark);
+  }
   if (done) done = sync_folder(fresh, *archive);  // the files must be on disk before the exchange is
   if (done) done = move(fresh, swap);
   std::error_code ignored;  // finish_interrupted tries again
@@ -433,7 +456,7 @@ Result<ServiceFolders::Change> ServiceFolders::remove(const std::string& service
 Result<fs::path> ServiceFolders::put_away(const std::string& service, const std::string& name) const {
   const fs::path old = place("swap") / service;
   if (!is_there(old)) return fs::path();
-  const std::string content = content_of(old);
+  const std::string content = content_of(old).hash;
   const std::optional<Mark> mark = read_mark(old, service);
   if (mark && !mark->by_hand && mark->content == content) {
     discard(old);

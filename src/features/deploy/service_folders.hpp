@@ -41,7 +41,6 @@ class ServiceFolders {
     std::string package;
     std::optional<FolderEdits> edits;
     std::string summary;
-    std::string program_digest;     ///< as in ServiceVersions::Installed
     std::size_t calls_to_skip = 0;  ///< a large folder is compared less often
   };
   /// The files of a deployed service that differ from its package, as one line; empty when none do.
@@ -68,7 +67,8 @@ class ServiceFolders {
     std::vector<std::string> previous;
     std::string
         content{};  ///< hash of the folder as it was unpacked; that of the package if `tar` made it otherwise
-    bool by_hand = false;  ///< people made or changed the folder: it is kept when it is replaced
+    bool by_hand = false;          ///< people made or changed the folder: it is kept when it is replaced
+    std::string program_digest{};  ///< as in ServiceVersions::Installed
   };
 
   [[nodiscard]] std::optional<Mark> read_mark(const std::filesystem::path& folder,

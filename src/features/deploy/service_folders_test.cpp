@@ -25,6 +25,15 @@ struct Services {
     EXPECT_TRUE(store.add(made.hash, 0, made.archive, made.archive.size()));
     return made.hash;
   }
+  std::string package_by_tar() const {
+    const std::string command =
+        "tar -C " + (temp / "source").native() + " -cf " + (temp / "x.tar").native() + " .";
+    EXPECT_EQ(std::system(command.c_str()), 0);
+    const std::string archive = content(temp / "x.tar");
+    std::string hash = hex(as_text(sha256(archive)));
+    EXPECT_TRUE(store.add(hash, 0, archive, archive.size()));
+    return hash;
+  }
   std::string install(const std::string& hash, bool replace = false) const {
     const auto done = folders.install("web", hash, replace, store);
     kept = done ? done->kept : fs::path();
@@ -213,14 +222,32 @@ TEST(ServiceFolders, a_package_that_another_program_has_packed_is_not_taken_for_
   const Services at;
   put(at.temp / "source/main.py", "1");
   put(at.temp / "source/today.log", "which our packages do not have");
-  const std::string command =
-      "tar -C " + (at.temp / "source").native() + " -cf " + (at.temp / "x.tar").native() + " .";
-  ASSERT_EQ(std::system(command.c_str()), 0);
-  const std::string archive = content(at.temp / "x.tar"), hash = hex(as_text(sha256(archive)));
-  ASSERT_TRUE(at.store.add(hash, 0, archive, archive.size()));
-  ASSERT_EQ(at.install(hash), "");
+  ASSERT_EQ(at.install(at.package_by_tar()), "");
   ASSERT_EQ(at.install(at.package("2")), "");
   EXPECT_EQ(at.kept, "");
+}
+
+TEST(ServiceFolders, the_digest_of_a_program_is_known_at_once_however_its_files_arrived) {
+  const Services at;
+  const auto digest_after = [&](const std::string& package) {
+    EXPECT_EQ(at.install(package), "");
+    return at.folders.installed().at(0).program_digest;
+  };
+  for (const char* folder : {"source", "services/web"}) {
+    put(at.temp / folder / "service.toml", "[program]\nrun = [\"python3\", \"main.py\"]\n");
+    put(at.temp / folder / "main.py", "1");
+  }
+  const std::string adopted = digest_after(at.package("1"));
+  EXPECT_NE(adopted, "");
+  EXPECT_THAT(digest_after(at.package("2")), testing::Not(testing::AnyOf(adopted, "")));
+  EXPECT_EQ(digest_after(at.package("1")), adopted) << "the folder that was kept";
+  put(at.temp / "source/today.log", "which the program's copy does not have");
+  const std::string foreign = at.package_by_tar();
+  EXPECT_EQ(digest_after(foreign), adopted);
+  put(at.temp / "services/web/main.py", "edited");
+  EXPECT_EQ(digest_after(foreign), adopted);
+  fs::remove(at.temp / "source/service.toml");
+  EXPECT_EQ(digest_after(at.package("1")), "") << "no program";
 }
 
 TEST(ServiceFolders, a_deployed_service_is_removed) {
