@@ -124,7 +124,7 @@ void RPCMethods::begin_trace(const CallRequest& request, RpcCall& call) {
   begun.path.clear();
   begun.node.clear();
   begun.is_remote = false;
-  begun.is_kept = traces_->should_keep(request.options.trace[1], begun.started);
+  begun.is_kept = begun.trace != TraceId{} && traces_->should_keep(request.options.trace[1], begun.started);
   begun.is_exported = traces_->export_queue() != nullptr && (request.options.trace_flags & 1) != 0;
   begun.trace_flags = request.options.trace_flags;
   begun.trace_state = request.options.trace_state;

@@ -451,6 +451,20 @@ TEST_F(RPCMethodsTest, calls_to_a_service_that_will_not_start_fail_at_once_with_
             "unavailable: service sample is not running: compile: main.cpp:1:1: no");
 }
 
+TEST_F(RPCMethodsTest, requests_without_a_trace_do_not_make_the_node_sample_other_calls) {
+  TraceRing traces;
+  node.rpc.set_traces(&traces);
+  const auto call_with = [this](TraceId trace) {
+    CallRequest request = FakeNode::request("sample/echo", Value{{"text", "a"}}, Role::viewer);
+    request.options.trace = trace;
+    node.rpc.call(std::move(request), call);
+  };
+  for (std::uint32_t i = 0; i < TraceRing::max_unsampled_per_second; ++i) call_with({});
+  call_with({1, 1});
+  EXPECT_EQ(traces.all().size(), 1U);
+  node.rpc.set_traces(nullptr);
+}
+
 TEST_F(RPCMethodsTest, find_public_returns_only_callable_public_methods) {
   EXPECT_NE(node.rpc.find_public({"sample", "echo"}), nullptr);
   EXPECT_EQ(node.rpc.find_public({"sample", "hidden"}), nullptr);

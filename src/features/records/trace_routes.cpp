@@ -72,7 +72,9 @@ struct TraceSearch {
   void end() {
     if (spans.empty())
       return respond(
-          fail(Errc::not_found, "unknown trace " + trace + ": this node keeps only its most recent calls"));
+          fail(Errc::not_found,
+               "unknown trace " + trace +
+                   ": this node keeps only its most recent calls, and a sample of them under load"));
     std::ranges::sort(spans, {}, [](const Value& span) { return span["started_at"].get<std::string>(); });
     respond(Value{{"trace_id", trace}, {"spans", Value(std::move(spans))}});
   }
