@@ -33,6 +33,8 @@ def log_in(company, name, role, prefix=""):
 
 def install(company, package):
     for machine in (*company.nodes.values(), company.laptop):
+        # The default ring takes hours to fill, which would look like a leak and could hide one.
+        machine.put("/etc/systemd/system/p2p-admin@.service.d/log-ring.conf", "[Service]\nEnvironment=P2P_LOG_RING=500\n")
         machine.install(package)
     first = company.coordinators[0]
     first.run(f"p2p_admin setup coordinator --node-id {first.name} --allow-root")
