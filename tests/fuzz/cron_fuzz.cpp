@@ -1,16 +1,13 @@
-// An accepted cron expression is due again and again and has words, and a table of schedules can be read back.
+// An accepted cron expression is due again and again and has words.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 
 #include "jobs/schedules/cron.hpp"
 #include "jobs/schedules/schedule_spec.hpp"
-#include "jobs/schedules/schedule_state.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto table = p2p::ScheduleTable::parse(text); table && table->version <= INT64_MAX)
-    if (p2p::ScheduleTable::parse(table->serialise()).value() != *table) std::abort();
   const auto cron = p2p::Cron::parse(text, size % 2 == 0 ? "UTC" : "Europe/Berlin");
   if (const p2p::ScheduleSpec spec{std::string(text)};
       cron && (spec.in_words().empty() || spec.doubts().size() > 2))

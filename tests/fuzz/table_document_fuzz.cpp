@@ -5,6 +5,7 @@
 
 #include "fleet/table_document.hpp"
 #include "jobs/runbooks/runbook_table.hpp"
+#include "jobs/schedules/schedule_state.hpp"
 #include "notify/notify_documents.hpp"
 #include "vars/var_request.hpp"
 
@@ -32,6 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check_table<NotifyTable>(text);
   check_table<VarTable>(text);
   check_table<RunbookTable>(text);
+  check_table<ScheduleTable>(text);
   const Value body = json::parse(text).value_or(Value());
   (void)from_request<NotifyReceiver>(body);
   (void)from_request<MuteRequest>(body);
