@@ -71,7 +71,7 @@ std::vector<FolderEdit> FolderEdits::find(const fs::path& folder) {
         seen.edits.push_back({entry.path, FolderEdit::Kind::changed});
       else if (has_wrong_mode(package_mode(facts.st_mode), entry.mode, is_program_))
         seen.edits.push_back({entry.path, FolderEdit::Kind::mode});
-      if (entry.type == S_IFDIR) find_added(folder, entry.path, seen.edits);
+      if (entry.type == S_IFDIR && find_added(folder, entry.path, seen.edits)) seen.stamp = {};
     }
     all.insert(all.end(), seen.edits.begin(), seen.edits.end());
   }
@@ -79,7 +79,7 @@ std::vector<FolderEdit> FolderEdits::find(const fs::path& folder) {
   return all;
 }
 
-void FolderEdits::find_added(const fs::path& folder, const std::string& inside,
+bool FolderEdits::find_added(const fs::path& folder, const std::string& inside,
                              std::vector<FolderEdit>& edits) const {
   std::vector<std::string> added;
   std::error_code error;
@@ -89,11 +89,12 @@ void FolderEdits::find_added(const fs::path& folder, const std::string& inside,
     if (std::ranges::binary_search(entries_, path, {}, &PackageEntry::path)) continue;
     if (is_program_ ? is_packable(*file) : is_code_or_settings(path)) added.push_back(std::move(path));
   }
-  if (added.empty()) return;
+  if (added.empty()) return false;
   const IgnoreRules rules = IgnoreRules::of_folder(folder).value_or(IgnoreRules());
   for (const std::string& path : added)
     if (!rules.ignores(path, fs::is_directory(fs::symlink_status(folder / path, error))))
       edits.push_back({path, FolderEdit::Kind::added});
+  return true;
 }
 
 std::string summarise_edits(const std::vector<FolderEdit>& edits) {

@@ -42,8 +42,9 @@ class FolderEdits {
     std::tuple<std::uint64_t, std::int64_t, std::int64_t, std::int64_t> stamp{};  // inode, size and ctime
     std::vector<FolderEdit> edits{};
   };
-  void find_added(const std::filesystem::path& folder, const std::string& inside,
-                  std::vector<FolderEdit>& edits) const;
+  /// Whether the result can change while the folder's stamp does not, as it does with the ignore rules.
+  [[nodiscard]] bool find_added(const std::filesystem::path& folder, const std::string& inside,
+                                std::vector<FolderEdit>& edits) const;
 
   std::vector<PackageEntry> entries_;
   std::vector<Seen> seen_;  // one for each entry

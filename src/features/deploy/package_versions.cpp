@@ -141,10 +141,9 @@ void PackageVersions::look() {
       [folders = folders_, store = store_, caches = edit_caches_] {
         std::vector<Installed> installed = folders.installed();
         EditCaches before = std::exchange(*caches, {});
-        for (Installed& each : installed) {
-          ServiceFolders::EditCache& cache = (*caches)[each.service] = std::move(before[each.service]);
-          each.edits = folders.edits(each.service, store, cache);
-        }
+        for (Installed& each : installed)
+          each.edits =
+              folders.edits(each.service, store, (*caches)[each.service] = std::move(before[each.service]));
         return installed;
       },
       [this, tasks_before = tasks_done_](std::vector<Installed> installed) {

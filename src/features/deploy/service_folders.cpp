@@ -51,12 +51,13 @@ std::unexpected<Error> not_writable(const fs::path& services, int error) {
 /// Reads errno.
 std::unexpected<Error> move_failure(const fs::path& path) {
   const int error = errno;
+  std::error_code ignored;
   struct stat facts{};
   if ((error == EACCES || error == EPERM) && ::lstat(path.c_str(), &facts) == 0 &&
       facts.st_uid != ::geteuid())
     return fail(Errc::unavailable, path.string() + " belongs to " + user_in_words(facts.st_uid) +
                                        " and cannot be replaced; run: chown -R " + name_of_uid(::geteuid()) +
-                                       ' ' + path.string());
+                                       ' ' + fs::absolute(path, ignored).lexically_normal().string());
   const fs::path parent = path.parent_path();
   if (::faccessat(AT_FDCWD, parent.c_str(), W_OK | X_OK, AT_EACCESS) != 0) return not_writable(parent, error);
   errno = error;
@@ -148,10 +149,9 @@ Result<void> back_up(const fs::path& folder, const std::string& path, const fs::
   return move(folder / path, backup / path);
 }
 
-/// Makes the edited paths of `folder` what they are in `fresh`. Returns where the replaced files are; empty: there are none.
-Result<fs::path> restore_paths(const std::vector<FolderEdit>& edits, const fs::path& fresh,
-                               const fs::path& folder, const fs::path& kept) {
-  fs::path backup;
+/// Makes the edited paths of `folder` what they are in `fresh`. `kept` and `backup`: as in back_up.
+Result<void> restore_paths(const std::vector<FolderEdit>& edits, const fs::path& fresh,
+                           const fs::path& folder, const fs::path& kept, fs::path& backup) {
   std::set<fs::path> replaced;  // with all that is below them
   for (const FolderEdit& edit : edits) {
     fs::path above = edit.path;
@@ -169,7 +169,7 @@ Result<fs::path> restore_paths(const std::vector<FolderEdit>& edits, const fs::p
     if (!done) return fail(done.error());
     replaced.insert(edit.path);
   }
-  return backup;
+  return {};
 }
 
 }  // namespace
@@ -413,13 +413,18 @@ Result<ServiceFolders::Change> ServiceFolders::undo_edits(const Mark& mark, cons
   if (ready) ready = unpack_package(*archive, fresh);
   if (ready) ready = sync_folder(fresh, *archive);
   FolderEdits edited(*std::move(entries), program_facts_in(*archive).has_value());
-  Result<fs::path> kept =
-      ready ? restore_paths(edited.find(folder), fresh, folder, place("kept") / mark.service)
-            : fail(ready.error());
+  const fs::path kept = place("kept") / mark.service;
+  fs::path backup;
+  if (ready) ready = restore_paths(edited.find(folder), fresh, folder, kept, backup);
+  if (ready) {  // edited ignore rules may have hidden added files
+    std::vector<FolderEdit> added = edited.find(folder);
+    std::erase_if(added, [](const FolderEdit& edit) { return edit.kind != FolderEdit::Kind::added; });
+    ready = restore_paths(added, fresh, folder, kept, backup);
+  }
   std::error_code ignored;  // finish_interrupted tries again
   remove_tree(fresh, ignored);
-  if (!kept) return fail(kept.error());
-  return Change{true, *std::move(kept)};
+  if (!ready) return fail(ready.error());
+  return Change{true, std::move(backup)};
 }
 
 /// Exchanges services/NAME and swap/NAME; the first may be missing.

@@ -250,6 +250,28 @@ TEST(ServiceFolders, the_digest_of_a_program_is_known_at_once_however_its_files_
   EXPECT_EQ(digest_after(at.package("1")), "") << "no program";
 }
 
+TEST(ServiceFolders, added_files_are_judged_by_the_current_ignore_rules_and_restored_by_the_deployed_ones) {
+  const Services at;
+  put(at.temp / "source/service.toml", "[program]\nrun = [\"python3\", \"main.py\"]\n");
+  put(at.temp / "source/.deployignore", "");
+  const std::string hash = at.package("1");
+  ASSERT_EQ(at.install(hash), "");
+  const fs::path web = at.temp / "services/web";
+  ServiceFolders::EditCache cache;
+  const auto edits = [&] { return at.folders.edits("web", at.store, cache); };
+  put(web / "tools/bin/python", "");
+  put(web / "x.php", "stray");
+  EXPECT_EQ(edits(), "tools (added), x.php (added)");
+  put(web / "tools/pyvenv.cfg", "");
+  put(web / ".deployignore", "x.php\n");
+  EXPECT_EQ(edits(), ".deployignore");
+
+  const auto restored = at.folders.install("web", hash, false, at.store, true);
+  ASSERT_EQ(message_of(restored), "");
+  EXPECT_EQ(content(restored->kept / "x.php"), "stray");
+  EXPECT_EQ(edits(), "");
+}
+
 TEST(ServiceFolders, a_deployed_service_is_removed) {
   const Services at;
   ASSERT_EQ(at.install(at.package("1")), "");
