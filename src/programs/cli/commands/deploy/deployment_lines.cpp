@@ -54,6 +54,11 @@ bool is_left_out(const Value& node) {
   return node["state"] == Value("waiting") && !is_pending(node) && !node["error"].is_null();
 }
 
+/// Its row is from its last report, since it has stopped responding but does not count as off yet.
+bool is_silent_copy(const Value& node) {
+  return is_running_unready(node) && node["running"].is_string() && node["unready_reason"].is_null();
+}
+
 /// Live nodes that still have the version that was rolled back, or could not start the previous one.
 std::vector<std::string> not_rolled_back(const Value& deployment) {
   if (deployment["rollout"]["status"] != Value("rolled_back")) return {};
@@ -183,11 +188,14 @@ std::string rolled_back_text(const Value& deployment) {
     return node["state"] == Value("rolled_back") && node["running"].is_string() &&
            node["running"] == deployment["package"];
   });
+  const auto edited = nodes_where(deployment, [](const Value& node) {
+    return node["state"] == Value("rolled_back") && node["edits"].is_string();
+  });
   const bool is_one = returned.size() == 1;
   std::string text =
       fmt::format("rolled back on {}: {}\n", quantity(returned.size(), "node"),
                   returned.empty() ? std::string("the rejected version is no longer wanted")
-                  : returned != on_package || deployment["package"].is_null()
+                  : returned != on_package || !edited.empty() || deployment["package"].is_null()
                       ? std::string("the previous state is restored")
                       : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
   if (const auto behind = not_rolled_back(deployment); !behind.empty())
@@ -202,7 +210,7 @@ std::string done_text(const Value& deployment) {
   if (deployment["package"].is_null()) return service + " is no longer deployed on any node\n";
   const auto running = nodes_where(deployment, [&](const Value& node) {
     return node["state"] == Value("running") && node["running"] == rollout["package"] &&
-           node["wanted"] == node["running"];
+           node["wanted"] == node["running"] && node["edits"].is_null() && !is_silent_copy(node);
   });
   std::string text = fmt::format("{} {} runs on {}", service, short_hash(rollout["package"]),
                                  quantity(running.size(), "node"));
@@ -237,6 +245,38 @@ std::string end_text(const Value& deployment) {
 bool is_pending(const Value& node) {
   // Nodes of protocol level 1 have no member `pending`.
   return node["pending"].is_null() ? node["error"] == Value(not_reachable) : node["pending"] == Value(true);
+}
+
+bool is_running_unready(const Value& node) {
+  return node["ready"] == Value(false) && node["wanted"].is_string() && !is_pending(node) &&
+         (node["state"] == Value("running") || node["state"] == Value("rolled_back"));
+}
+
+std::string unready_note(const Value& node) {
+  const Value& reason = node["unready_reason"];
+  return "not ready: " + (reason.is_null() ? "the node does not respond" : first_line(cell_text(reason)));
+}
+
+std::string edits_note(const Value& node) {
+  return "files differ from the deployed version: " + cell_text(node["edits"]);
+}
+
+std::string copy_warnings(const Value& deployment) {
+  const bool is_done = deployment["rollout"]["status"] == Value("done");
+  std::map<std::string, std::vector<std::string>> notes;  // the nodes for each text
+  for (const Value& node : nodes_in(deployment)) {
+    if (number_at(node, "step") == 0 || is_pending(node) || node["wanted"].is_null()) continue;
+    const std::string name = cell_text(node["node_id"]);
+    if (node["edits"].is_string()) notes[edits_note(node)].push_back(name);
+    const bool has_passed = is_done && node["rollout_error"].is_null() && !is_left_out(node);
+    if (is_silent_copy(node) || (has_passed && node["unready_reason"].is_string()))
+      notes[unready_note(node)].push_back(name);
+  }
+  std::string text;
+  for (const auto& [note, names] : notes)
+    text += fmt::format("warning: {} on {}: {}\n", cell_text(deployment["service"]),
+                        names_text(names, all_names), note);
+  return text;
 }
 
 std::string counted_nodes(const std::vector<std::string>& names) {
@@ -284,7 +324,8 @@ std::vector<std::string> pending_removals(const Value& deployment) {
 
 bool is_incomplete(const Value& deployment) {
   return deployment["copies"]["shortfall"].is_string() || !pending_nodes(deployment).empty() ||
-         std::ranges::any_of(nodes_in(deployment), &is_left_out);
+         std::ranges::any_of(nodes_in(deployment), &is_left_out) ||
+         std::ranges::any_of(nodes_in(deployment), &is_silent_copy);
 }
 
 bool has_returned(const Value& deployment) {

@@ -39,10 +39,15 @@ class DeploymentLines {
 [[nodiscard]] int rollout_exit_code(const Value& deployment, bool require_all = false);
 /// Whether the rollout was undone on every live node.
 [[nodiscard]] bool has_returned(const Value& deployment);
-/// Whether nodes are off or were left out.
+/// Whether nodes are off, do not respond or were left out.
 [[nodiscard]] bool is_incomplete(const Value& deployment);
 /// Whether the node with this row of the deployment is off.
 [[nodiscard]] bool is_pending(const Value& node);
+[[nodiscard]] bool is_running_unready(const Value& node);
+[[nodiscard]] std::string unready_note(const Value& node);
+[[nodiscard]] std::string edits_note(const Value& node);
+/// For the end of a rollout: lines about its copies that are edited, or no longer ready since their batch.
+[[nodiscard]] std::string copy_warnings(const Value& deployment);
 
 /// The texts of a list, safe for a terminal; none if the member is missing.
 [[nodiscard]] std::vector<std::string> listed_names(const Value& list);

@@ -62,6 +62,33 @@ TEST(DeploymentLines, tell_each_step_once) {
   EXPECT_EQ(rollout_exit_code(last), 0);
 }
 
+TEST(DeploymentLines, name_the_copies_that_have_changed_since_their_batch) {
+  const auto copy = [](const char* id, const char* state) {
+    return deployed_node(id, 1, state, new_package);
+  };
+  const Value last = deployment(
+      "done", 2,
+      Value::array({copy("a", "running").set("ready", true), copy("b", "running").set("edits", "app.py"),
+                    copy("c", "running").set("ready", false),
+                    copy("d", "starting").set("ready", false).set("unready_reason", "it is disabled")}));
+  EXPECT_TRUE(DeploymentLines().update(last).ends_with("web_check 7f3a91c runs on 1 node\n"));
+  EXPECT_EQ(copy_warnings(last),
+            "warning: web_check on b: files differ from the deployed version: app.py\n"
+            "warning: web_check on d: not ready: it is disabled\n"
+            "warning: web_check on c: not ready: the node does not respond\n");
+  EXPECT_TRUE(deployment_notes(last).contains("on c: not ready: the node does not respond"));
+  EXPECT_EQ(rollout_exit_code(last), 0);
+  EXPECT_EQ(rollout_exit_code(last, true), 7);
+}
+
+TEST(DeploymentLines, do_not_say_that_an_edited_copy_runs_the_previous_version_again) {
+  const Value last =
+      deployment("rolled_back", 1,
+                 Value::array({deployed_node("a", 1, "rolled_back", new_package).set("edits", ".env")}));
+  EXPECT_TRUE(DeploymentLines().update(last).ends_with("the previous state is restored\n"));
+  EXPECT_EQ(copy_warnings(last), "warning: web_check on a: files differ from the deployed version: .env\n");
+}
+
 TEST(DeploymentLines, tell_why_it_stopped_and_what_runs_then) {
   DeploymentLines lines;
   (void)lines.update(deployment("running", 1,

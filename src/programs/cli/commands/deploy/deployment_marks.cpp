@@ -25,11 +25,6 @@ std::string rollout_word(const Value& deployment, bool has_failed_nodes, bool is
   return status == "done" && deployment["canaries"].size() > 0 ? "canary" : status;
 }
 
-bool is_running_unready(const Value& node) {
-  return node["ready"] == Value(false) && node["wanted"].is_string() && !is_pending(node) &&
-         (node["state"] == Value("running") || node["state"] == Value("rolled_back"));
-}
-
 std::string uncovered_note(const Value& deployment) {
   if (deployment["uncovered"].size() == 0) return {};
   return fmt::format("{}: not deployed on {}, which {} --label {}; deploy it again with its selectors\n",
@@ -46,16 +41,16 @@ std::string deployment_notes(const Value& deployment) {
     const std::string id = cell_text(node["node_id"]);
     if (const Value& canary = deployment["canaries"][id]; canary.is_string())
       notes["canary " + cell_text(short_version(canary))].push_back(id);
-    if (node["edits"].is_string())
-      notes["files differ from the deployed version: " + cell_text(node["edits"])].push_back(id);
+    if (node["edits"].is_string()) notes[edits_note(node)].push_back(id);
     if (is_pending(node))
       notes["pending (off)"].push_back(id);
     else if (!node["error"].is_null())
       notes[cell_text(node["state"]) + ": " + first_line(cell_text(node["error"]))].push_back(id);
     else if (node["running"] != node["wanted"])
       notes[node["wanted"].is_null() ? "being removed" : cell_text(node["state"])].push_back(id);
-    if (is_running_unready(node) && node["unready_reason"] != node["error"])
-      notes["not ready: " + first_line(cell_text(node["unready_reason"]))].push_back(id);
+    if (is_running_unready(node) && node["running"].is_string() &&
+        (node["error"].is_null() || node["unready_reason"] != node["error"]))
+      notes[unready_note(node)].push_back(id);
   }
   const std::string service = cell_text(deployment["service"]);
   std::string text;
