@@ -1,11 +1,12 @@
 """Changes of programs that go wrong: proxies miss them, a value is undone, or the other copy is out of service."""
 
 import json
+import shutil
 import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
+from machines import Machines, NetworkCase, cluster, done
 from node import NodeCase, run_program, write
 from programs import program_files
 from wire import LOOP, until
@@ -27,6 +28,24 @@ class ProgramFailures(NetworkCase):
         for story in (self.undone_variable, self.stale_proxies, self.last_ready_copy, self.stopped_proxies):
             with self.subTest(story.__name__):
                 story()
+
+    def test_a_program_is_not_stopped_for_an_update_on_a_nearly_full_disk(self):
+        self.ctl = ctl = self.enterContext(Machines("ctl"))["ctl"]
+        done("mount", "-t", "tmpfs", "-o", f"size=96m,mode=755,uid={ctl.user},gid={ctl.user}", "tmpfs", ctl.home)
+        self.addCleanup(done, "umount", "--lazy", ctl.home)
+        ctl.start("coordinator", "--listen", "0.0.0.0", "--node-id", "ctl")
+        options = ("--for", "fixed", "--node", "ctl", "--healthy-for", "0s")
+        ctl.run("var", "set", "REFUSED_ON=first", *options)
+        self.deploy("fixed", program_files() | {"service.toml": FIXED}, "--node", "ctl")
+        events, = ctl.state.glob("**/fixed/events")
+
+        (ballast := ctl.home / "ballast").write_bytes(bytes(shutil.disk_usage(ctl.home).free - 2**20))
+        self.assertIn("No space left", ctl.run("var", "set", "REFUSED_ON=second", *options, code=7))
+        self.assertIn("it was not stopped", ctl.run("service", "reload", "fixed", code=3))
+        self.assertNotIn("stopping", events.read_text())
+        ballast.unlink()
+        ctl.run("var", "set", "REFUSED_ON=third", *options)
+        self.assertIn("started third", events.read_text())
 
     def errors(self, *words, status=0):
         ran = self.ctl.ran(*words)

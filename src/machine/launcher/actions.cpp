@@ -145,7 +145,8 @@ Outcome<Answer> start_unit(const Request& request) {
   if (auto account = ensure_account(request); !account) return std::unexpected(account.error());
   // With --quiet, systemd-run prints nothing about a unit that fails to start.
   if (auto started = run_tool(unit_command(request, *machine)); !started)
-    return std::unexpected(started.error() + "check the unit's drop-ins, and see: journalctl -u " +
+    return std::unexpected(started.error() +
+                           "check the disk space and the unit's drop-ins, and see: journalctl -u " +
                            names_of(request).unit);
   Outcome<Answer> answer = show_unit(request);
   if (!answer || answer->pid != 0) return answer;

@@ -9,6 +9,7 @@
 // A restart, a changed variable and a crash need no loading: `renew` makes a candidate from the files that ran last.
 #include <algorithm>
 
+#include "base/transient_error.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {
@@ -21,6 +22,15 @@ constexpr std::chrono::seconds move_retry_pause{30};
 
 bool reads_endpoints(const LiveService* live) {
   return live != nullptr && live->program() != nullptr && live->program()->endpoints_signal != 0;
+}
+
+/// On a full disk, neither the new version nor the stopped one could start.
+std::optional<FailureReason> lack_of_room_to_start(const Result<std::string>& data_dir) {
+  constexpr std::uint64_t needed = 16 * 1024 * 1024;
+  const std::string trouble = data_dir ? disk_error(*data_dir, needed) : data_dir.error().message();
+  if (trouble.empty()) return std::nullopt;
+  return FailureReason{"load", "it was not stopped, because it might not start again: " + trouble, {}, 0, 0,
+                       {}};
 }
 
 }  // namespace
@@ -123,6 +133,8 @@ void ServiceRegistry::start_program(Slot& at) {
 
 void ServiceRegistry::on_prechecked(Slot& at, std::optional<FailureReason> failure) {
   if (at.queued != nullptr) return start_queued_change(at);  // one gap instead of two
+  const bool is_update = at.running != nullptr && (at.origin == Origin::folder || at.on_refusal);
+  if (!failure && is_update) failure = lack_of_room_to_start(dependencies_.data_dir(at.service));
   if (failure) return on_initialized(at, std::move(failure));
   if (at.running == nullptr) return start(at, Activity::starting);
   halt_running(at, Activity::halting);
