@@ -39,16 +39,22 @@ class Endpoints(MachinesTest):
             wait_for("a reload", lambda: ctl.succeeds(f"grep new{number} {FILES}/.list && test ! -e {FILES}/.reload-nginx"))
         wait_for("a visible failure", lambda: ctl.succeeds(FAILED))
         self.assertTrue(ctl.succeeds(REPORTED))
-        ctl.run("rm /etc/nginx/conf.d/broken.conf")
+        ctl.run("systemctl stop nginx && ! systemctl restart p2p-admin-nginx")
+        self.assertTrue(ctl.succeeds(REPORTED), "stopping nginx has not repaired it")
+        ctl.run("rm /etc/nginx/conf.d/broken.conf && systemctl start nginx")
         wait_for("a reload without another change", lambda: not ctl.succeeds(REPORTED))
         ctl.run("touch /root/shop/new; p2p_admin deploy /root/shop --healthy-for 0s")
         wait_for("the new version", lambda: ctl.succeeds(both.format("new")))
         self.assertFalse(ctl.succeeds(FAILED))
 
         # Testing the configuration would open the ports of a stopped nginx, and here it would fail.
-        ctl.run("systemctl stop nginx && rm /etc/nginx/conf.d/p2p-admin.conf")
+        ctl.run("systemctl start p2p-admin-nginx && systemctl kill --kill-who=main --signal=KILL nginx")
+        wait_for("the crash of nginx", lambda: ctl.succeeds("systemctl is-failed nginx"))
         ctl.put("/etc/nginx/conf.d/broken.conf", "nonsense;")
-        ctl.run("systemctl restart p2p-admin-nginx && grep p2p-shop /etc/nginx/conf.d/p2p-admin.conf")
+        for _ in "crashed", "stopped":
+            ctl.run("rm /etc/nginx/conf.d/p2p-admin.conf")
+            ctl.run("systemctl restart p2p-admin-nginx && grep p2p-shop /etc/nginx/conf.d/p2p-admin.conf")
+            ctl.run("systemctl reset-failed nginx")
 
         ctl.run(f"echo 'access_log /root/log;' >>{FILES}/nginx.conf; touch {FILES}/.reload-nginx")
         wait_for("a refusal of other directives", lambda: ctl.succeeds(FAILED))
