@@ -1,4 +1,5 @@
 // backup and restore: the state directory of this machine, to and from an archive.
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -64,6 +65,7 @@ struct BackupResult {
   backup::Written written;
   std::vector<std::string> skipped_files;
   std::set<std::string> account_data;
+  bool has_stores = false;
 };
 
 /// The data folders of services that have, or had, their own account. `names` are paths in the state directory.
@@ -89,8 +91,10 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
   Result<backup::Written> written = backup::write_backup(*snapshot, file, path);
   if (!written) return fail(std::move(written.error()));
   const auto name_of = [](const backup::SnapshotFile& saved) { return saved.entry.name; };
+  const auto is_store = [](const std::string& name) { return name.starts_with("stores/"); };
   return BackupResult{*std::move(written), std::move(snapshot->skipped_files),
-                      data_of_accounts(std::views::transform(snapshot->files, name_of))};
+                      data_of_accounts(std::views::transform(snapshot->files, name_of)),
+                      std::ranges::any_of(snapshot->files, is_store, name_of)};
 }
 
 std::unexpected<Error> backup_exists(const std::string& path) {
@@ -242,6 +246,9 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       text_of_bytes(static_cast<double>(written.bytes)),
       is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
                : "verified"));
+  if (result->has_stores)
+    cli.terminal.note(
+        "With several coordinators, only the writer's backup is sure to have the latest writes to stores.\n");
   return 0;
 }
 
