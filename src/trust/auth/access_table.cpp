@@ -68,7 +68,7 @@ void drop_removed_logins(AccessTable& table) {
 /// The removal of an SSO user is all that keeps them out, so those of local users go first.
 void keep_newest_removals(RowList<AccessTable::RemovedUser>& removed) {
   for (auto at = removed.begin();
-       at + 1 < removed.end() && removed.size() + removed.skipped.size() > AccessTable::max_remembered;) {
+       removed.end() - at > 1 && removed.size() + removed.skipped.size() > AccessTable::max_remembered;) {
     const bool is_recent = std::cmp_less_equal(removed.end() - at, AccessTable::min_kept);
     at = at->sso || is_recent ? at + 1 : removed.erase(at);
   }
