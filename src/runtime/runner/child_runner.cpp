@@ -51,6 +51,7 @@ Result<int> host_program(pid_t guard, const sigset_t& handled, const ProgramPlac
   const auto copy = [](int stream) { return UniqueFd(::fcntl(stream, F_DUPFD_CLOEXEC, 0)); };
   host.attach(*std::move(node), place.variables()["P2P_TOKEN"], {copy(STDOUT_FILENO), copy(STDERR_FILENO)});
   loop.run();
+  ::prctl(PR_SET_PDEATHSIG, 0);  // SIGCONT would cancel the stop that LeakSanitizer waits for at exit
   return result;
 }
 
