@@ -2,7 +2,7 @@
 
 import unittest
 
-from apply_kit import ApplyCase
+from apply_kit import ApplyCase, changes_recorded
 from wire import until
 
 FILE = '[deployments.site]\nfolder = "site"\nhealthy_for_ms = 0\nselect = { nodes = ["web1"] }\n'
@@ -46,12 +46,14 @@ class ProgramEdits(ApplyCase):
         self.assert_repaired("the program was started with")
 
     def test_an_added_file_of_any_type_and_a_stricter_mode_but_not_what_is_never_packed(self):
+        recorded = changes_recorded(self.web1)
         (self.copy / "debug.log").write_text("kept")
         (self.copy / "__pycache__").mkdir()
         self.copy.chmod(0o700)
         (self.copy / "run.sh").chmod(0o600)
         (self.copy / "x.php").write_text("stray")
         self.wait_for_start("x.php")
+        until(lambda: changes_recorded(self.web1) != recorded, "the record of that start, which must not count for the dry run")
         self.assert_repaired(". (mode), run.sh (mode), x.php (added)")
         self.assertTrue((self.copy / "debug.log").exists() and (self.copy / "__pycache__").exists())
 
