@@ -10,7 +10,7 @@ function(slow seconds)
   set_tests_properties(${ARGN} PROPERTIES COST ${seconds} LABELS slow)   # ctest adds to the labels
 endfunction()
 
-takes(30 api.calls cli.shell demo guide.web-pages network.labels network.quorum_history system)
+takes(30 api.calls api.service_page cli.shell demo guide.web-pages network.labels network.quorum_history system)
 takes(20 apply.access sso.expiry api.map api.moving_service network.service_impact simulation.services)
 takes(10 cli.config_shown cli.hints cli.var_types host.node_sdk_conformance host.node_sdk_process)
 takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
@@ -39,6 +39,7 @@ slow(90 api.cache_redis_refusals api.hostile api.service_toml hosting network.go
 slow(60 api.host_packages api.reload_storm api.threads_reload api.watchdog network.addresses network.deploy
   network.inventory network.moved)
 slow(60 network.lost_connections)
+slow(40 apply.doubts network.outliving_calls)
 slow(110 network.program_failures)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
@@ -53,7 +54,7 @@ slow(100 api.schedules network.service_problems network.notify network.schedules
 slow(70 network.stalled_disk)
 slow(50 network.store_disk)
 slow(20 network.store_space)
-slow(70 network.store_followers)
+slow(100 network.store_followers)
 slow(55 network.endpoints)
 slow(90 network.grants)
 slow(20 api.grants)
