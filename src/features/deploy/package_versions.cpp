@@ -33,13 +33,13 @@ PackageVersions::~PackageVersions() {
 
 void PackageVersions::start() {
   run_on_pool(
-      loop_, alive_, [folders = folders_] { return folders.clean_up(); },
+      loop_, alive_, [folders = folders_, store = store_] { return folders.clean_up(store); },
       [this](const Result<void>& cleaned) {
         if (cleaned) return;
         log_.warn(
             "Deploy",
             "cannot check for and clean up an interrupted deployment in the services folder: {}; this is "
-            "tried again at the next deployment",
+            "tried again at the next start",
             cleaned.error().message());
       });
   installed_ = folders_.installed();

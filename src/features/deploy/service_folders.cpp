@@ -128,6 +128,17 @@ FolderContent content_of(const fs::path& folder) {
   return {hex(as_text(sha256("inode " + std::to_string(facts.st_ino))))};
 }
 
+/// Unpacks it in `scratch`. Empty if that fails.
+FolderContent content_of_package(const PackageStore& store, const std::string& package,
+                                 const fs::path& scratch) {
+  const Result<ArchiveFile> archive = store.load(package);
+  if (!archive || !make_private_folder(scratch)) return {};
+  FolderContent content = unpack_package(*archive, scratch) ? content_of(scratch) : FolderContent();
+  std::error_code ignored;  // finish_interrupted tries again
+  remove_tree(scratch, ignored);
+  return content;
+}
+
 /// How many looks for edits are skipped after one that has read so much.
 std::size_t looks_to_skip(std::size_t files, std::size_t bytes) {
   return files / small_package_files + (bytes > small_package_bytes ? bytes >> 20 : 0);
@@ -299,10 +310,27 @@ Result<UniqueFd> ServiceFolders::lock() const {
   return lock;
 }
 
-Result<void> ServiceFolders::clean_up() const {
+Result<void> ServiceFolders::clean_up(const PackageStore& store) const {
   if (!is_there(services_ / ".deploy")) return {};  // nothing was ever deployed here
   const Result<UniqueFd> locked = lock();
-  return locked ? Result<void>() : fail(locked.error());
+  if (!locked) return fail(locked.error());
+  return add_missing_digests(store);
+}
+
+Result<void> ServiceFolders::add_missing_digests(const PackageStore& store) const {
+  Result<void> outcome;
+  for (const ServiceVersions::Installed& each : installed()) {
+    const fs::path folder = services_ / each.service;
+    std::optional<Mark> mark = read_mark(folder, each.service);
+    if (!mark || !mark->program_digest.empty() || !is_program_folder(folder)) continue;
+    FolderContent content = content_of(folder);
+    if (content.hash != mark->content)
+      content = content_of_package(store, mark->package, place("new") / each.service);
+    if (content.program_digest.empty()) continue;
+    mark->program_digest = content.program_digest;
+    if (auto written = write_mark(folder, *mark); !written) outcome = written;
+  }
+  return outcome;
 }
 
 Result<void> ServiceFolders::finish_interrupted() const {

@@ -57,8 +57,8 @@ class ServiceFolders {
                                        const PackageStore& store, bool restore = false) const;
   [[nodiscard]] Result<Change> remove(const std::string& service) const;
 
-  /// Completes or undoes what a crash has interrupted. Every change does this too.
-  [[nodiscard]] Result<void> clean_up() const;
+  /// Completes or undoes what a crash has interrupted, as every change does too, and completes older marks.
+  [[nodiscard]] Result<void> clean_up(const PackageStore& store) const;
 
  private:
   /// The file `.deployed`, or the one in `adopted`.
@@ -76,6 +76,8 @@ class ServiceFolders {
   [[nodiscard]] Result<void> write_mark(const std::filesystem::path& folder, const Mark& mark) const;
   [[nodiscard]] Result<UniqueFd> lock() const;
   [[nodiscard]] Result<void> finish_interrupted() const;
+  /// To the marks of programs that an earlier version of the node has installed.
+  [[nodiscard]] Result<void> add_missing_digests(const PackageStore& store) const;
   [[nodiscard]] Result<void> prepare(Mark mark, const PackageStore& store) const;
   [[nodiscard]] Result<Change> undo_edits(const Mark& mark, const PackageStore& store) const;
   [[nodiscard]] Result<void> exchange(const std::string& service) const;

@@ -272,6 +272,22 @@ TEST(ServiceFolders, added_files_are_judged_by_the_current_ignore_rules_and_rest
   EXPECT_EQ(edits(), "");
 }
 
+TEST(ServiceFolders, a_mark_without_a_digest_gets_that_of_its_package) {
+  const Services at;
+  put(at.temp / "source/service.toml", "[program]\nrun = [\"python3\", \"main.py\"]\n");
+  const std::string package = at.package("1");
+  ASSERT_EQ(at.install(package), "");
+  const std::string digest = at.folders.installed().at(0).program_digest;
+  for (const char* text : {"1", "edited"}) {
+    put(at.temp / "services/web/main.py", text);
+    put(at.temp / "services/web/.deployed", R"({"service":"web","package":")" + package + "\"}");
+    ASSERT_NE(at.folders.installed().at(0).program_digest, digest);
+    ASSERT_TRUE(at.folders.clean_up(at.store));
+    EXPECT_EQ(at.folders.installed().at(0).program_digest, digest) << text;
+    EXPECT_EQ(content(at.temp / "services/web/main.py"), text);
+  }
+}
+
 TEST(ServiceFolders, a_deployed_service_is_removed) {
   const Services at;
   ASSERT_EQ(at.install(at.package("1")), "");
@@ -298,7 +314,7 @@ TEST(ServiceFolders, what_a_crash_has_interrupted_is_finished) {
   put(deploy / "new/web/main.py", "half unpacked");
   fs::copy(at.temp / "services/web", deploy / "swap/web", fs::copy_options::recursive);
   put(deploy / "swap/other/main.py", "put there by hand, and just replaced");
-  ASSERT_EQ(message_of(at.folders.clean_up()), "");
+  ASSERT_EQ(message_of(at.folders.clean_up(at.store)), "");
   EXPECT_EQ(at.leftovers(), "");
   EXPECT_EQ(at.running(), "1");
   std::string kept;
@@ -311,7 +327,7 @@ TEST(ServiceFolders, a_folder_that_was_moved_where_there_is_no_exchange_comes_ba
   const Services at;
   ASSERT_EQ(at.install(at.package("1")), "");
   fs::rename(at.temp / "services/web", at.temp / "services/.deploy/swap/web.old");
-  ASSERT_EQ(message_of(at.folders.clean_up()), "");
+  ASSERT_EQ(message_of(at.folders.clean_up(at.store)), "");
   EXPECT_EQ(at.running(), "1");
   EXPECT_EQ(at.leftovers(), "");
 }
@@ -350,7 +366,7 @@ TEST(ServiceFolders, read_only_folders_of_a_discarded_version_are_deleted_withou
   fs::create_directory(outside);
   fs::create_directory_symlink(outside, cache / "link");
   for (const fs::path& folder : {cache / "module", cache, outside}) fs::permissions(folder, fs::perms{0500});
-  EXPECT_TRUE(at.folders.clean_up());
+  EXPECT_TRUE(at.folders.clean_up(at.store));
   ASSERT_TRUE(!is_root || ::seteuid(0) == 0);
   EXPECT_EQ(at.leftovers(), "");
   EXPECT_EQ(fs::status(outside).permissions(), fs::perms{0500});
