@@ -102,12 +102,15 @@ DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
                    .error = text_or_null(condition.error),
                    .is_pending = node.is_off,
                    .is_ready = node.has_ready(deployment.service)};
+  row.is_silent = node.is_silent && !node.is_off;
   if (wanted.kind == Wanted::Kind::package) row.wanted = wanted.package;
   if (wanted.kind == Wanted::Kind::as_it_is) row.wanted = row.running;
   if (const ServiceReport* const report = node.report(deployment.service); report != nullptr && row.running) {
     row.edits = text_or_null(report->edits);
     row.why_shared = text_or_null(report->why_shared);
-    if (!node.is_off && !node.is_silent) row.unready_reason = text_or_null(report->unready_reason());
+    if (!node.is_off)
+      row.unready_reason =
+          node.is_silent ? "the node does not respond" : text_or_null(report->unready_reason());
   }
   if (const auto held = deployment.epochs.find(node.id); held != deployment.epochs.end())
     row.epoch = held->second;

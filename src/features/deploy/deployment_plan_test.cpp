@@ -236,6 +236,16 @@ TEST(DeploymentPlan, a_node_whose_retry_has_succeeded_is_not_shown_as_failed) {
             Value("running"));
 }
 
+TEST(DeploymentPlan, a_node_that_has_stopped_responding_is_shown_as_unresponsive) {
+  PlannedCluster cluster("ab");
+  (void)cluster.run(cluster.plan('1', ""));
+  cluster.fleet[1].is_silent = true;
+  const Value nodes = to_response(deployment_page(*cluster.current, cluster.fleet))["nodes"];
+  EXPECT_EQ(nodes[0]["unresponsive"], Value(false));
+  EXPECT_EQ(nodes[1]["unresponsive"], Value(true));
+  EXPECT_EQ(nodes[1]["unready_reason"], Value("the node does not respond"));
+}
+
 TEST(DeploymentPlan, a_live_node_does_not_lose_the_service_to_machines_that_are_all_off) {
   PlannedCluster cluster("ab");
   EXPECT_EQ(cluster.run(cluster.plan('1', "b")), "-1");

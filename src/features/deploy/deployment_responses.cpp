@@ -33,6 +33,8 @@ constexpr std::array deployed_node_fields{
     field<&DeployedNode::edits>("edits", "The files that were edited on the node"),
     field<&DeployedNode::is_ready>("ready"),
     field<&DeployedNode::unready_reason>("unready_reason"),
+    field<&DeployedNode::is_silent>("unresponsive",
+                                    "The node does not respond, but does not count as off yet"),
     field<&DeployedNode::why_shared>("why_shared", "Why a service that asks for an account has none")
         .omit_empty(),
     field<&DeployedNode::epoch>("epoch", "Of this copy; later placements have higher ones").omit_empty(),

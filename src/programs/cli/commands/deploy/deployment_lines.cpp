@@ -56,7 +56,9 @@ bool is_left_out(const Value& node) {
 
 /// Its row is from its last report, since it has stopped responding but does not count as off yet.
 bool is_silent_copy(const Value& node) {
-  return is_running_unready(node) && node["running"].is_string() && node["unready_reason"].is_null();
+  // Earlier nodes have no member `unresponsive`, and give no reason for such a copy.
+  return is_running_unready(node) && node["running"].is_string() &&
+         (node["unresponsive"] == Value(true) || node["unready_reason"].is_null());
 }
 
 /// Live nodes that still have the version that was rolled back, or could not start the previous one.

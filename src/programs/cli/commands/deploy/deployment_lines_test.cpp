@@ -69,7 +69,10 @@ TEST(DeploymentLines, name_the_copies_that_have_changed_since_their_batch) {
   const Value last = deployment(
       "done", 2,
       Value::array({copy("a", "running").set("ready", true), copy("b", "running").set("edits", "app.py"),
-                    copy("c", "running").set("ready", false),
+                    copy("c", "running")
+                        .set("ready", false)
+                        .set("unresponsive", true)
+                        .set("unready_reason", "the node does not respond"),
                     copy("d", "starting").set("ready", false).set("unready_reason", "it is disabled")}));
   EXPECT_TRUE(DeploymentLines().update(last).ends_with("web_check 7f3a91c runs on 1 node\n"));
   EXPECT_EQ(copy_warnings(last),
