@@ -100,6 +100,7 @@ ROUTES = [
     ("GET", "/jobs/nothing/packages", "admin"),
     ("POST", "/jobs/nothing/retry", "admin"),
     ("DELETE", "/jobs/nothing", "admin"),
+    ("GET", "/cluster/store-lag", "admin"),
     ("GET", "/stores", "admin"),
     ("GET", "/stores/probe", "admin"),
     ("GET", "/stores/probe/values", "admin"),

@@ -3,10 +3,13 @@
 import contextlib
 import itertools
 import json
+import pathlib
 import shutil
 import signal
 import sys
+import tempfile
 import threading
+import types
 import unittest
 
 sys.dont_write_bytecode = True
@@ -125,6 +128,47 @@ class Followers(QuorumCase):
             self.watch(*self.hubs)
         until(lambda: saved(self.hub) == saved(standby) == saved(self.hub3), self.logs, 60)
         self.assertEqual([superseded(machine) for machine in self.hubs], [{}] * 3)
+
+    def backup_of(self, machine):
+        """What the command says of the stores, its warnings, and the value of `last` in the archive."""
+        ran = machine.ran("backup", "--force", "state.tar.gz", "-o", "json")
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        with tempfile.TemporaryDirectory() as folder:
+            done("tar", "-xf", machine.home / "state.tar.gz", "-C", folder, "--strip-components=1")
+            unpacked = types.SimpleNamespace(state=pathlib.Path(folder))
+            return json.loads(ran.stdout)["stores_current"], ran.stderr, values(unpacked)["last"]
+
+    def test_a_backup_has_every_confirmed_write_or_warns(self):
+        def check(*machines):
+            for number, machine in enumerate(machines * 2):
+                self.write(last=number)
+                self.assertEqual(self.backup_of(machine), (True, "", number))
+
+        standby = self.hub2
+        prepare_faults(standby)
+        self.write(last="first")
+        self.wait_for_copy()
+        standby.stop()
+        self.assertEqual(self.backup_of(standby), (None, "", "first"))
+        self.assertIn("only the writer's backup", standby.ran("backup", "stopped.tar.gz").stderr)
+        standby.start("coordinator")
+        check(self.hub, standby)
+        with fault(standby, "write 1 fail"):
+            self.write(last="not copied")
+            is_current, warning, value = self.backup_of(standby)
+        self.assertEqual((is_current, value), (False, 3))
+        self.assertIn("has not caught up with the writer", warning)
+        self.wait_for_copy()
+        self.hub.stop()
+        standby.stop()
+        standby.start("coordinator")
+        self.assertIs(self.backup_of(standby)[0], False, "it has not seen the writer since its start")
+        self.hub.start("coordinator")
+        until(lambda: self.backup_of(standby)[0], self.logs, 60)
+        self.add(self.hub3)
+        until(lambda: is_converted(self.hub3), self.logs, 120)
+        self.wait_for_all()
+        check(*self.hubs)
 
     def copy_over_a_slow_network(self):
         self.hub2.stop()

@@ -26,7 +26,7 @@ class ServiceStoreFeature final : public Feature {
         backend_(make_backend()),
         writer_(node, *backend_, pauses_),
         link_(node, writer_) {
-    node.add_routes(store_routes(writer_));
+    node.add_routes(store_routes(writer_, follower_));
     for (const std::string_view method : StoreRequest::methods)
       methods.add(std::string(method), std::bind_front(&ServiceStoreFeature::serve, this, method));
     methods.add("epoch", [this](const NodeMethods::Call& call, NodeMethods::Reply reply) {

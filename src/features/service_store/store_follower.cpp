@@ -1,5 +1,7 @@
 #include "service_store/store_follower.hpp"
 
+#include <algorithm>
+
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
 #include "service_store/store_ancestry.hpp"
@@ -12,6 +14,12 @@ constexpr std::chrono::seconds follower_lag_reported{10};  // longer than an ele
 constexpr std::chrono::seconds follower_retry_pause{3};
 /// A restored writer serves no store meanwhile, and a merge may fail again and again.
 constexpr std::chrono::seconds time_for_first_merges{50};
+
+bool has_all_heads(const Value& heads) {
+  for (const auto& [name, head] : heads.as_object())
+    if (!head.is_string()) return false;
+  return true;
+}
 
 }  // namespace
 
@@ -72,7 +80,7 @@ StoreFollower::StoreFollower(NodeContext& node, StoreFiles& files, StorePauses& 
       is_current_(std::move(is_current)),
       transfers_(node, files),
       current_at_(node.clock.now()) {
-  node.peers.handle(heads_route, [this](const PeerCall& call, NodeDone reply) { reply(serve_heads(call)); });
+  node.peers.handle(heads_route, std::bind_front(&StoreFollower::serve_heads, this));
   node.peers.handle(merge_route, std::bind_front(&StoreFollower::serve_merge, this));
 }
 
@@ -115,6 +123,7 @@ void StoreFollower::tick() {
   }
   if (!writer_.empty()) return;
   writer_ = writer->id;
+  pass_began_ = node_.clock.now();
   Value heads = Value::object();
   for (const std::string& name : files_.converted())
     if (const StoreState* const own = own_state(name)) heads.set(name, own->head);
@@ -129,6 +138,7 @@ void StoreFollower::compare(const Result<Value>& response) {
     return next_store();
   }
   pass_error_.clear();
+  if (!has_all_heads(*response)) pass_began_.reset();
   if (!is_shared())
     for (const std::string& name : files_.converted())
       if (own_state(name) != nullptr && response->find(name) == nullptr) waiting_[name] = Step::merge;
@@ -147,7 +157,10 @@ void StoreFollower::next_store() {
     const auto next = waiting_.extract(waiting_.begin());
     return advance(next.key(), next.mapped());
   }
-  if (waiting_.empty() && failures_.empty() && pass_error_.empty()) current_at_ = node_.clock.now();
+  if (waiting_.empty() && failures_.empty() && pass_error_.empty()) {
+    current_at_ = node_.clock.now();
+    if (pass_began_ && still_follows()) complete_at_ = pass_began_;
+  }
   waiting_.clear();
   writer_.clear();
 }
@@ -183,6 +196,35 @@ void StoreFollower::take(const std::string& name, Step step, const std::string& 
   databases_.run_on_folder(
       Arrival{&node_.state, name, head, step, is_shared(), transfers_.document(name), *std::move(image)},
       std::bind_front(&StoreFollower::advance, this, name));
+}
+
+bool StoreFollower::has_documents() {
+  return std::ranges::any_of(files_.current(),
+                             [this](const auto& each) { return !files_.is_converted(each.first); });
+}
+
+void StoreFollower::after_confirmed_writes(Job job) {
+  if (!is_shared() || databases_.is_idle()) return job();
+  databases_.run_on_folder([](StoreFolder&) { return true; },
+                           [job = std::move(job)](bool) mutable { job(); });
+}
+
+void StoreFollower::report_lag(NodeDone done) {
+  if (!node_.leadership.signer().may_sign()) return done(to_response(StoreLag{}));
+  if (!node_.leadership.check_may_write()) return done(to_response(lag()));
+  after_confirmed_writes([this, done = std::move(done)]() mutable { done(to_response(lag())); });
+}
+
+StoreLag StoreFollower::lag() {
+  const bool is_writer = node_.leadership.check_may_write().has_value();
+  const bool has_databases = files_.writer_has_databases() || !files_.converted().empty();
+  StoreLag report{.is_tracked = (!has_documents() && has_databases) || is_writer};
+  if (!report.is_tracked || !files_.is_saved()) return report;
+  if (is_writer && (is_shared() ? has_all_heads(writers_heads()) : !files_.awaits_standby()))
+    report.lag = std::chrono::milliseconds(0);
+  else if (complete_at_)
+    report.lag = std::chrono::ceil<std::chrono::milliseconds>(node_.clock.now() - *complete_at_);
+  return report;
 }
 
 std::vector<FeatureProblem> StoreFollower::problems() const {

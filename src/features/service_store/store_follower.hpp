@@ -7,6 +7,7 @@
 
 #include "database/store_databases.hpp"
 #include "service_store/store_pauses.hpp"
+#include "service_store/store_responses.hpp"
 #include "service_store/store_transfers.hpp"
 
 namespace p2p {
@@ -23,6 +24,8 @@ class StoreFollower {
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
   /// On the writer: whether that coordinator has just reported that all of the writer's commits are on its disk.
   [[nodiscard]] bool is_current(const std::string& node) const;
+  /// `done` gets a StoreLag, as of this call or later.
+  void report_lag(NodeDone done);
 
  private:
   static constexpr PeerRoute heads_route{
@@ -52,12 +55,18 @@ class StoreFollower {
   void next_store();
   void advance(const std::string& name, const Result<Step>& step);
   void take(const std::string& name, Step step, const std::string& head, Result<StoreImage> image);
+  /// Whether some store is not converted.
+  [[nodiscard]] bool has_documents();
+  /// An elected writer confirms a commit before its database has it.
+  void after_confirmed_writes(Job job);
+  [[nodiscard]] StoreLag lag();
 
   // store_follower_writer.cpp
   [[nodiscard]] Result<void> check_merges() const;
   /// Null for a store that cannot be copied now.
   [[nodiscard]] Value writers_heads() const;
-  [[nodiscard]] Result<Value> serve_heads(const PeerCall& call);
+  [[nodiscard]] Result<void> note_heads(const PeerCall& call);
+  void serve_heads(const PeerCall& call, NodeDone reply);
   void serve_merge(const PeerCall& call, NodeDone reply);
   void merge(const std::string& name, StoreImage other, NodeDone done);
 
@@ -73,7 +82,9 @@ class StoreFollower {
   std::map<std::string, std::string> synced_;  // heads, by store
   std::map<std::string, Failure> failures_;    // by store
   std::string pass_error_;
-  Instant current_at_;  // the end of the last pass without a failure
+  Instant current_at_;                  // the end of the last pass without a failure
+  std::optional<Instant> pass_began_;   // empty if the writer has withheld a store from this pass
+  std::optional<Instant> complete_at_;  // the start of the last pass that has copied everything
 
   std::map<std::string, Report> reports_;  // by node
   bool is_merging_ = false;

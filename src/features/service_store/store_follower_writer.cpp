@@ -55,14 +55,14 @@ Value StoreFollower::writers_heads() const {
   return heads;
 }
 
-Result<Value> StoreFollower::serve_heads(const PeerCall& call) {
+Result<void> StoreFollower::note_heads(const PeerCall& call) {
   if (auto allowed = check_store_peer(node_, call); !allowed) return fail(allowed.error());
   if (!node_.leadership.check_may_write())
     return fail(Errc::conflict, node_.peers.self() + " is not the writer");
   const Value& reported = call.body["heads"];
   if (!reported.is_object()) return fail(Errc::invalid_request, "heads: expected an object");
   reports_[call.from.subject] = {call.body["synced"], node_.clock.now()};
-  Value heads = writers_heads();
+  const Value heads = writers_heads();
   bool has_nothing_newer = true;
   for (const auto& [name, head] : reported.as_object()) {
     if (const StoreState* const own = own_state(name); own != nullptr && heads[name] == head)
@@ -71,7 +71,16 @@ Result<Value> StoreFollower::serve_heads(const PeerCall& call) {
       has_nothing_newer = false;
   }
   if (has_nothing_newer && reported.size() == heads.size()) files_.note_databases_merged();
-  return heads;
+  return {};
+}
+
+void StoreFollower::serve_heads(const PeerCall& call, NodeDone reply) {
+  if (auto noted = note_heads(call); !noted) return reply(fail(noted.error()));
+  after_confirmed_writes([this, reply = std::move(reply)]() mutable {
+    Value heads = writers_heads();
+    if (has_documents()) heads.set("/documents", nullptr);  // not the name of a service
+    reply(std::move(heads));
+  });
 }
 
 bool StoreFollower::is_current(const std::string& node) const {

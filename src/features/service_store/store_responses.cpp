@@ -30,6 +30,15 @@ constexpr std::array store_list_fields{field<&StoreList::stores>("stores")};
 constinit const DocumentType StoreList::document =
     document_type<StoreList>(store_list_fields, {.response_name = "Stores"});
 
+constexpr std::array store_lag_fields{
+    field<&StoreLag::is_tracked>(
+        "tracked", "True on the writer, and on other coordinators that have stores, if all are converted"),
+    field<&StoreLag::lag>(
+        "lag_ms",
+        "This node's files have all writes that were confirmed at least that long ago; null if unknown")};
+constinit const DocumentType StoreLag::document =
+    document_type<StoreLag>(store_lag_fields, {.response_name = "StoreLag"});
+
 constexpr std::array store_key_fields{
     field<&StoreKeyRow::key>("key"), field<&StoreKeyRow::version>("version"),
     field<&StoreKeyRow::bytes>("bytes"),

@@ -1,6 +1,7 @@
 // The responses of the routes /stores.
 #pragma once
 
+#include <chrono>
 #include <optional>
 
 #include "model/documents/document.hpp"
@@ -21,6 +22,12 @@ struct StoreSummary {
 
 struct StoreList {
   std::vector<StoreSummary> stores{};
+  static const DocumentType document;
+};
+
+struct StoreLag {
+  bool is_tracked = false;
+  std::optional<std::chrono::milliseconds> lag{};
   static const DocumentType document;
 };
 

@@ -1,6 +1,7 @@
 // The routes of /stores, for administrators. The audit log gets keys, but no values.
 #include "model/method_path.hpp"
 #include "service_layer/dry_run.hpp"
+#include "service_store/store_follower.hpp"
 #include "service_store/store_responses.hpp"
 #include "service_store/store_writer.hpp"
 
@@ -11,6 +12,11 @@ constexpr RoutePolicy manage_stores{.min_role = Role::admin, .scope = "admin:ser
 
 void list_stores(StoreWriter& writer, ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (parse_query(api, request, exchange)) writer.list(responder(api, request, exchange));
+}
+
+void show_store_lag(StoreFollower& follower, ApiContext& api, const Request& request,
+                    HttpExchange& exchange) {
+  if (parse_query(api, request, exchange)) follower.report_lag(responder(api, request, exchange));
 }
 
 Result<void> check_store_and_key(const Request& request, const Query& query) {
@@ -107,10 +113,12 @@ void remove_store_keys(StoreWriter& writer, const RouteChange<NoBody, StoreRemov
 
 }  // namespace
 
-std::vector<Route> store_routes(StoreWriter& writer) {
+std::vector<Route> store_routes(StoreWriter& writer, StoreFollower& follower) {
   using enum StoreRequest::Verb;
   // clang-format off
   return {
+      {.verb = "GET", .pattern = "/cluster/store-lag", .handler = bound(&show_store_lag, follower), .policy = manage_stores,
+       .doc = {.id = "getStoreLag", .tag = "Administration", .summary = "Show how far this coordinator's stores lag", .response_type = &StoreLag::document}},
       {.verb = "GET", .pattern = "/stores", .handler = bound(&list_stores, writer), .policy = manage_stores, .needs_writer = true,
        .doc = {.id = "listStores", .tag = "Administration", .summary = "List the stores of services", .response_type = &StoreList::document}},
       {.verb = "GET", .pattern = "/stores/{store_name}", .handler = bound(&ask_store<list>, writer), .policy = manage_stores,

@@ -52,6 +52,7 @@ class StoreWriter {
   bool is_scheduled_ = false;
 };
 
-[[nodiscard]] std::vector<Route> store_routes(StoreWriter& writer);
+class StoreFollower;
+[[nodiscard]] std::vector<Route> store_routes(StoreWriter& writer, StoreFollower& follower);
 
 }  // namespace p2p

@@ -209,6 +209,7 @@ constexpr RoleRow role_table[] = {
     {"PUT", "/packages/{hash}", "----y-", "deploy"},
     {"POST", "/packages/{hash}/share", "----y-"},
     {"GET", "/peer/packages/{hash}/{offset}", "-----y"},
+    {"GET", "/cluster/store-lag", "----y-"},
     {"GET", "/stores", "----y-"},
     {"GET", "/stores/{store_name}", "----y-"},
     {"GET", "/stores/{store_name}/values", "----y-"},

@@ -119,20 +119,11 @@ def remove_a_person(company):
     company.enter(f"{AS_EVE} nodes", code=4)
 
 
-def has_copied(coordinator, item):
-    """The stores of all but the writer lag by about two seconds, and so do their backups."""
-    query = f"""import sqlite3
-database = sqlite3.connect("file:{STATE}/stores/work_queue.db?mode=ro", uri=True)
-print(*database.execute("SELECT count(*) FROM entries WHERE key LIKE '%/{item}'").fetchone())"""
-    return int(coordinator.run("runuser -u p2p_admin python3", query).out) > 0
-
-
 def remove_a_person_and_restore_an_earlier_backup(company, ledger):
     """All coordinators lose their state. The proxy of the first keeps running, so no order may fail."""
     first, items = company.coordinators[0], company.streams["items"]
     backed_up = set(items.values())
-    eventually("the copy of the latest item", lambda: has_copied(first, max(backed_up)), 10)
-    assert "only the writer's backup" in company.enter("p2p_admin backup state.tar.gz", on=first)
+    assert "writes to stores" not in company.enter("p2p_admin backup state.tar.gz", on=first)
     remove_a_person(company)
     with ledger.outage_of("items", "signatures"):
         for machine in company.coordinators:
@@ -145,7 +136,7 @@ def remove_a_person_and_restore_an_earlier_backup(company, ledger):
         company.enter("p2p_admin coordinators recover --yes || test $? = 7", on=first)   # 7: a machine has not reconnected yet
     assert re.search("may be outdated.*stores", company.enter("p2p_admin status"))
     ledger.reported_lost = at_risk - ledger.finished_items()
-    say(f"the restore has lost {len(ledger.reported_lost)} items, all confirmed after the one that the backup waited for")
+    say(f"the restore has lost {len(ledger.reported_lost)} items, all confirmed after the backup began")
     company.enter(f"{AS_EVE} nodes", code=4)
     company.add_coordinators()
     for machine in company.coordinators[1:]:

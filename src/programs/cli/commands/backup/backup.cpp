@@ -19,6 +19,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/backup/restore_state.hpp"
 #include "cli/commands/backup/state_owner.hpp"
+#include "cli/commands/backup/store_lag.hpp"
 #include "cli/commands/backup/write_backup.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/settings/config_sources.hpp"
@@ -66,6 +67,7 @@ struct BackupResult {
   std::vector<std::string> skipped_files;
   std::set<std::string> account_data;
   bool has_stores = false;
+  std::optional<bool> are_stores_current{};
 };
 
 /// The data folders of services that have, or had, their own account. `names` are paths in the state directory.
@@ -83,9 +85,11 @@ std::set<std::string> data_of_accounts(std::ranges::input_range auto names) {
   return folders;
 }
 
-Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int file, const std::string& path) {
+Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int file, const std::string& path,
+                                    const Clock& clock) {
   const backup::ActingAsOwner owner(folder);
   if (!owner.status()) return fail(owner.status().error());
+  const std::optional<bool> are_stores_current = backup::wait_for_stores(folder, clock);
   Result<backup::Snapshot> snapshot = backup::take_snapshot(folder);
   if (!snapshot) return fail(std::move(snapshot.error()));
   Result<backup::Written> written = backup::write_backup(*snapshot, file, path);
@@ -94,7 +98,7 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
   const auto is_store = [](const std::string& name) { return name.starts_with("stores/"); };
   return BackupResult{*std::move(written), std::move(snapshot->skipped_files),
                       data_of_accounts(std::views::transform(snapshot->files, name_of)),
-                      std::ranges::any_of(snapshot->files, is_store, name_of)};
+                      std::ranges::any_of(snapshot->files, is_store, name_of), are_stores_current};
 }
 
 std::unexpected<Error> backup_exists(const std::string& path) {
@@ -119,11 +123,11 @@ Result<void> check_backup_path(const std::string& path, const std::filesystem::p
 
 /// The file gets its name only after it was verified.
 Result<BackupResult> write_backup_file(const std::filesystem::path& folder, const std::string& path,
-                                       bool may_overwrite) {
+                                       bool may_overwrite, const Clock& clock) {
   if (auto fits = check_backup_path(path, folder, may_overwrite); !fits) return fail(std::move(fits.error()));
   Result<StagedFile> file = StagedFile::create(path, {.may_replace = may_overwrite});
   if (!file) return fail(Errc::invalid_params, file.error().message());
-  Result<BackupResult> result = write_as_owner(folder, file->descriptor(), path);
+  Result<BackupResult> result = write_as_owner(folder, file->descriptor(), path, clock);
   if (!result) return result;
   Result<void> done = backup::verify_backup(result->written, file->descriptor(), path);
   if (done) done = file->publish();
@@ -202,20 +206,26 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   if (is_piped && cli.terminal.info().out_is_terminal)
     return fail(Errc::invalid_params,
                 "cannot write the archive: standard output is a terminal; specify a file, or use a pipe");
-  const Result<BackupResult> result = is_piped
-                                          ? write_as_owner(state->folder, STDOUT_FILENO, "standard output")
-                                          : write_backup_file(state->folder, path, args.has("force"));
+  const Result<BackupResult> result =
+      is_piped ? write_as_owner(state->folder, STDOUT_FILENO, "standard output", cli.clock)
+               : write_backup_file(state->folder, path, args.has("force"), cli.clock);
   if (!result) return fail(result.error());
   const backup::Written& written = result->written;
   std::set<std::string> account_data = result->account_data;
   std::erase_if(account_data,
                 [](const std::string& folder) { return !has_data(folder); });  // only root can tell
+  const std::optional<bool> are_stores_current = result->are_stores_current;
+  if (are_stores_current == false)
+    cli.terminal.err(
+        "warning: this coordinator has not caught up with the writer, so the backup may lack writes to "
+        "stores; check 'p2p_admin status', and back up again\n");
   const Value document{
       {"file", path},
       {"state_dir", state->folder.native()},
       {"files", written.files},
       {"bytes", written.bytes},
       {"encrypted", false},
+      {"stores_current", are_stores_current ? Value(*are_stores_current) : Value()},
       {"skipped", warn_of_each(cli, result->skipped_files, skipped_file_text)},
       {"account_data",
        warn_of_each(
@@ -246,7 +256,7 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       text_of_bytes(static_cast<double>(written.bytes)),
       is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
                : "verified"));
-  if (result->has_stores)
+  if (result->has_stores && !are_stores_current.has_value())
     cli.terminal.note(
         "With several coordinators, only the writer's backup is sure to have the latest writes to stores.\n");
   return 0;
