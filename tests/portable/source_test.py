@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -28,7 +29,7 @@ class Debian13(unittest.TestCase):
                                   text=True, errors="replace", check=False)
         self.assertEqual(made.returncode, 0, made.stdout[-8000:])
         self.assertIn("demo: all steps passed", made.stdout)
-        self.assertNotRegex(made.stdout, r"pp:\d+:\d+: warning")
+        self.assertEqual(re.findall(r"\S+pp:\d+:\d+: warning.*", made.stdout), [])
 
 
 if __name__ == "__main__":

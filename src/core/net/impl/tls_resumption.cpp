@@ -15,8 +15,16 @@ std::string digest_of_trust(const TlsClient::Settings& settings) {
                                                 settings.ca_key_hash, settings.ca))));
 }
 
+std::time_t session_start(const SSL_SESSION& session) {
+#if OPENSSL_VERSION_PREREQ(3, 4)
+  return SSL_SESSION_get_time_ex(&session);
+#else
+  return SSL_SESSION_get_time(&session);
+#endif
+}
+
 bool is_session_current(SSL_SESSION& session) {
-  const std::chrono::seconds age(std::time(nullptr) - SSL_SESSION_get_time(&session));
+  const std::chrono::seconds age(std::time(nullptr) - session_start(session));
   const X509* const certificate = SSL_SESSION_get0_peer(&session);
   return age.count() >= 0 && age < session_lifetime && certificate != nullptr &&
          X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
