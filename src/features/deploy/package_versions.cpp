@@ -36,11 +36,10 @@ void PackageVersions::start() {
       loop_, alive_, [folders = folders_, store = store_] { return folders.clean_up(store); },
       [this](const Result<void>& cleaned) {
         if (cleaned) return;
-        log_.warn(
-            "Deploy",
-            "cannot check for and clean up an interrupted deployment in the services folder: {}; this is "
-            "tried again at the next start",
-            cleaned.error().message());
+        log_.warn("Deploy",
+                  "cannot check and clean up the deployments in the services folder: {}; the check is "
+                  "tried again at the next start",
+                  cleaned.error().message());
       });
   installed_ = folders_.installed();
   look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });

@@ -318,7 +318,7 @@ Result<void> ServiceFolders::clean_up(const PackageStore& store) const {
 }
 
 Result<void> ServiceFolders::add_missing_digests(const PackageStore& store) const {
-  Result<void> outcome;
+  std::string failures;
   for (const ServiceVersions::Installed& each : installed()) {
     const fs::path folder = services_ / each.service;
     std::optional<Mark> mark = read_mark(folder, each.service);
@@ -326,11 +326,15 @@ Result<void> ServiceFolders::add_missing_digests(const PackageStore& store) cons
     FolderContent content = content_of(folder);
     if (content.hash != mark->content)
       content = content_of_package(store, mark->package, place("new") / each.service);
-    if (content.program_digest.empty()) continue;
     mark->program_digest = content.program_digest;
-    if (auto written = write_mark(folder, *mark); !written) outcome = written;
+    const Result<void> written =
+        content.hash.empty()
+            ? fail(Errc::unavailable, "its folder was edited, and its package cannot be read")
+            : write_mark(folder, *mark);
+    if (!written) failures += each.service + ": " + written.error().message() + "; ";
   }
-  return outcome;
+  if (failures.empty()) return {};
+  return fail(Errc::unavailable, failures + "if you undo edits there, restart the program yourself");
 }
 
 Result<void> ServiceFolders::finish_interrupted() const {

@@ -288,6 +288,18 @@ TEST(ServiceFolders, a_mark_without_a_digest_gets_that_of_its_package) {
   }
 }
 
+TEST(ServiceFolders, a_digest_that_cannot_be_added_is_reported) {
+  const Services at;
+  put(at.temp / "source/service.toml", "[program]\nrun = [\"python3\", \"main.py\"]\n");
+  const std::string package = at.package("1");
+  ASSERT_EQ(at.install(package), "");
+  put(at.temp / "services/web/main.py", "edited");
+  put(at.temp / "services/web/.deployed", R"({"service":"web","package":")" + package + "\"}");
+  EXPECT_THAT(message_of(at.folders.clean_up(PackageStore(at.temp / "empty"))),
+              HasSubstr("web: its folder was edited"));
+  EXPECT_TRUE(at.folders.clean_up(at.store));
+}
+
 TEST(ServiceFolders, a_deployed_service_is_removed) {
   const Services at;
   ASSERT_EQ(at.install(at.package("1")), "");
