@@ -145,6 +145,7 @@ class Followers(QuorumCase):
                 self.assertEqual(self.backup_of(machine), (True, "", number))
 
         standby = self.hub2
+        self.assertIn("only the writer's backup", standby.ran("backup", "no_stores.tar.gz").stderr)
         prepare_faults(standby)
         self.write(last="first")
         self.wait_for_copy()

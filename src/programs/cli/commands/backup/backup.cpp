@@ -25,6 +25,7 @@
 #include "cli/settings/config_sources.hpp"
 #include "config/written_path.hpp"
 #include "hosting/account_data.hpp"
+#include "state/network_files.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {
@@ -66,7 +67,7 @@ struct BackupResult {
   backup::Written written;
   std::vector<std::string> skipped_files;
   std::set<std::string> account_data;
-  bool has_stores = false;
+  bool is_of_coordinator = false;
   std::optional<bool> are_stores_current{};
 };
 
@@ -95,10 +96,13 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
   Result<backup::Written> written = backup::write_backup(*snapshot, file, path);
   if (!written) return fail(std::move(written.error()));
   const auto name_of = [](const backup::SnapshotFile& saved) { return saved.entry.name; };
-  const auto is_store = [](const std::string& name) { return name.starts_with("stores/"); };
+  // A new coordinator may not know yet that there are stores.
+  const auto shows_coordinator = [](const std::string& name) {
+    return name == ca_key_file || name.starts_with("stores/");
+  };
   return BackupResult{*std::move(written), std::move(snapshot->skipped_files),
                       data_of_accounts(std::views::transform(snapshot->files, name_of)),
-                      std::ranges::any_of(snapshot->files, is_store, name_of), are_stores_current};
+                      std::ranges::any_of(snapshot->files, shows_coordinator, name_of), are_stores_current};
 }
 
 std::unexpected<Error> backup_exists(const std::string& path) {
@@ -256,7 +260,7 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       text_of_bytes(static_cast<double>(written.bytes)),
       is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
                : "verified"));
-  if (result->has_stores && !are_stores_current.has_value())
+  if (result->is_of_coordinator && !are_stores_current.has_value())
     cli.terminal.note(
         "With several coordinators, only the writer's backup is sure to have the latest writes to stores.\n");
   return 0;
