@@ -140,6 +140,20 @@ class Schemas(unittest.TestCase):
                      "methods.put.stream = true", 'vars.a = { name = "A" }', "events.a = 1", "limits.processes = -1"):
             self.assertNotEqual(mistakes(self.service, text), [], text)
 
+    def test_the_manual_has_a_row_for_each_key_of_a_service_and_no_other(self):
+        page = (ROOT / "docs/reference/service-toml.md").read_text()
+        rows = set(re.findall(r"^\| `([a-z_.]+)` \| .* \| .* \| .* \|$", page, re.M))
+        keys = {".".join(path).removeprefix("methods.some.").partition(".some")[0]
+                for path, part in parts(self.service) if "properties" not in part}
+        self.assertEqual(rows - {"stream", "threadsafe"}, keys - {"methods"})
+
+    def test_the_manual_names_each_member_of_an_entry_of_the_cluster_file(self):
+        for section, schema in self.cluster["properties"].items():
+            page = ROOT / "docs/reference" / ("runbooks.md" if section == "runbooks" else "cluster-file.md")
+            paths = ([key for key in path if key != "some"] for path, _ in parts(schema))
+            members = {path[0] for path in paths if path}
+            self.assertEqual(members - set(re.findall(r"`(\w+)", page.read_text())), set(), section)
+
     def lint(self, path, value):
         """What the reader says about that key."""
         with tempfile.TemporaryDirectory() as top:
