@@ -30,6 +30,10 @@ class Units(MachinesTest):
         cls.ctl.run(f"systemctl enable --now {UNIT}")
         encrypt(cls.web, "join_token", cls.ctl.run("p2p_admin token join -q").out)
         cls.web.put(CONFIG, f'[join]\ncoordinators = ["{cls.ctl.address}:8001"]\n')
+        cls.start_worker()
+
+    @classmethod
+    def start_worker(cls):
         cls.web.run("systemctl enable --now p2p-admin@worker")
         wait_for("both nodes", lambda: ": 2 alive" in cls.ctl.run("p2p_admin nodes", code=None).out)
 
@@ -61,6 +65,9 @@ class Units(MachinesTest):
         wait_for("its return", lambda: self.ctl.succeeds("p2p_admin call slow.health_check"))
 
     def test_a_node_waits_for_an_address_that_comes_late(self):
+        # A worker that learnt this address would refuse the usual one until 30 s after it had declared the node dead.
+        self.web.run("systemctl stop p2p-admin@worker")
+        self.addCleanup(self.start_worker)
         self.addCleanup(self.restore)
         self.ctl.put(CONFIG, '[node]\naddress = "10.9.9.9"\n')
         self.ctl.run(f"systemctl restart --no-block {UNIT}")
