@@ -6,5 +6,6 @@ foreach(name dashboard jobs job_pages notifications problems programs bundle sso
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run
 endforeach()
+set_tests_properties(browser.dashboard PROPERTIES TIMEOUT 1500)   # Chromium needs much CPU time, and shares it with other suites
 set_tests_properties(browser.sso PROPERTIES LABELS network)
 set_tests_properties(browser.sso_firefox PROPERTIES LABELS provider)   # only ./run test --all installs Firefox
