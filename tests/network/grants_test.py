@@ -55,6 +55,7 @@ class OneCoordinator(HubCase):
         cls.web.serve("manual", {"main.py": SOURCE + "# edited"})
         deploy(cls.ctl, "manual")
         cls.web.joins(cls.ctl, "--tag", "kind=shop")
+        cls.ctl.wait_nodes("ctl", "web")
         cls.net.dial("edge")
         deploy(cls.ctl, "watcher", "--node", "web", "--node", "edge")
         cls.near, cls.far = copy_on(cls.web), copy_on(cls.edge)

@@ -122,7 +122,7 @@ class Machine:
         return self.started[-1]
 
     def start(self, *args, env=None, ready=True):
-        """Starts a node, and waits until it responds to commands of this machine; with `ready`, until it has joined."""
+        """Starts a node, and waits until it responds to `health`, or without `ready` to `nodes`. It may not have joined yet."""
         self.node = self.launch(args, env or {})
         until(self.is_ready if ready else lambda: self.ran("nodes").returncode == 0,
               lambda: f"{self.space} is ready: {self.text()[-3000:]}", 60)

@@ -44,6 +44,7 @@ class Delivery(HubCase):
         net = self.enterContext(hub_cluster(hubs=(), edges=("edge",), workers=("web",), spare=("other",)))
         ctl, web, edge, other = net.ctl, net["web"], net.dial("edge"), net["other"]
         other.joins(ctl, "--tag", "env=prod")
+        ctl.wait_nodes("ctl", "web", "edge", "other")
         ctl.run("label", "web", "edge", "env=prod", "--yes")
         api = vars_of(ctl)
         api.set("first-password")
