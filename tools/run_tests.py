@@ -116,7 +116,7 @@ def main(arguments: list[str]) -> int:
             return code
         print(f"\n{len(failed)} failed; each is run once more, alone", flush=True)
         code, failed_again = run_ctest(tree, pathlib.Path(place, "second.xml"),
-                                       [*chosen_configuration(selection), "--rerun-failed"])
+                                       [*chosen_configuration(selection), "--rerun-failed", "--parallel", "1"])
     if code != 0 and not failed_again:
         return code
     flaky = "".join(f"flaky: {name} ({failure.reason})\n" for name, failure in failed.items() if name not in failed_again)
