@@ -40,10 +40,10 @@ class Loops:
             keys += [each[0] for each in entries]
         return keys
 
-    async def fill(service, prefix, count, size):
+    async def fill(service, prefix, count, size, start=0):
         """Puts PREFIX000000 and so on, each with `size` random characters, in few commits."""
         step = max(1, min(256, 400_000 // (size + 100)))
-        for first in range(0, count, step):
+        for first in range(start, count, step):
             await Loops.store_write(service, [("put", f"{prefix}{n:06}", os.urandom(size).hex()[:size])
                                               for n in range(first, min(count, first + step))])
         return count

@@ -65,7 +65,8 @@ class Pages(NetworkCase):
 
     def check_full_store(self):
         prefix = "a&é+%/"
-        self.assertEqual(ask(self.web, "fill", prefix, 50_000, 620), 50_000)
+        for start in range(0, 50_000, 5000):  # one call could exceed its deadline under a sanitizer
+            self.assertEqual(ask(self.web, "fill", prefix, start + 5000, 620, start), start + 5000)
         self.assertEqual(self.fullness(), (50_000, 32 << 20, 100))
         values = {key: value for key, (_, value) in saved(self.hub).items()}
         self.assertTrue(self.hub.json("store", "get", "notes") == values)
