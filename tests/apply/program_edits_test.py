@@ -1,5 +1,6 @@
 """`apply` and `deploy` report success only if a program runs the files that were deployed."""
 
+import json
 import unittest
 
 from apply_kit import ApplyCase, changes_recorded
@@ -44,6 +45,26 @@ class ProgramEdits(ApplyCase):
         self.wait_for_start("edited")
         (self.copy / ".env").write_text("good\n")
         self.assert_repaired("the program was started with")
+
+    def start_edited_without_a_digest(self):
+        mark = json.loads((self.copy / ".deployed").read_text())
+        del mark["program_digest"]
+        self.write("mark", json.dumps(mark)).replace(self.copy / ".deployed")
+        (self.copy / ".env").write_text("edited\n")
+        self.web1.run("service", "reload", "site")
+        self.wait_for_start("edited")
+        until(lambda: self.pages()["site"]["nodes"][0]["edits"] == ".env", self.pages)
+
+    def test_an_undone_edit_is_reported_when_the_mark_has_no_digest(self):
+        self.start_edited_without_a_digest()
+        (self.copy / ".env").write_text("good\n")
+        self.assert_repaired("the program was started with")
+
+    def test_an_undone_edit_is_deployed_at_once_when_the_mark_has_no_digest(self):
+        self.start_edited_without_a_digest()
+        (self.copy / ".env").write_text("good\n")
+        self.hub.run("deploy", self.folder, *ON_WEB1)
+        self.assertEqual(self.wait_for_start(self.deployed), self.deployed)
 
     def test_an_added_file_of_any_type_and_a_stricter_mode_but_not_what_is_never_packed(self):
         recorded = changes_recorded(self.web1)

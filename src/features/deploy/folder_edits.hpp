@@ -34,6 +34,7 @@ class FolderEdits {
   /// Sorted by path.
   [[nodiscard]] std::vector<FolderEdit> find(const std::filesystem::path& folder);
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
+  [[nodiscard]] bool is_program() const noexcept { return is_program_; }
   /// The size of the files that the last call had to compare again.
   [[nodiscard]] std::size_t changed_bytes() const noexcept { return changed_bytes_; }
 

@@ -287,6 +287,9 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
     cache.edits.emplace(*std::move(entries), is_program);
   }
   cache.summary = summarise_edits(cache.edits->find(folder));
+  // Without the digest, the program may still run an edit that was undone. A restore records it.
+  if (cache.summary.empty() && cache.edits->is_program() && mark->program_digest.empty())
+    cache.summary = "possibly those that the program was started with";
   cache.calls_to_skip = looks_to_skip(cache.edits->size(), cache.edits->changed_bytes());
   return cache.summary;
 }
@@ -326,6 +329,7 @@ Result<void> ServiceFolders::add_missing_digests(const PackageStore& store) cons
     FolderContent content = content_of(folder);
     if (content.hash != mark->content)
       content = content_of_package(store, mark->package, place("new") / each.service);
+    if (!content.hash.empty() && content.program_digest.empty()) continue;  // only an edit made it a program
     mark->program_digest = content.program_digest;
     const Result<void> written =
         content.hash.empty()
@@ -334,7 +338,7 @@ Result<void> ServiceFolders::add_missing_digests(const PackageStore& store) cons
     if (!written) failures += each.service + ": " + written.error().message() + "; ";
   }
   if (failures.empty()) return {};
-  return fail(Errc::unavailable, failures + "if you undo edits there, restart the program yourself");
+  return fail(Errc::unavailable, failures + "deploy such a program again");
 }
 
 Result<void> ServiceFolders::finish_interrupted() const {
@@ -435,7 +439,7 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
 }
 
 /// File by file, since an exchange would take the service's own data away. After a crash the remaining edits are reported.
-Result<ServiceFolders::Change> ServiceFolders::undo_edits(const Mark& mark, const PackageStore& store) const {
+Result<ServiceFolders::Change> ServiceFolders::undo_edits(Mark mark, const PackageStore& store) const {
   const Result<ArchiveFile> archive = store.load(mark.package);
   if (!archive) return fail(archive.error());
   Result<std::vector<PackageEntry>> entries = list_package(*archive);
@@ -446,6 +450,10 @@ Result<ServiceFolders::Change> ServiceFolders::undo_edits(const Mark& mark, cons
   if (ready) ready = sync_folder(fresh, *archive);
   FolderEdits edited(*std::move(entries), program_facts_in(*archive).has_value());
   const fs::path kept = place("kept") / mark.service;
+  if (ready && edited.is_program() && mark.program_digest.empty()) {
+    mark.program_digest = content_of(fresh).program_digest;
+    ready = write_mark(folder, mark);
+  }
   fs::path backup;
   if (ready) ready = restore_paths(edited.find(folder), fresh, folder, kept, backup);
   if (ready) {  // edited ignore rules may have hidden added files

@@ -79,7 +79,7 @@ class ServiceFolders {
   /// To the marks of programs that an earlier version of the node has installed.
   [[nodiscard]] Result<void> add_missing_digests(const PackageStore& store) const;
   [[nodiscard]] Result<void> prepare(Mark mark, const PackageStore& store) const;
-  [[nodiscard]] Result<Change> undo_edits(const Mark& mark, const PackageStore& store) const;
+  [[nodiscard]] Result<Change> undo_edits(Mark mark, const PackageStore& store) const;
   [[nodiscard]] Result<void> exchange(const std::string& service) const;
   [[nodiscard]] Result<std::filesystem::path> put_away(const std::string& service,
                                                        const std::string& name = {}) const;

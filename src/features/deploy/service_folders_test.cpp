@@ -300,6 +300,25 @@ TEST(ServiceFolders, a_digest_that_cannot_be_added_is_reported) {
   EXPECT_TRUE(at.folders.clean_up(at.store));
 }
 
+TEST(ServiceFolders, a_program_without_a_digest_counts_as_edited_until_it_is_restored) {
+  const Services at;
+  put(at.temp / "source/service.toml", "[program]\nrun = [\"python3\", \"main.py\"]\n");
+  const std::string package = at.package("1");
+  ASSERT_EQ(at.install(package), "");
+  const std::string digest = at.folders.installed().at(0).program_digest;
+  const PackageStore empty(at.temp / "empty");
+  for (const auto& [text, store] : {std::pair{"1", at.store}, {"1", empty}, {"edited", at.store}}) {
+    put(at.temp / "services/web/main.py", text);
+    put(at.temp / "services/web/.deployed", R"({"service":"web","package":")" + package + "\"}");
+    ServiceFolders::EditCache cache;
+    EXPECT_NE(at.folders.edits("web", store, cache), "") << text;
+    EXPECT_TRUE(at.folders.install("web", package, false, store, true).value().was_changed) << text;
+    EXPECT_EQ(at.folders.installed().at(0).program_digest, digest) << text;
+    EXPECT_EQ(at.folders.edits("web", store, cache), "") << text;
+    EXPECT_FALSE(at.folders.install("web", package, false, store, true).value().was_changed) << text;
+  }
+}
+
 TEST(ServiceFolders, a_deployed_service_is_removed) {
   const Services at;
   ASSERT_EQ(at.install(at.package("1")), "");
