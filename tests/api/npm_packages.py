@@ -38,10 +38,11 @@ def install(folder):
 
 
 def copy(folder, place):
-    """Programs find their packages in node_modules beside them."""
+    """Programs find their packages in node_modules beside them. Another test may be reading an unchanged file."""
     for file in folder.iterdir():
-        if file.is_file():
-            shutil.copy(file, place / file.name)
+        target = place / file.name
+        if file.is_file() and not (target.exists() and target.read_bytes() == file.read_bytes()):
+            shutil.copy(file, target)
 
 
 def run_npm(place):

@@ -1,4 +1,7 @@
-"""POST /mcp with the official client, and with requests that no official client sends."""
+"""POST /mcp with the official client, and with requests that no official client sends.
+
+List a new test class in CMakeLists.txt, or it does not run.
+"""
 
 import json
 import os

@@ -10,12 +10,12 @@ function(slow seconds)
   set_tests_properties(${ARGN} PROPERTIES COST ${seconds} LABELS slow)   # ctest adds to the labels
 endfunction()
 
-takes(30 api.calls api.service_page cli.shell demo guide.web-pages network.labels network.quorum_history system)
-takes(20 apply.access sso.expiry api.map api.moving_service network.service_impact simulation.services)
-takes(10 cli.config_shown cli.hints cli.var_types host.node_sdk_conformance host.node_sdk_process)
-takes(20 access api.cache_redis api.drain api.jobs cli.develop cli.events cli.run_output cluster host.python_sdk mcp
-  api.exclusive network.dial_out_trust)
-takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.run_as cli.trial
+takes(60 host.python_sdk)
+takes(30 mcp api.calls api.service_page demo guide.web-pages network.quorum_history system)
+takes(20 apply.access sso.expiry api.map)
+takes(10 cli.config_shown cli.hints host.node_sdk_conformance host.node_sdk_process)
+takes(20 access api.drain cli.events cluster api.exclusive)
+takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.trial
   guide.deploy-services guide.first-steps network.upgrade package.install)
 takes(10 api.host_python api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
@@ -78,7 +78,10 @@ slow(100 browser.sso)
 slow(40 sso.rights network.audit_changes)
 slow(20 sso.command_line apply.schemas apply.runbooks)
 slow(60 apply.cluster apply.interruptions apply.seeded apply.deployments)
-slow(35 apply.program_edits apply.settings apply.vars)
+slow(90 apply.program_edits)
+slow(35 apply.settings apply.vars)
+slow(45 api.jobs cli.shell mcp.cluster network.dial_out_trust network.labels simulation.services)
+slow(30 api.cache_redis api.moving_service cli.cp cli.develop cli.run_as cli.run_output cli.var_types network.service_impact)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
 set_tests_properties(network.quorum network.quorum_burst network.failover network.store_flood PROPERTIES PROCESSORS 2)
