@@ -58,7 +58,7 @@ class ProgramEdits(ApplyCase):
     def test_an_undone_edit_is_reported_when_the_mark_has_no_digest(self):
         self.start_edited_without_a_digest()
         (self.copy / ".env").write_text("good\n")
-        self.assert_repaired("the program was started with")
+        self.assert_repaired("digest was not recorded")
 
     def test_an_undone_edit_is_deployed_at_once_when_the_mark_has_no_digest(self):
         self.start_edited_without_a_digest()

@@ -35,6 +35,7 @@ void PackageVersions::start() {
   run_on_pool(
       loop_, alive_, [folders = folders_, store = store_] { return folders.clean_up(store); },
       [this](const Result<void>& cleaned) {
+        look();
         if (cleaned) return;
         log_.warn("Deploy",
                   "cannot check and clean up the deployments in the services folder: {}; the check is "
@@ -42,7 +43,6 @@ void PackageVersions::start() {
                   cleaned.error().message());
       });
   installed_ = folders_.installed();
-  look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });
   keep_packages();
 }
 

@@ -289,7 +289,7 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
   cache.summary = summarise_edits(cache.edits->find(folder));
   // Without the digest, the program may still run an edit that was undone. A restore records it.
   if (cache.summary.empty() && cache.edits->is_program() && mark->program_digest.empty())
-    cache.summary = "possibly those that the program was started with";
+    cache.summary = "unknown, because the program's digest was not recorded";
   cache.calls_to_skip = looks_to_skip(cache.edits->size(), cache.edits->changed_bytes());
   return cache.summary;
 }
@@ -389,7 +389,7 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
     std::erase(next.previous, package);
     if (next.previous.size() > max_previous) next.previous.resize(max_previous);
     if (content.hash == package) {  // whoever deploys from the services folder has it there already
-      next.by_hand = true;
+      next.by_hand = !mark || mark->package != package || mark->by_hand;
       next.program_digest = content.program_digest;
       if (auto written = write_mark(folder, next); !written) return fail(written.error());
       return Change{true, {}};

@@ -316,6 +316,7 @@ TEST(ServiceFolders, a_program_without_a_digest_counts_as_edited_until_it_is_res
     EXPECT_EQ(at.folders.installed().at(0).program_digest, digest) << text;
     EXPECT_EQ(at.folders.edits("web", store, cache), "") << text;
     EXPECT_FALSE(at.folders.install("web", package, false, store, true).value().was_changed) << text;
+    EXPECT_THAT(content(at.temp / "services/web/.deployed"), HasSubstr(R"("by_hand":false)")) << text;
   }
 }
 
