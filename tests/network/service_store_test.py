@@ -26,7 +26,7 @@ from machines import Machine, Machines, NetworkCase, network_of
 from quorum import IS_LONG, QuorumCase, etcd_of
 from store_kit import (POOL, SOURCE, allow_conversion, ask, ask_all, deploy, forbid_conversion, is_converted, outcomes, saved,
                        writing)
-from wire import exchange, expect_status, until
+from wire import UnixConnection, exchange, expect_status, until
 
 
 @contextlib.contextmanager
@@ -43,6 +43,16 @@ def is_writing(machine: Machine) -> bool:
     with contextlib.suppress(OSError):
         return any(fd.readlink().name == "stores" for fd in pathlib.Path(f"/proc/{machine.node.pid}/fd").iterdir())
     return False
+
+
+def ping_seconds(machine: Machine) -> float:
+    """Without the command line, whose start and exit take most of the time under a sanitizer."""
+    begun = time.monotonic()
+    with contextlib.closing(UnixConnection(str(machine.state / "nodes/8001/run/api.sock"))) as node:
+        token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
+        response = exchange(node, "POST", "/rpc/system/ping", {"target": machine.name}, token)
+    expect_status(response.status == 200, response.json)
+    return time.monotonic() - begun
 
 
 def as_node(worker: Machine, writer: Machine, path: str, body: Any) -> Any:
@@ -187,10 +197,9 @@ class Coordinators(QuorumCase):
         with writing(self.web, "stall"):
             os.kill(etcd, signal.SIGSTOP)
             self.addCleanup(lambda: etcd in etcd_of(writer) and os.kill(etcd, signal.SIGCONT) if writer.node else None)
-            for _ in range(10):
-                begun = time.monotonic()
-                writer.run("call", "system.ping", "--target", writer.name)
-                self.assertLess(time.monotonic() - begun, 1.4, "store requests delay no other call")
+            end = time.monotonic() + 2
+            while time.monotonic() < end:
+                self.assertLess(ping_seconds(writer), 1.4, "store requests delay no other call")
         os.kill(etcd, signal.SIGCONT)
         self.wait_for_all()
 
