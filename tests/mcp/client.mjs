@@ -1,4 +1,4 @@
-// The official client, driven by mcp_test.py: each line of the input is a call of it, {call,
+// The official client, driven by mcp_kit.py: each line of the input is a call of it, {call,
 // parameters}, each line of the output {result} or {error}.
 import { createInterface } from 'node:readline';
 
