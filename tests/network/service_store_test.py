@@ -24,9 +24,9 @@ sys.dont_write_bytecode = True
 from dial_out import HubCase, hub_cluster
 from machines import Machine, Machines, NetworkCase, network_of
 from quorum import IS_LONG, QuorumCase, etcd_of
-from store_kit import (POOL, SOURCE, allow_conversion, ask, ask_all, deploy, forbid_conversion, is_converted, outcomes, saved,
-                       writing)
-from wire import UnixConnection, exchange, expect_status, until
+from store_kit import (POOL, SOURCE, allow_conversion, ask, ask_all, call_directly, deploy, forbid_conversion, is_converted,
+                       outcomes, saved, writing)
+from wire import exchange, expect_status, until
 
 
 @contextlib.contextmanager
@@ -46,12 +46,8 @@ def is_writing(machine: Machine) -> bool:
 
 
 def ping_seconds(machine: Machine) -> float:
-    """Without the command line, whose start and exit take most of the time under a sanitizer."""
     begun = time.monotonic()
-    with contextlib.closing(UnixConnection(str(machine.state / "nodes/8001/run/api.sock"))) as node:
-        token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
-        response = exchange(node, "POST", "/rpc/system/ping", {"target": machine.name}, token)
-    expect_status(response.status == 200, response.json)
+    call_directly(machine, "system/ping", {"target": machine.name})
     return time.monotonic() - begun
 
 

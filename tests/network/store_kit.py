@@ -87,13 +87,18 @@ def deploy(coordinator: Machine, *options: str, name: str = "notes") -> None:
     coordinator.run("deploy", coordinator.home / name, "--yes", "--healthy-for", "0s", *options)
 
 
-def ask_all(machine: Machine, requests: list[Any], port: int = 8001, name: str = "notes") -> Any:
-    """Makes the requests concurrently."""
+def call_directly(machine: Machine, method: str, body: Any, port: int = 8001) -> Any:
+    """Without the command line, whose start and exit take most of a call's time under a sanitizer."""
     with contextlib.closing(UnixConnection(str(machine.state / f"nodes/{port}/run/api.sock"))) as node:
         token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
-        response = exchange(node, "POST", f"/rpc/{name}/ask", {"params": {"requests": requests}, "id": "1"}, token)
+        response = exchange(node, "POST", f"/rpc/{method}", body, token)
     expect_status(response.status == 200, response.json)
     return response.json["result"]
+
+
+def ask_all(machine: Machine, requests: list[Any], port: int = 8001, name: str = "notes") -> Any:
+    """Makes the requests concurrently."""
+    return call_directly(machine, f"{name}/ask", {"params": {"requests": requests}, "id": "1"}, port)
 
 
 def ask(machine: Machine, *request: Any, name: str = "notes") -> Any:
