@@ -4,6 +4,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <ranges>
 #include <vector>
 
 #include <cjose/jws.h>
@@ -53,7 +54,16 @@ Result<void> find_cjose_functions() {
   return {};
 }
 
-bool has_text_member(const Value& object, std::string_view name) { return object[name].is_string(); }
+/// In either alphabet, with or without padding. cjose aborts the process on some other texts, such as "A=AA".
+bool is_safe_base64(std::string_view text) {
+  constexpr std::string_view digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_+/";
+  while (text.ends_with('=')) text.remove_suffix(1);
+  return !text.empty() && text.size() % 4 != 1 && text.find_first_not_of(digits) == std::string_view::npos;
+}
+
+bool has_base64_member(const Value& object, std::string_view name) {
+  return object[name].is_string() && is_safe_base64(object[name].as_string());
+}
 
 /// The public members of `key`, if it may have signed a token with this header.
 std::optional<Value> candidate_key(const Value& key, const Value& header) {
@@ -63,12 +73,12 @@ std::optional<Value> candidate_key(const Value& key, const Value& header) {
   if (!allows("use", "sig") || !allows("alg", header["alg"])) return std::nullopt;
   if (!header["kid"].is_null() && !allows("kid", header["kid"])) return std::nullopt;
   if (header["alg"] == Value("ES256")) {
-    if (key["kty"] != Value("EC") || key["crv"] != Value("P-256") || !has_text_member(key, "x") ||
-        !has_text_member(key, "y"))
+    if (key["kty"] != Value("EC") || key["crv"] != Value("P-256") || !has_base64_member(key, "x") ||
+        !has_base64_member(key, "y"))
       return std::nullopt;
     return Value{{"kty", "EC"}, {"crv", "P-256"}, {"x", key["x"]}, {"y", key["y"]}};
   }
-  if (key["kty"] != Value("RSA") || !has_text_member(key, "n") || !has_text_member(key, "e"))
+  if (key["kty"] != Value("RSA") || !has_base64_member(key, "n") || !has_base64_member(key, "e"))
     return std::nullopt;
   std::string modulus = from_base64url(trimmed(key["n"].as_string(), "=")).value_or("");
   modulus.erase(0, modulus.find_first_not_of('\0'));
@@ -78,6 +88,8 @@ std::optional<Value> candidate_key(const Value& key, const Value& header) {
 
 /// Nothing unless `key` has signed the token.
 std::optional<std::string> payload_signed_by(std::string_view token, const Value& key) {
+  for (const auto part : std::views::split(token, '.'))
+    if (!is_safe_base64(std::string_view(part))) return std::nullopt;
   const std::string key_text = json::dump(key);
   cjose_err error{};
   const std::unique_ptr<cjose_jwk_t, decltype(cjose.jwk_release)> jwk(

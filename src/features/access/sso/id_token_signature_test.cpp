@@ -165,6 +165,25 @@ TEST(IdTokenSignature, damaged_keys_do_not_hide_a_good_one) {
   EXPECT_FALSE(verified_claims(key.token(), Value()));
 }
 
+TEST(IdTokenSignature, misplaced_padding_is_refused_anywhere_in_a_token) {
+  for (const ProviderKey& key : provider_keys()) {
+    const std::string token = key.token();
+    for (std::size_t at = 0; at < token.size(); ++at) {
+      EXPECT_NE(id_token_verdict(std::string(token).replace(at, 1, "=")), "alice") << at;
+      EXPECT_NE(id_token_verdict(token.substr(0, at) + "=="), "alice") << at;
+    }
+    EXPECT_EQ(id_token_verdict(token + "=="), "alice");
+  }
+}
+
+TEST(IdTokenSignature, keys_with_misplaced_padding_do_not_hide_a_good_one) {
+  for (const ProviderKey& key : provider_keys())
+    for (const char* member : {"n", "e", "x", "y"})
+      for (const std::string& text :
+           std::vector<std::string>{"A=AB", "A===", "====", "A=" + std::string(41, 'A')})
+        EXPECT_EQ(id_token_verdict(key.token(), {key.jwk().set(member, text), key.jwk()}), "alice") << text;
+}
+
 TEST(IdTokenSignature, encrypted_tokens_critical_extensions_and_other_payloads_are_refused) {
   const ProviderKey& key = provider_keys()[1];
   EXPECT_TRUE(id_token_verdict("a.b.c.d.e").contains("encryption"));
