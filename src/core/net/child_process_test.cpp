@@ -1,5 +1,6 @@
 #include "net/child_process.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -12,6 +13,7 @@
 #include <poll.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/unique_fd.hpp"
@@ -277,6 +279,12 @@ class SlowStart : public ChildProcessTest {
   void let_it_start() {
     if (!reader_) reader_ = UniqueFd(::open(spec_.output_file.c_str(), O_RDONLY | O_NONBLOCK));
   }
+  /// A start that is given up before this point is skipped, and never opens the pipe.
+  bool is_blocked_in_open() {
+    return std::ranges::any_of(std::filesystem::directory_iterator("/proc/self/task"), [&](const auto& task) {
+      return read(task.path() / "syscall").starts_with(std::to_string(SYS_openat) + ' ');
+    });
+  }
   ChildSpec spec_;
 };
 
@@ -315,7 +323,7 @@ TEST_P(SlowStart, leaves_no_process_when_its_owner_is_destroyed_meanwhile) {
   spec_.argv.back() = "echo $$ > pid; sleep 1000";
   auto child = ChildProcess::start(loop_, spec_, [](ChildResult) { FAIL(); });
   ASSERT_TRUE(child.has_value());
-  while (pool_.waiting() > 0) std::this_thread::yield();  // the pool has begun
+  while (!is_blocked_in_open()) std::this_thread::yield();
   child->reset();
   let_it_start();
   // The end of the pipe comes when the program has ended, and its start has.
