@@ -36,6 +36,12 @@ def state_of(machines):
     return files, [record for record in records if record["action"] not in NO_CHANGE]
 
 
+def witnessed(witness, node):
+    """The number of the oldest audit record of `node` that `witness` remembers, or 0."""
+    files = witness.state.rglob(f"witnessed/{node}.json")
+    return min((head["seq"] for file in files for head in json.loads(file.read_text())), default=0)
+
+
 def outcome_of(ran):
     return ran.returncode, re.findall("(?m)^error: .*", ran.stderr)
 
@@ -183,6 +189,9 @@ class ThroughAWorker(Previews, NetworkCase):
         for _ in range(3):
             self.web.run("token", "issue")
         lines = log.read_bytes().splitlines(keepends=True)
+        # A witness of the damaged record would add a fault of its own, but only until it learns of the next one.
+        last = json.loads(lines[-1])["seq"]
+        until(lambda: all(witnessed(self.net[name], "web") >= last for name in ("hub", "old")), "the witnesses catch up")
         with log.open("r+b") as file:  # of the same length, since the node appends
             file.seek(sum(map(len, lines[:-2])))
             file.write(lines[-2].replace(b"token.issue", b"token.ISSUE"))
