@@ -32,7 +32,8 @@ from machines import NetworkCase, cluster
 DIFFERS, INVALID, REMAINS = 1, 2, 7  # exit statuses
 FILE = "cluster.toml"
 # Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
-NO_CHANGE = {"token.issue", "request", "certificate.renew"}
+# The end of a job or rollout can be recorded after its command has returned, so only its start counts.
+NO_CHANGE = {"token.issue", "request", "certificate.renew", "job.end", "deploy.end"}
 
 
 def file_bytes(text):

@@ -24,7 +24,8 @@ class Run(BaseService):
 '''}
 FILES = "access.json", "enrolment.json", "deployments.json", "tls/ca.next.key"
 # Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
-NO_CHANGE = {"token.issue", "request", "certificate.renew"}
+# The end of a job or rollout can be recorded after its command has returned, so only its start counts.
+NO_CHANGE = {"token.issue", "request", "certificate.renew", "job.end", "deploy.end"}
 
 
 def state_of(machines):
