@@ -24,6 +24,15 @@ struct SlowNode : TestNode {
   bool until_waiting(std::size_t total) {
     return until([&] { return registry.compiling().total == total; });
   }
+  /// Whether this text was copied for a build. The build of an earlier text has then left the queue.
+  [[nodiscard]] bool has_copied(const std::string& name, const std::string& text) const {
+    const std::filesystem::path builds = "state/build/" + name;
+    return std::ranges::any_of(
+        std::filesystem::directory_iterator(folder.path(builds.string())), [&](const auto& work) {
+          return folder.read((builds / work.path().filename() / "source" / name / "main.cpp").string()) ==
+                 text;
+        });
+  }
 };
 
 TEST(CompileOrder, what_somebody_has_changed_comes_before_the_crowd) {
@@ -37,6 +46,7 @@ TEST(CompileOrder, what_somebody_has_changed_comes_before_the_crowd) {
 
   node.put(changed + "/main.cpp", "//new text\n");
   node.put("e/main.cpp", "//e\n");
+  ASSERT_TRUE(node.until([&] { return node.has_copied(changed, "//new text\n"); })) << node.log.text();
   ASSERT_TRUE(node.until_waiting(5)) << node.log.text();
   EXPECT_EQ(node.registry.compiling().done, 0u);
   node.folder.write("open", "");
