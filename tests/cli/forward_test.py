@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import pathlib
 import signal
 import socket
 import socketserver
@@ -28,6 +29,11 @@ class Endless(socketserver.BaseRequestHandler):
                 Endless.sent += self.request.send(bytes(1 << 16))
         except OSError:
             pass
+
+
+def socket_buffer_limit():
+    """How many bytes the kernel may hold for one direction of a connection."""
+    return sum(int(pathlib.Path("/proc/sys/net/ipv4", name).read_text().split()[-1]) for name in ("tcp_rmem", "tcp_wmem"))
 
 
 class Forwarding(Fleet):
@@ -97,7 +103,8 @@ class Forwarding(Fleet):
             return len(seen) > 2 and seen[-1] == seen[-3]
 
         until(has_stopped, "the server waits")
-        self.assertLess(Endless.sent, 64 << 20)
+        connections = 4  # between the server, the worker, the coordinator, the command and the reader
+        self.assertLess(Endless.sent, connections * socket_buffer_limit() + (8 << 20))
         listed = self.coordinator.get("/channels").json["channels"]
         self.assertIn(("forward", self.workers[0].id), [(row["kind"], row["node_id"]) for row in listed])
 
