@@ -46,6 +46,7 @@ class OwnKernel:
         kernel = ["linux.uml", "mem=1G", f"ubd0={make_disk(machines.folder)}", "root=/dev/ubda", "rw",
                   f"uml_dir={machines.folder}", f"hostfs={self._shared}", "con=null", "ssl=null", "con0=null,fd:1",
                   "systemd.wants=commands.service"]
+        kernel = ["env", f"LD_PRELOAD={images.TREE / 'p2p_padded_registers.so'}", *kernel]
         # Each system call switches between two processes of the host, which is fastest on one core.
         kernel = ["taskset", "-c", str(max(os.sched_getaffinity(0))), *kernel]
         with open(self._console, "wb") as console:
