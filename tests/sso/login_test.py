@@ -175,6 +175,7 @@ class Logins(TeamCase):
                   ("not valid yet", {"clock": 3600}),
                   ("RS256", {"forgery": "none"}),
                   ("RS256", {"forgery": "HS256"}),
+                  ("signature", {"forgery": "misplaced_padding"}),
                   ("signature", {"forgery": "unknown_key"})]
         for cause, settings in faults:
             with self.subTest(settings):

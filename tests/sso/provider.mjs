@@ -53,6 +53,7 @@ function altered(token) {
   if (forgery === "none" || forgery === "HS256") header.alg = forgery;
   const times = { iat: claims.iat + clock, exp: claims.exp + clock };
   const signed = `${encoded(header)}.${encoded(withoutNulls({ ...claims, ...times, ...changes }))}`;
+  if (forgery === "misplaced_padding") return `${signed}.A=AA`;
   return `${signed}.${signature(forgery, Buffer.from(signed)).toString("base64url")}`;
 }
 

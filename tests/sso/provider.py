@@ -45,7 +45,7 @@ DEFAULTS = {
     "fail_once": None,  # "discovery", "token", "keys" or "userinfo": its next response is 503
     "id_token": {},  # claims to replace in a correctly signed token, e.g. aud, nonce, exp, _claim_names; None removes one
     "userinfo": {},  # the same for UserInfo, e.g. sub
-    "forgery": None,  # the token is signed with "none", "HS256" or an "unknown_key"
+    "forgery": None,  # the token is signed with "none", "HS256" or an "unknown_key", or has "misplaced_padding"
     "clock": 0,  # seconds that are added to the token's times
 }
 
