@@ -28,21 +28,14 @@ import tomllib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
 from machines import NetworkCase, cluster
+from recorded_changes import changes_recorded
 
 DIFFERS, INVALID, REMAINS = 1, 2, 7  # exit statuses
 FILE = "cluster.toml"
-# Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
-# The end of a job or rollout can be recorded after its command has returned, so only its start counts.
-NO_CHANGE = {"token.issue", "request", "certificate.renew", "job.end", "deploy.end"}
 
 
 def file_bytes(text):
     return text if isinstance(text, bytes) else ("format = 1\n" + textwrap.dedent(text).strip("\n") + "\n").encode()
-
-
-def changes_recorded(machine):
-    lines = [line for log in machine.state.rglob("audit.jsonl") for line in log.read_text().split("\n")[:-1]]
-    return [record for record in map(json.loads, lines) if record["action"] not in NO_CHANGE]
 
 
 def stored(machine):

@@ -3,7 +3,8 @@
 import json
 import unittest
 
-from apply_kit import REMAINS, ApplyCase, changes_recorded
+from apply_kit import REMAINS, ApplyCase
+from recorded_changes import changes_recorded
 from wire import until
 
 PROGRAM = '[program]\nrun = ["sh", "run.sh"]\n'

@@ -3,7 +3,8 @@
 import json
 import unittest
 
-from apply_kit import ApplyCase, changes_recorded
+from apply_kit import ApplyCase
+from recorded_changes import changes_recorded
 from wire import until
 
 FILE = '[deployments.site]\nfolder = "site"\nhealthy_for_ms = 0\nselect = { nodes = ["web1"] }\n'

@@ -9,6 +9,7 @@ from unittest.mock import ANY, patch
 sys.dont_write_bytecode = True
 from machines import NetworkCase, cluster
 from quorum import QuorumCase, claim_of
+from recorded_changes import changes_recorded
 from store_kit import ask, deploy
 from wire import until
 
@@ -23,18 +24,13 @@ class Run(BaseService):
         return self.calls
 '''}
 FILES = "access.json", "enrolment.json", "deployments.json", "tls/ca.next.key"
-# Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
-# The end of a job or rollout can be recorded after its command has returned, so only its start counts.
-NO_CHANGE = {"token.issue", "request", "certificate.renew", "job.end", "deploy.end"}
 
 
 def state_of(machines):
     """The files of the tables, and the audit records of changes."""
     files = {(each.name, name): (each.state / name).read_text() for each in machines for name in FILES
              if (each.state / name).exists()}
-    records = [json.loads(line) for each in machines for log in each.state.rglob("audit.jsonl")
-               for line in log.read_text().splitlines()]
-    return files, [record for record in records if record["action"] not in NO_CHANGE]
+    return files, [record for each in machines for record in changes_recorded(each)]
 
 
 def witnessed(witness, node):
