@@ -1,6 +1,7 @@
 #include "cluster/catalogue_tracker.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/backoff.hpp"
 #include "cluster/catalogue_document.hpp"
@@ -17,14 +18,9 @@ constexpr Backoff request_pauses{CatalogueTracker::first_pause, CatalogueTracker
 CatalogueDocumentPtr outdated(const CatalogueView::Node* node) {
   if (node == nullptr || node->document == nullptr || !node->document->is_complete)
     return node == nullptr ? nullptr : node->document;
-  auto document = std::make_shared<CatalogueDocument>();
-  document->hash = node->document->hash;
-  document->failed_services = node->document->failed_services;
-  document->starting_services = node->document->starting_services;
-  document->moving_services = node->document->moving_services;
-  document->programs = node->document->programs;
-  document->parts = node->document->parts;
-  if (!node->document->services.empty()) document->parts = {node->document};
+  auto document = std::make_shared<CatalogueDocument>(*node->document);
+  if (!std::exchange(document->services, {}).empty()) document->parts = {node->document};
+  document->text = nullptr;
   document->is_complete = false;
   return document;
 }

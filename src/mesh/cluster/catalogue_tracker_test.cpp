@@ -443,5 +443,21 @@ TEST(CatalogueSpread, requests_in_a_large_cluster_are_spread_over_a_second) {
   EXPECT_LE(last - now, 1s);
 }
 
+TEST_F(CatalogueTrackerTest, a_copy_stays_unhealthy_until_the_next_catalogue_has_arrived) {
+  const std::vector<CatalogueDocumentPtr> parts{*read_catalogue(prices_)};
+  const Value unhealthy{{"prices", "no database"}};
+  for (const auto& [tag, sick, well] :
+       {std::tuple{"cat_index", write_catalogue_index(parts, {}, {}, unhealthy), index_of({prices_})},
+        std::tuple{"cat", join_catalogues(parts, {}, unhealthy), text_of("prices", 1)}}) {
+    see({{.id = "a", .hash = catalogue_hash(sick), .tag = tag}});
+    serve({sick, prices_});
+    see({{.id = "a", .hash = catalogue_hash(well), .tag = tag}});
+    EXPECT_EQ(with("prices/run"), Names{"a"}) << tag;
+    EXPECT_NE(catalog_.view()->unhealthy_reason("a", "prices/run"), nullptr) << tag;
+    serve({well});
+    EXPECT_EQ(catalog_.view()->unhealthy_reason("a", "prices/run"), nullptr) << tag;
+  }
+}
+
 }  // namespace
 }  // namespace p2p
