@@ -99,7 +99,8 @@ class Example(ApplyCase):
 
     def test_the_export_changes_and_restarts_nothing(self):
         def processes():
-            return [self.net[name].tool("pgrep", "-u", self.net[name].user, "-f", "python")[1] for name in ("web-1", "web-2")]
+            here = "exec pgrep --ns $$ --nslist net -f python"  # the machines of other tests have the same users
+            return [self.net[name].tool("sh", "-c", here)[1] for name in ("web-1", "web-2")]
         before = processes()
         self.assertTrue(all(before))
         self.round_trip()
