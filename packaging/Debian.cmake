@@ -4,7 +4,7 @@
 set(system COMPONENT system EXCLUDE_FROM_ALL)
 install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket ${packaging}/p2p-admin-root@.service
   ${packaging}/p2p-admin-disks.socket ${packaging}/p2p-admin-disks@.service ${packaging}/p2p-admin-user@.service
-  ${packaging}/p2p-admin-launch.socket ${packaging}/p2p-admin-launch@.service
+  ${packaging}/p2p-admin-launch.socket ${packaging}/p2p-admin-launch@.service ${packaging}/p2p-admin-end-programs.service
   ${packaging}/p2p-admin-prometheus.service ${packaging}/p2p-admin-prometheus.timer
   ${packaging}/p2p-admin-nginx.path ${packaging}/p2p-admin-nginx.service
   DESTINATION lib/systemd/system ${system})

@@ -36,7 +36,7 @@ set -- install
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   /usr/lib/p2p_admin/end-programs
   systemctl stop p2p-admin-root.socket p2p-admin-disks.socket p2p-admin-prometheus.timer p2p-admin-nginx.path 'p2p-admin@*.service'
-  systemctl stop p2p-admin-launch.socket 'p2p-admin-service-*.service'
+  systemctl stop p2p-admin-launch.socket p2p-admin-end-programs.service 'p2p-admin-service-*.service'
   rm -f /etc/systemd/system/*.wants/p2p-admin[-@]* /run/p2p-admin-end-programs
 fi
 

@@ -25,6 +25,17 @@ class Endings(ProgramCase):
     def is_listed(self, about):
         return "{host}:{port}".format(**about) in self.ctl.read(UPSTREAMS)
 
+    def reboot_gracefully(self, about):
+        wait_for("the listing", lambda: self.is_listed(about))
+        boot = self.host.boot_id()
+        self.host.run("reboot", code=None)
+        wait_for("the unlisting", lambda: not self.is_listed(about))
+        self.ctl.run("curl -f http://{host}:{port}".format(**about))
+        wait_for("the next boot", lambda: self.host.succeeds(f"! grep {boot.strip()} /proc/sys/kernel/random/boot_id"), 200)
+        self.host.wait_until_booted(boot)
+        wait_for("the next start", lambda: len(self.events(about)) == 4)
+        self.assertEqual(self.events(about), [*ENDED, "started 1"])
+
     def test_0_through_an_upgrade_and_a_crash_a_healthy_copy_stays_listed_and_a_sick_one_unlisted(self):
         shop, sick = self.deploy("shop"), self.deploy("pair", flags="--node coordinator-8001")
         self.get("{host}:{port}".format(**sick), "/sick")
@@ -59,15 +70,19 @@ class Endings(ProgramCase):
 
     def test_2_a_plain_reboot_unlists_it_and_waits_until_it_has_stopped(self):
         job = self.deploy("job", AUTO.replace("200ms", "3s"), top='timeouts.stop = "120s"', stop_seconds=95 if LONG else 3)
-        wait_for("the listing", lambda: self.is_listed(job))
-        boot = self.host.boot_id()
-        self.host.run("reboot", code=None)
-        wait_for("the unlisting", lambda: not self.is_listed(job))
-        self.ctl.run("curl -f http://{host}:{port}".format(**job))
-        wait_for("the next boot", lambda: self.host.succeeds(f"! grep {boot.strip()} /proc/sys/kernel/random/boot_id"), 200)
-        self.host.wait_until_booted(boot)
-        wait_for("the next start", lambda: len(self.events(job)) == 4)
-        self.assertEqual(self.events(job), [*ENDED, "started 1"])
+        self.systemctl("start")
+        self.reboot_gracefully(job)
+        self.ctl.run("p2p_admin deploy rm job --yes")
+
+    def test_2_so_does_a_reboot_while_the_node_is_starting(self):
+        early = self.deploy("early", AUTO.replace("200ms", "3s"))
+        self.host.put("/run/systemd/system/p2p-admin@.service.d/never-ready.conf", "[Service]\nUnsetEnvironment=NOTIFY_SOCKET\n")
+        self.host.run(f"systemctl daemon-reload && systemctl stop {self.node} p2p-admin-end-programs")
+        self.systemctl("start --no-block")
+        self.assertEqual(self.serving("early"), early)
+        wait_for("the cluster", lambda: "restarting" not in self.ctl.run("p2p_admin endpoints early -o json").out)
+        self.assertIn(f"{self.node}.service is still starting", self.host.run("/usr/lib/p2p_admin/activate").err)
+        self.reboot_gracefully(early)
 
     def test_3_the_node_stops_it_if_the_installed_release_cannot_adopt(self):
         old = self.deploy("old")

@@ -187,7 +187,8 @@ class InDebian(unittest.TestCase):
         self.install(package("p2p-admin"))
         self.inside("apt-get", "install", "-y", "--no-install-recommends", "systemd")
         units = self.root / "usr/lib/systemd/system"
-        for name in ("p2p-admin@coordinator.service", "p2p-admin-root.socket", "p2p-admin-disks.socket"):
+        for name in ("p2p-admin@coordinator.service", "p2p-admin-root.socket", "p2p-admin-disks.socket",
+                     "p2p-admin-end-programs.service"):
             done = subprocess.run(
                 ["systemd-analyze", "verify", f"--root={self.root}", "--man=no", str(units / name)],
                 env=CLEAN, capture_output=True, text=True, check=False)
