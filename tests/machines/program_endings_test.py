@@ -74,7 +74,7 @@ class Endings(ProgramCase):
         self.reboot_gracefully(job)
         self.ctl.run("p2p_admin deploy rm job --yes")
 
-    def test_2_so_does_a_reboot_while_the_node_is_starting(self):
+    def test_2_a_reboot_during_the_nodes_start_ends_it_gracefully(self):
         early = self.deploy("early", AUTO.replace("200ms", "3s"))
         self.host.put("/run/systemd/system/p2p-admin@.service.d/never-ready.conf", "[Service]\nUnsetEnvironment=NOTIFY_SOCKET\n")
         self.host.run(f"systemctl daemon-reload && systemctl stop {self.node} p2p-admin-end-programs")
@@ -83,6 +83,10 @@ class Endings(ProgramCase):
         wait_for("the cluster", lambda: "restarting" not in self.ctl.run("p2p_admin endpoints early -o json").out)
         self.assertIn(f"{self.node}.service is still starting", self.host.run("/usr/lib/p2p_admin/activate").err)
         self.reboot_gracefully(early)
+
+    def test_2_a_reboot_after_a_change_of_target_ends_it_gracefully(self):
+        self.host.run("systemctl isolate multi-user.target", seconds=300)
+        self.reboot_gracefully(self.deploy("late", AUTO.replace("200ms", "3s")))
 
     def test_3_the_node_stops_it_if_the_installed_release_cannot_adopt(self):
         old = self.deploy("old")
