@@ -151,9 +151,9 @@ def _units(state: str) -> list[str]:
 
 def running() -> list[Node]:
     deadline = time.monotonic() + START_SECONDS  # a job that has waited for this machine arrives while its node starts
-    while _units("activating") and time.monotonic() < deadline:
+    while _units("activating,reloading") and time.monotonic() < deadline:
         time.sleep(1)
-    if not (units := _units("active")):
+    if not (units := _units("active,reloading")):
         raise Failure("no node runs in a unit p2p-admin@ here; start it with `p2p_admin setup`, or upgrade it by hand")
     return [Node(unit) for unit in units]
 

@@ -87,6 +87,14 @@ class Faults(UpgradeCase):
         wait_for("the repair", lambda: self.web.succeeds("test ! -e /etc/systemd/system/p2p-admin-upgrade.service"))
         self.assertIn("because the upgrade was interrupted", self.web.read("/var/lib/p2p_admin-upgrade/attempt/log"))
 
+    def test_a_node_that_is_reloading_counts_as_running(self):
+        slow = "/run/systemd/system/p2p-admin@.service.d/slow.conf"
+        self.ctl.put("/root/refusing.deb", package("9.4", {"DEBIAN/preinst": "#!/bin/sh\nexit 1\n"}))
+        self.web.put(slow, "[Service]\nExecReload=sleep 15\n")
+        self.addCleanup(self.web.run, f"rm {slow} && systemctl daemon-reload")
+        self.web.run("systemctl daemon-reload && systemctl reload --no-block p2p-admin@worker")
+        self.assertIn("nothing was changed", self.upgrade(f"/root/refusing.deb --node web-1 {QUICK}", code=7))
+
     def test_what_cannot_work_is_refused_before_any_machine_changes(self):
         for name, content in (("new", package("9.4")), ("old", package("0.9")), ("arm", package("9.4", architecture="s390x"))):
             self.ctl.put(f"/root/{name}.deb", content)
