@@ -160,11 +160,18 @@ class InDebian(unittest.TestCase):
         self.assertEqual(node.call("native.greet"), '"hello world"')
         node.stop()
 
+        self.reports_a_failed_restart_first()
         self.refuses_to_go_back()
         self.inside("apt-get", "remove", "-y", "p2p-admin")
         text = self.inside("apt-get", "purge", "-y", "p2p-admin")
         self.assertIn("/var/lib/p2p_admin contains your data and was kept", text)
         self.leaves_data_alone()
+
+    def reports_a_failed_restart_first(self):
+        put(self.root / "usr/bin/systemctl", FAKE_SYSTEMCTL.replace("--quiet)", "--quiet | restart)"), 0o755)
+        first = self.inside("sh", "-c", "/usr/lib/p2p_admin/activate 2>&1 >/dev/null | head -n 1")
+        self.assertIn("p2p-admin@coordinator.service did not start", first)
+        put(self.root / "usr/bin/systemctl", FAKE_SYSTEMCTL, 0o755)
 
     def refuses_to_go_back(self):
         state = self.root / "var/lib/p2p_admin/cluster.json"
