@@ -117,10 +117,12 @@ class MixedFleet(UpgradeCase):
     def test_removal_keeps_the_data(self):
         archive = self.archives[2]
         for machine, command in ((archive, "/opt/p2p_admin/lib/p2p_admin/install --remove"), (self.rpm, "rpm --erase p2p-admin")):
+            machine.run("systemctl start p2p-admin-nginx.path")
             machine.run(command)
             self.assertFalse(machine.succeeds("systemctl is-active p2p-admin@worker"))
             self.assertEqual(machine.run("find /opt /usr /etc/systemd/system -name 'p2p*' ! -type d").out, "")
-            self.assertEqual(machine.run("systemctl list-units --no-legend 'p2p-admin-service-*'").out, "")
+            units = "'p2p-admin-service-*' 'p2p-admin-end-*' 'p2p-admin-*.path'"
+            self.assertEqual(machine.run(f"systemctl list-units --no-legend {units}").out, "")
             machine.run(f"test -e /var/lib/p2p_admin/cluster.json && test -d {DATA} && test ! -e /run/p2p-admin-launch.sock")
 
 
