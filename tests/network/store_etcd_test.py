@@ -130,6 +130,7 @@ class Entries(QuorumCase):
             member = etcd(follower, "maintenance/status")["header"]["member_id"]
             etcd(self.writer(), "maintenance/transfer-leadership", targetID=member)
             self.assertEqual(ask(self.web, "scan_keys"), keys)
+        until(lambda: self.writer() is follower, self.logs, 10)  # the others learn of it at their next poll of etcd
         self.assertEqual(saved(follower), expected)
         until(lambda: all(saved(each) == expected for each in self.hubs), self.logs)
         self.assertEqual([file for each in self.hubs for file in each.state.glob("superseded/*")], [], "nothing was lost")
@@ -160,7 +161,7 @@ class Entries(QuorumCase):
             version = ask(self.web, "store_put", "handed over", 1)
             # Two attempts to save wait 10 s each for the lock, and only then is another writer elected.
             until(lambda: ask(self.web, "store_get", "handed over") == [1, version], self.logs, 60)
-            self.assertIsNot(self.writer(), writer)
+            until(lambda: self.writer() is not writer, self.logs, 10)
         until(lambda: all("handed over" in saved(each) for each in self.hubs), self.logs)
 
     def lose_the_store_in_etcd(self):
