@@ -190,7 +190,8 @@ class Machine:
 
     def wait_until_booted(self, after: str = "none") -> None:
         """Waits until systemd has started all units, in another boot than the one with the id `after`."""
-        booted = f"! grep -q {after} {BOOT_ID} && systemctl is-system-running --wait | grep -qE 'running|degraded'"
+        state = "timeout 5 systemctl is-system-running --wait"   # without a limit, a missed signal would block it for good
+        booted = f"! grep -q {after} {BOOT_ID} && {state} | grep -qE 'running|degraded'"
         try:
             wait_for(f"{self.name} to boot", lambda: self.succeeds(booted))
         except AssertionError as error:
