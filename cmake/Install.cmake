@@ -65,7 +65,7 @@ install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_
   PATTERN __pycache__ EXCLUDE PATTERN tests EXCLUDE)
 install(DIRECTORY ${texts}/share DESTINATION .)
 install(DIRECTORY ${packaging}/monitoring DESTINATION share/p2p_admin)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/relay DESTINATION share/p2p_admin/services)
+install(DIRECTORY ${packaging}/relay DESTINATION share/p2p_admin/services)
 
 install(DIRECTORY ${sdk}/cpp/include/ DESTINATION include/p2p_admin COMPONENT p2p-admin-dev)
 include(CMakePackageConfigHelpers)

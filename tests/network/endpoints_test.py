@@ -78,7 +78,7 @@ class Endpoints(NetworkCase):
 
     def start_with_an_empty_list(self):
         self.assertFalse(self.files.exists())
-        shutil.copytree(HERE.parents[1] / "services/relay", self.ctl.home / "relay")
+        shutil.copytree(HERE.parents[1] / "packaging/relay", self.ctl.home / "relay")
         self.deploy("relay", {}, "--copies", "all")
         self.ctl.run("config", "set", 'endpoints.expect=["shop"]', "--node", "ctl")
         until(lambda: "p2p-shop" in (self.files / "nginx.conf").read_text(), self.ctl.text)

@@ -27,7 +27,7 @@ class ProgramRollouts(NetworkCase):
     def test_planned_changes_lose_no_request_and_cut_no_work_short(self):
         self.net = self.enterContext(cluster("ctl", *WORKERS))
         self.ctl = self.net["ctl"]
-        self.ctl.run("deploy", HERE.parents[1] / "services/relay", "--node", "ctl", "--healthy-for", "0s")
+        self.ctl.run("deploy", HERE.parents[1] / "packaging/relay", "--node", "ctl", "--healthy-for", "0s")
         with ThreadPoolExecutor() as pool:
             stories = [pool.submit(story) for story in (self.bad_versions, self.secret, self.fixed_port, self.exclusive)]
         for story in stories:

@@ -227,7 +227,6 @@ class Rules(NetworkCase):
         done = self.ran("cleo", "deploy", "probe", "--copies", "all", "--label", "probed=yes", "--healthy-for", "0s")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.addCleanup(self.ctl.run, "deploy", "rm", "probe", "--yes")
-        self.assertIn("prevents a downgrade", done.stderr)
         for name in ("db1", "ctl"):
             self.ctl.run("label", name, "probed=yes")
         until((self.ctl.home / "services/probe").exists, self.ctl.text)

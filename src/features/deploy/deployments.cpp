@@ -474,7 +474,8 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
     return fail(checked.error());
   if (auto checked = check_program(*planned, nodes); !checked) return fail(checked.error());
   std::vector<std::string> warnings = warn_of_program(*planned, nodes);
-  if (planned->copies && table_.snapshot().last_epoch == 0 && state_format(node_.state) < databases_format)
+  if (planned->copies && table_.snapshot().last_epoch == 0 && state_format(node_.state) < databases_format &&
+      !node_.state.read(format_permit_file))
     warnings.emplace_back(
         "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "
         "1.2.0 or earlier");

@@ -41,7 +41,7 @@ std::string traefik_text(const EndpointList& list) {
   return text;
 }
 
-/// services/relay/relay.py parses this.
+/// packaging/relay/relay.py parses this.
 std::string haproxy_text(const EndpointList& list) {
   std::string listeners;
   for (const auto& [name, service] : list.services)
