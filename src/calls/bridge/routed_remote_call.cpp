@@ -32,7 +32,7 @@ bool has_interchangeable_copy(CallRunner& runner, const MethodPath& path) {
   const ServiceEntry* const service = runner.snapshot().find(path.service);
   if (service == nullptr || service->offered_generation() == nullptr) return false;
   const MethodEntry* const method = service->offered_generation()->find(path.method);
-  return method != nullptr && method->is_interchangeable();
+  return method != nullptr && method->is_interchangeable() && !service->holds(*method);
 }
 
 }  // namespace

@@ -489,7 +489,10 @@ std::coroutine_handle<> CallRunner::look_up(CallRecord& record, Instant wait_unt
     if (outstanding_.may_be_offered_remotely(call)) return send_to_node(record);
     return fail_pending(record, no_such_method(*entry->generation, call.method, false));
   }
-  store_resolved(call.resolved, *method);
+  if (!entry->holds(*method)) [[likely]]
+    store_resolved(call.resolved, *method);
+  else if (held_method(record, *entry) == nullptr)
+    return hold(record, *entry, *method, wait_until);
   return invoke(record, *method);
 }
 

@@ -24,6 +24,7 @@
 #include "model/revocations.hpp"
 #include "registry/call_audit.hpp"
 #include "registry/call_record.hpp"
+#include "registry/live_call.hpp"
 #include "registry/method_registry.hpp"
 #include "registry/running_work.hpp"
 #include "registry/service_waiters.hpp"
@@ -118,6 +119,9 @@ class CallRunner {
   /// Whether a call of this local method goes through the balancer (Generation::note_failure).
   [[nodiscard]] bool is_balanced(const MethodEntry& method, std::string_view target,
                                  const Caller& caller) const;
+  /// Whether this is a stream that another node offers too, so that it need not wait here (ServiceEntry::holds).
+  [[nodiscard]] bool can_stream_elsewhere(const MethodEntry& method, std::string_view target,
+                                          const Caller& caller) const;
   /// Whether `known` is still valid, so that a call through it needs no lookup.
   [[nodiscard]] bool is_resolved(const detail::Resolved* known);
 
@@ -147,6 +151,8 @@ class CallRunner {
   [[nodiscard]] std::int64_t count_streams_of(const Generation& generation) const;
   /// Whether a call on this loop runs on `generation` that has neither timed out nor been cancelled.
   [[nodiscard]] bool has_live_calls_of(const Generation& generation) const;
+  /// Appends such calls of all generations with this number, apart from health checks.
+  void add_live_calls_of(std::uint64_t number, std::vector<LiveCall>& calls) const;
   /// Cancels the calls that run on `generation`; those that do not end keep their pins.
   void cancel_calls_of(const Generation& generation);
   /// The node is stopping: receivers get `draining` now, and the methods are asked to stop.
@@ -187,6 +193,8 @@ class CallRunner {
   void prepare_values(CallRecord& record, const MethodEntry& method, bool audits);
   [[nodiscard]] detail::Frame start_method(detail::PendingCall& call, const MethodEntry& method);
   std::coroutine_handle<> wait_for_service(CallRecord& record, const ServiceEntry& entry, Instant until);
+  std::coroutine_handle<> hold(CallRecord& record, const ServiceEntry& entry, const MethodEntry& method,
+                               Instant until);
   std::coroutine_handle<> send_to_home_loop(CallRecord& record, const MethodEntry& method);
   std::coroutine_handle<> send_to_node(CallRecord& record);
   std::coroutine_handle<> fail_pending(CallRecord& record, Error error);

@@ -136,6 +136,16 @@ bool CallRunner::has_live_calls_of(const Generation& generation) const {
   });
 }
 
+void CallRunner::add_live_calls_of(std::uint64_t number, std::vector<LiveCall>& calls) const {
+  for (const auto& record : records_) {
+    if (record->method == nullptr || record->method->generation->number() != number) continue;
+    if (record->context.stop != 0 || record->is_check) continue;
+    calls.push_back({.id = {record.get(), record->serial},
+                     .method = record->method->name,
+                     .deadline = Instant(std::chrono::nanoseconds(record->context.deadline_ns))});
+  }
+}
+
 void CallRunner::cancel_calls_of(const Generation& generation) {
   std::vector<std::pair<CallRecord*, std::uint64_t>> waiting;  // queued at a limiter
   for (const auto& record : records_) {

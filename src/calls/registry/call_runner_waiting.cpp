@@ -48,6 +48,19 @@ bool CallRunner::is_balanced(const CallRecord& record, const MethodEntry& method
          is_balanced(method, record.pending->target, *record.identity());
 }
 
+bool CallRunner::can_stream_elsewhere(const MethodEntry& method, std::string_view target,
+                                      const Caller& caller) const {
+  return method.stream && remote_router() != nullptr && remote_router()->can_balance(target, method, caller);
+}
+
+std::coroutine_handle<> CallRunner::hold(CallRecord& record, const ServiceEntry& entry,
+                                         const MethodEntry& method, Instant until) {
+  if (method.is_interchangeable() && !is_own_call(record, entry.name) &&
+      can_stream_elsewhere(method, record.pending->target, *record.identity()))
+    return send_to_node(record);
+  return wait_for_service(record, entry, until);
+}
+
 bool CallRunner::waits_here(const ServiceEntry& entry, std::string_view target) const {
   return entry.held_generation != nullptr || remote_router() == nullptr ||
          !remote_router()->is_moving(target, entry.name);

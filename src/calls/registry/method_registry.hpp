@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,7 +45,12 @@ struct ServiceEntry {
   /// While calls wait: runs those that the service makes in its own name, for example in initialize(), which
   /// the reload itself may wait for. Null: they wait like all others.
   GenerationPtr own_generation;
+  /// While `generation` finishes its long calls: the methods whose new calls wait for the next one.
+  std::set<std::string> held_methods;
 
+  [[nodiscard]] bool holds(const MethodEntry& method) const {
+    return !held_methods.empty() && held_methods.contains(method.name);
+  }
   /// Whether new calls wait instead of failing: the service starts, or its next version does.
   [[nodiscard]] bool holds_calls() const noexcept {
     return generation == nullptr && (status == ServiceStatus::starting || held_generation != nullptr);

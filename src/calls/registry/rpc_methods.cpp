@@ -71,8 +71,10 @@ Result<void> RPCMethods::check(const MethodPath& path, Value params) {
 }
 
 bool RPCMethods::may_run(const MethodPath& path) {
-  const MethodEntry* method = find_public(path);
-  return method != nullptr && runner_.may_run(*method);
+  const ServiceEntry* entry = runner_.snapshot().find(path.service);
+  if (entry == nullptr || entry->generation == nullptr) return false;
+  const MethodEntry* method = entry->generation->find(path.method);
+  return method != nullptr && method->is_public && runner_.may_run(*method) && !entry->holds(*method);
 }
 
 namespace {
@@ -222,6 +224,8 @@ void RPCMethods::dispatch(CallRequest request, RpcCall& call) {
       return send_remote(std::move(request), call);
     return refuse_unknown(request, call, not_found_error(snapshot, entry, request.path));
   }
+  if (entry->holds(*method)) [[unlikely]]
+    return hold(std::move(request), call, *entry, *method);
   if (may_run_elsewhere(request, *method)) return send_remote(std::move(request), call);
   if (auto allowed = check_permission(request, *method, call); !allowed)
     return refuse(call, method->stats, std::move(allowed.error()));
@@ -236,6 +240,19 @@ void RPCMethods::dispatch(CallRequest request, RpcCall& call) {
   if (method->role >= Role::operator_ && audit_ != nullptr) prepare_audit(request, *method, call);
   if (CallRecord* record = runner_.start(*method, std::move(request), call)) call.record_ = record;
   // Without a record the call has ended already, and `call` may be destroyed.
+}
+
+/// A call from another node is never passed on. That node tries another copy when this one refuses.
+void RPCMethods::hold(CallRequest request, RpcCall& call, const ServiceEntry& entry,
+                      const MethodEntry& method) {
+  if (!call.from_node().empty() && runner_.can_stream_elsewhere(method, {}, *request.caller))
+    return refuse(
+        call, method.stats,
+        Error(Errc::draining, "service " + entry.name + " accepts no new streams until it has been reloaded",
+              Value{{"retry_after", 1}, {"hint", "call another copy, or try again later"}}));
+  if (method.is_interchangeable() && runner_.can_stream_elsewhere(method, request.target, *request.caller))
+    return send_remote(std::move(request), call);
+  wait_for_service(std::move(request), call, entry);
 }
 
 void RPCMethods::record_denial(const CallRequest& request, const MethodEntry& method, const RpcCall& call,

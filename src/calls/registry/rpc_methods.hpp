@@ -156,6 +156,7 @@ class RPCMethods {
   [[nodiscard]] bool refuses(const MethodPath& path) const;
   [[nodiscard]] Error draining_error() const;
   void dispatch(CallRequest request, RpcCall& call);
+  void hold(CallRequest request, RpcCall& call, const ServiceEntry& entry, const MethodEntry& method);
   void wait_for_service(CallRequest request, RpcCall& call, const ServiceEntry& entry);
   [[nodiscard]] Result<void> check_permission(CallRequest& request, const MethodEntry& method,
                                               const RpcCall& call);

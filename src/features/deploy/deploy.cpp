@@ -35,6 +35,8 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
     return {.state = State::busy,
             .waits = slot->step.empty() ? slot->disabled_reason : slot->step,
             .is_leaving = slot->activity == ServiceSlot::Activity::stopping};
+  if (slot != nullptr && slot->waits_for_long_calls() && !node.services_folder.is_busy(name))
+    return {.state = State::busy, .waits = slot->step, .waits_for_calls = true};
   if (node.services_folder.is_busy(name) || (slot != nullptr && !slot->is_idle()))
     return {.state = State::busy};
   if (slot == nullptr) return {};
@@ -113,12 +115,15 @@ void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::
   }
   std::chrono::milliseconds limit = longest_reload;
   if (slot->running != nullptr) limit += longest_program_change(slot->running->settings());
-  node.actions.run(ServiceAction::reload, slot->service, limit,
-                   [&node, name, done = std::move(done)](const Result<Value>& reloaded) mutable {
-                     const ServiceSlot* const now = node.services.find_folder(name);
-                     const bool lacks_lease = now != nullptr && now->lease != ServiceSlot::Lease::none;
-                     done(reloaded || lacks_lease ? Result<void>() : fail(reloaded.error()));
-                   });
+  // A rollback or a newer version must be able to replace one that waits for long calls.
+  node.actions.run(
+      ServiceAction::reload, slot->service, limit,
+      [&node, name, done = std::move(done)](const Result<Value>& reloaded) mutable {
+        const ServiceSlot* const now = node.services.find_folder(name);
+        const bool lacks_lease = now != nullptr && now->lease != ServiceSlot::Lease::none;
+        done(reloaded || lacks_lease ? Result<void>() : fail(reloaded.error()));
+      },
+      ServiceActions::Until::long_wait);
 }
 
 void check_service_health(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {

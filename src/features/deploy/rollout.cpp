@@ -164,6 +164,7 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
       report.healthy_for >= rollout.healthy_for)
     return end_running_node(node, deployment, report);
   if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
+  if (knows_it && report.waits_for_calls) warmed_at_[node.id] = now;  // their timeouts limit that wait
   if (knows_it && report.fetch_progress > 0 &&
       std::exchange(fetch_progress_[node.id], report.fetch_progress) != report.fetch_progress)
     warmed_at_[node.id] = now;
@@ -180,6 +181,11 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
 /// It has ended when no node that can be reached has the version any more.
 bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Instant now) {
   const Rollout& rollout = deployment.rollout;
+  const auto waits_for_calls = [&](const RolloutNode& node) {
+    const NodeProgress progress = look(node.id);
+    return progress.has_report && progress.report.waits_for_calls;
+  };
+  if (std::ranges::any_of(rollout.nodes, waits_for_calls)) since_ = now;
   const bool is_late = now - since_ > longest_return + deployment.extra_time();
   const bool is_waiting = std::ranges::any_of(rollout.nodes, [&](const RolloutNode& node) {
     if (!rollout.has_reached(node.id) || node.step <= rollout.kept_steps || node.outcome == Outcome::skipped)

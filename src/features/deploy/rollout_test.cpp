@@ -51,6 +51,21 @@ struct Fleet {
   Instant now{1h};
 };
 
+TEST(Rollout, the_wait_for_long_calls_counts_neither_against_a_start_nor_against_a_rollback) {
+  Fleet fleet({"a"});
+  ServiceReport& report = fleet.nodes["a"].report;
+  for (const char* package : {"new", "old"}) {
+    fleet.runs("a", package);
+    report.state = ServiceState::starting;
+    report.waits_for_calls = true;
+    for (int i = 0; i < 3; ++i) EXPECT_FALSE(fleet.advance(1h));
+    report.waits_for_calls = false;
+    EXPECT_FALSE(fleet.advance(1min));
+    EXPECT_TRUE(fleet.advance(1h));
+  }
+  EXPECT_EQ(fleet.rollout().status, RolloutStatus::rolled_back);
+}
+
 TEST(Rollout, waits_for_a_download_as_long_as_it_advances) {
   Fleet fleet({"a"});
   ServiceReport& report = fleet.nodes["a"].report;

@@ -226,8 +226,9 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   if (report.edits.empty() && loaded.error.empty() && runs_other_files(service, loaded))
     report.edits = "those that the program was started with";
   report.fetch_progress = static_cast<std::int64_t>(versions_.fetch_progress(report.wanted));
-  report.is_up = !service.installed.empty() &&
-                 (loaded.state == LoadedState::running || loaded.is_leaving || loaded.is_stopping);
+  report.is_up = !service.installed.empty() && (loaded.state == LoadedState::running || loaded.is_leaving ||
+                                                loaded.is_stopping || loaded.waits_for_calls);
+  report.waits_for_calls = loaded.waits_for_calls;
   report.is_program = loaded.is_program;
   report.is_stopping = loaded.is_stopping;
   report.ends_with_node = loaded.ends_with_node;

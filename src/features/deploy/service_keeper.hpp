@@ -44,9 +44,10 @@ class ServiceKeeper {
   struct Loaded {
     enum class State { absent, busy, running, failed };
     State state = State::absent;
-    std::string error{};      ///< also of a new version that was rejected while the one before runs on
-    std::string waits{};      ///< why it cannot start yet, if an administrator has to act
-    bool is_leaving = false;  ///< it finishes its calls, because another node is to run it
+    std::string error{};           ///< also of a new version that was rejected while the one before runs on
+    std::string waits{};           ///< why it cannot start yet, if that may take long
+    bool is_leaving = false;       ///< it finishes its calls, because another node is to run it
+    bool waits_for_calls = false;  ///< as in ServiceReport
     CopyFacts facts{};
     std::string detail{};  ///< about what keeps it from being ready
     std::string name{};    ///< as in ServiceReport
@@ -61,7 +62,7 @@ class ServiceKeeper {
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {
     std::function<Loaded(const std::string& service)> loaded;
-    /// Loads the folder again; `done` runs when it has been loaded or has failed.
+    /// Loads the folder again; `done` runs when it has been loaded, has failed, or waits for long calls.
     std::function<void(const std::string& service, Done done)> reload;
     std::function<void(const std::string& service, Done done)> check_health;
   };

@@ -49,6 +49,7 @@ struct ServiceReport {
   std::string name{};               ///< by which it is called, if that differs from `service`, its folder
   std::string why_shared{};         ///< as in Confinement
   std::int64_t fetch_progress = 0;  ///< as in ServiceVersions
+  bool waits_for_calls = false;     ///< the previous version finishes long calls, which `error` names
   // Only of programs.
   std::string output{};         ///< the last lines of one that has failed
   bool is_stopping = false;     ///< some version still lingers or stops

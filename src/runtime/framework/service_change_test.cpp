@@ -79,7 +79,7 @@ TEST_F(StopFirst, running_calls_end_on_the_old_version_and_new_ones_are_held_for
   begin(old, "a/slow");
   node.offer("a", "a2", stop_first());
   begin(held, "a/version");
-  EXPECT_EQ(node.status("a"), "starting");
+  EXPECT_EQ(node.status("a"), "running");
   EXPECT_TRUE(node.services.is_settled()) << "a held service does not make the node unready";
   EXPECT_EQ(old.responses + held.responses, 0);
   node.executor.advance(1s);
@@ -134,7 +134,7 @@ TEST_F(StopFirst, running_calls_of_the_old_version_can_still_call_it) {
   FakeCall call;
   begin(call, "a/again");
   node.offer("a", "a2", stop_first());
-  EXPECT_EQ(node.status("a"), "starting");
+  EXPECT_EQ(node.count("start a2"), 0);
   node.executor.advance(2s);
   EXPECT_EQ(call.response, R"(ok "a1")");
   EXPECT_EQ(node.call("a/version"), R"(ok "a2")");

@@ -80,11 +80,14 @@ void ServiceRegistry::publish(Slot& at, ServiceStatus status) {
     at.running->generation()->set_interchangeable(at.running->settings().interchangeable ||
                                                   interchangeable_.contains(at.folder));
   if (status == ServiceStatus::running && !at.is_paused) entry.generation = at.running->generation();
-  if (status == ServiceStatus::running && at.is_paused) {
+  if (status == ServiceStatus::running && (at.is_paused || at.finishing != nullptr)) {
     entry.reason = "is being reloaded, and its new version is not ready yet";
     entry.held_generation = at.held_generation;
-    entry.own_generation = at.running->generation();
     entry.startup_wait = held_call_wait;
+    if (at.finishing != nullptr)
+      entry.held_methods = at.finishing->held_methods;
+    else
+      entry.own_generation = at.running->generation();
   }
   if (at.reason) entry.reason = "is not running: " + for_viewers(*at.reason).text();
   if (status == ServiceStatus::stopped) entry.reason = "is stopped: " + at.disabled_reason;
@@ -133,6 +136,7 @@ void ServiceRegistry::report_failure(const std::string& folder, FailureReason re
   at.lease = {};
   cancel_retry(at);
   if (!at.is_retry) at.has_given_up = false;
+  cancel_finishing(at);  // its candidate is no longer what the folder has
   at.folder_differs = true;
   const Origin of_candidate = std::exchange(at.origin, Origin::folder);
   reject(at, std::move(reason));
@@ -192,8 +196,8 @@ bool ServiceRegistry::apply(const std::string& folder, ServiceSettings settings,
   const auto found = slots_.find(folder);
   if (stopping_ || found == slots_.end()) return false;
   Slot& at = *found->second;
-  const bool runs =
-      at.running != nullptr && at.candidate == nullptr && at.queued == nullptr && at.order == Order::run;
+  const bool runs = at.running != nullptr && at.candidate == nullptr && at.queued == nullptr &&
+                    at.finishing == nullptr && at.order == Order::run;
   if (!runs || at.running->program() != nullptr || at.running->settings().role != settings.role ||
       at.running->settings().exclusive != settings.exclusive ||
       at.running->settings().process != settings.process)
@@ -293,6 +297,7 @@ void ServiceRegistry::stop_service(Slot& at) {
   at.applying.reset();
   at.last_good = nullptr;
   cancel_retry(at);
+  cancel_finishing(at);
   if (at.is_halting()) return;  // `on_halted` checks `order`
   if (at.candidate != nullptr) {
     at.candidate->cancel_initialize();
@@ -380,6 +385,7 @@ void ServiceRegistry::stop_all(Job done) {
   for (LiveService* live : live_versions()) live->limit_drain();
   for (const auto& [folder, slot] : slots_) {
     cancel_retry(*slot);
+    cancel_finishing(*slot);
     if (slot->candidate != nullptr) slot->candidate->cancel_initialize();
     if (slot->queued != nullptr) std::exchange(slot->queued, nullptr)->instance->unload();
     if (slot->candidate != nullptr && !slot->is_initializing()) {

@@ -227,7 +227,16 @@ class ServiceRegistry {
   void notify_changed(const Slot& slot);
   [[nodiscard]] std::optional<FailureReason> hand_over_state(Slot& slot, LiveService& from, LiveService& to);
   [[nodiscard]] std::optional<FailureReason> restore_state(Slot& slot, LiveService& to);
-  void halt_running(Slot& slot, Activity why);
+  void halt_after_calls(Slot& at);
+  void wait_for_short_calls(Slot& at);
+  void wait_for_long_calls(Slot& at, const std::vector<LiveCall>& calls);
+  void check_calls_later(Slot& at);
+  void collect_calls(Slot& at, std::size_t side, std::vector<LiveCall> calls);
+  void check_calls(Slot& at, const std::vector<LiveCall>& calls);
+  void replace_crashed(Slot& at);
+  static void end_finishing(Slot& at);
+  void cancel_finishing(Slot& at);
+  void halt_running(Slot& at);
   void on_halted(Slot& slot, LiveService::End end);
   void roll_back(Slot& slot, FailureReason reason);
   void restart_halted(Slot& slot, Activity how);

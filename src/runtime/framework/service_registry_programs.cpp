@@ -137,7 +137,7 @@ void ServiceRegistry::on_prechecked(Slot& at, std::optional<FailureReason> failu
   if (!failure && is_update) failure = lack_of_room_to_start(dependencies_.data_dir(at.service));
   if (failure) return on_initialized(at, std::move(failure));
   if (at.running == nullptr) return start(at, Activity::starting);
-  halt_running(at, Activity::halting);
+  halt_running(at);
 }
 
 /// `before` ends in the background, so that a crash or another update need not wait for it.

@@ -3,6 +3,7 @@
 // Usually the old one is paused while the new one starts (service_registry_pause.cpp); with "overlap" it serves
 // meanwhile. With "stop-first" and at a restart the old one is halted before: it keeps its code and hands over
 // its state, new calls wait, and if the successor fails it is started again.
+// Before that, it serves until its long calls have ended (service_registry_finishing.cpp).
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -53,6 +54,7 @@ void ServiceRegistry::offer(const std::string& folder, std::unique_ptr<ServiceIn
     at.failures.clear();
     at.has_given_up = false;
   }
+  cancel_finishing(at);
   ServiceOffer offer{std::move(instance), std::move(settings)};
   if (at.activity == Activity::idle && at.queued == nullptr) return make_candidate(at, std::move(offer));
   at.queue(std::move(offer));
@@ -157,7 +159,7 @@ void ServiceRegistry::try_start(Slot& at) {
   if (at.running != nullptr &&
       (at.candidate->settings().reload == ReloadMode::stop_first || at.running->program() != nullptr ||
        is_exclusive_version(at.running) || is_exclusive_version(at.candidate)))
-    return halt_running(at, Activity::halting);
+    return halt_after_calls(at);
   if (at.running != nullptr && at.candidate->settings().reload != ReloadMode::overlap)
     return pause_running(at);
   start(at, Activity::starting);
@@ -377,15 +379,16 @@ bool ServiceRegistry::restart(const std::string& folder) {
   }
   // A script runs from its folder, whose files may have changed: the running version ends only when they work.
   if (at.running->instance().has_loaded_code())
-    halt_running(at, Activity::restarting);
+    halt_after_calls(at);
   else
     request_reload(folder);
   return true;
 }
 
-/// From here until the successor runs, new calls wait. `why`: halting or restarting.
-void ServiceRegistry::halt_running(Slot& at, Activity why) {
-  at.activity = why;
+/// From here until the successor runs, new calls wait. Without a candidate, this is a restart.
+void ServiceRegistry::halt_running(Slot& at) {
+  end_finishing(at);
+  at.activity = at.candidate != nullptr ? Activity::halting : Activity::restarting;
   at.applying.reset();
   at.step = "stop the running version";
   at.held_generation = at.running->generation();

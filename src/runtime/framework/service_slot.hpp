@@ -11,6 +11,8 @@
 //   idle ──▶ restarting ──▶ starting ──▶ idle                the operator restarts the service
 //   idle ──▶ stopping ──▶ idle                               the folder was removed or is disabled
 //
+// If calls are running, `finishing` comes before halting and restarting.
+//
 // `candidate` exists while waiting, halting, starting and rolling_back, `halted` while halting, restarting
 // and (after a reload that stops first) starting. What arrives meanwhile waits in `queued`, or in `order`.
 //
@@ -20,6 +22,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,6 +31,7 @@
 #include "framework/live_service.hpp"
 #include "framework/program_listing.hpp"
 #include "framework/service_settings.hpp"
+#include "registry/live_call.hpp"
 
 namespace p2p {
 
@@ -45,13 +49,14 @@ struct ServiceOffer {
 
 struct ServiceSlot {
   enum class Activity {
-    idle,          ///< nothing changes: it serves, or it has failed or stopped
-    waiting,       ///< the candidate waits for the services it depends on
-    pausing,       ///< new calls wait, running ones finish; then the candidate starts
-    switching,     ///< the new version is ready and gets the calls that wait as soon as the old one has ended
-    halting,       ///< the running version ends first (reload = "stop-first"), then the candidate starts
-    restarting,    ///< the running version ends, then a new object of the same code starts
-    starting,      ///< the candidate's initialize() runs
+    idle,        ///< nothing changes: it serves, or it has failed or stopped
+    waiting,     ///< the candidate waits for the services it depends on
+    pausing,     ///< new calls wait, running ones finish; then the candidate starts
+    switching,   ///< the new version is ready and gets the calls that wait as soon as the old one has ended
+    finishing,   ///< the running version finishes its calls; then halting, or restarting without a candidate
+    halting,     ///< the running version ends first (reload = "stop-first"), then the candidate starts
+    restarting,  ///< the running version ends, then a new object of the same code starts
+    starting,    ///< the candidate's initialize() runs
     rolling_back,  ///< the same, of the previous version, because its successor has failed
     stopping       ///< the running version ends for good; nothing may start before that
   };
@@ -71,6 +76,12 @@ struct ServiceSlot {
   struct SettingsChange {
     /// Arrived meanwhile, with the digest of the folder's contents.
     std::optional<std::pair<ServiceSettings, std::string>> next;
+  };
+  /// See service_registry_finishing.cpp.
+  struct Finishing {
+    Instant paused_at{};
+    std::set<LiveCall::Id> long_calls;   ///< of the latest round
+    std::set<std::string> held_methods;  ///< as in ServiceEntry
   };
 
   std::string folder, service;
@@ -92,6 +103,7 @@ struct ServiceSlot {
   bool is_paused = false;         ///< calls wait although `running` exists
   Value handed_over_state;        ///< state that the previous version handed over
   std::optional<SettingsChange> applying;
+  std::shared_ptr<Finishing> finishing;  ///< with Activity::finishing
   std::optional<FailureReason> reason, update_reason;
   std::string problem;    ///< in the folder, which does not keep the service from running
   std::string program;    ///< digest of its files; empty for the built-in service
@@ -150,6 +162,10 @@ struct ServiceSlot {
   [[nodiscard]] bool is_halting() const noexcept {
     return activity == Activity::halting || activity == Activity::restarting ||
            activity == Activity::switching;
+  }
+  /// Whether an update or a restart is delayed by calls of the running version; `step` names them.
+  [[nodiscard]] bool waits_for_long_calls() const noexcept {
+    return finishing != nullptr && !finishing->long_calls.empty();
   }
   /// Whether the candidate's initialize() runs.
   [[nodiscard]] bool is_initializing() const noexcept {

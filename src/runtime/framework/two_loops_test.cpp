@@ -194,5 +194,15 @@ TEST_F(TwoLoops, blocking_work_of_a_side_loop_keeps_the_code_loaded_until_it_ret
   EXPECT_EQ(node.count("destroy a1"), 1);
 }
 
+TEST_F(TwoLoops, a_long_call_on_a_side_loop_delays_a_restart_but_not_other_calls) {
+  begin(call, "a/long_nap");
+  ASSERT_TRUE(node.services.restart("a"));
+  advance(2s);
+  EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
+  EXPECT_EQ(node.count("start a1"), 1);
+  for (int i = 0; i < 15; ++i) advance(1min);
+  EXPECT_EQ(node.count("start a1"), 2);
+}
+
 }  // namespace
 }  // namespace p2p

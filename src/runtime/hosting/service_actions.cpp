@@ -77,7 +77,7 @@ Result<bool> ServiceActions::check(Role role, ServiceAction action, std::string_
 }
 
 void ServiceActions::run(ServiceAction action, std::string_view service, std::chrono::milliseconds limit,
-                         Done done) {
+                         Done done, Until until) {
   const Result<const ServiceSlot*> found = find_free(service);
   if (!found) return done(fail(found.error()));
   const ServiceSlot* slot = *found;
@@ -87,6 +87,7 @@ void ServiceActions::run(ServiceAction action, std::string_view service, std::ch
     if (auto begun = begin(action, *slot); !begun) return done(fail(std::move(begun.error())));
   PendingAction& waiting = pending_[folder];
   waiting.action = action;
+  waiting.until = until;
   waiting.has_started = !later;
   waiting.service = service;
   waiting.done = std::move(done);
@@ -181,7 +182,11 @@ bool ServiceActions::is_busy(const std::string& folder) const {
 
 void ServiceActions::check_finished(const std::string& folder) {
   const auto waiting = pending_.find(folder);
-  if (waiting == pending_.end() || is_busy(folder)) return;
+  if (waiting == pending_.end() || folder_.is_busy(folder)) return;
+  if (const ServiceSlot* slot = registry_.find_folder(folder);
+      waiting->second.until == Until::long_wait && slot != nullptr && slot->waits_for_long_calls())
+    return finish(folder, registry_.describe(slot->service));
+  if (is_busy(folder)) return;
   if (!waiting->second.has_started) {
     waiting->second.has_started = true;
     const ServiceSlot* slot = registry_.find_folder(folder);

@@ -43,8 +43,13 @@ class ServiceActions {
   ServiceActions& operator=(const ServiceActions&) = delete;
   ~ServiceActions();
 
+  enum class Until {
+    finished,
+    long_wait  ///< it also ends, without an error, when only long calls of the old version delay it
+  };
   /// `done` is called exactly once, possibly before this returns.
-  void run(ServiceAction action, std::string_view service, std::chrono::milliseconds limit, Done done);
+  void run(ServiceAction action, std::string_view service, std::chrono::milliseconds limit, Done done,
+           Until until = Until::finished);
 
   /// Keeps operators from ending the commands of administrators, which `system` runs.
   struct SystemGuard {
@@ -61,6 +66,7 @@ class ServiceActions {
  private:
   struct PendingAction {
     ServiceAction action;
+    Until until = Until::finished;
     std::string service;
     Done done;
     Executor::TimerId timer = 0;
