@@ -2,6 +2,8 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.source_for = source_for;
 exports.load = load;
+exports.sucrase_for = sucrase_for;
+exports.without_types = without_types;
 // Runs TypeScript from its source, by removing the types while a module loads. There is no compiled output that could be outdated.
 const node_fs_1 = require("node:fs");
 const node_module_1 = require("node:module");

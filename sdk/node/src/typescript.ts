@@ -25,7 +25,7 @@ export function load(url: string, context: object, next: (url: string, context: 
   throw new Error(`Node.js ${process.versions.node} cannot run TypeScript by itself; ${advice}`);
 }
 
-function sucrase_for(url: string): Sucrase | undefined {
+export function sucrase_for(url: string): Sucrase | undefined {
   const require_there = createRequire(url);
   try {
     require_there.resolve('sucrase');
@@ -36,7 +36,7 @@ function sucrase_for(url: string): Sucrase | undefined {
 }
 
 /** Every line keeps its number. */
-function without_types(sucrase: Sucrase, url: string): string {
+export function without_types(sucrase: Sucrase, url: string): string {
   const source = readFileSync(new URL(url), 'utf8');
   try {
     return sucrase.transform(source, { transforms: ['typescript'], disableESTransforms: true }).code;

@@ -3,6 +3,7 @@
     python3 -s -m service_framework DIR SOCKET        runs it for the node that listens on SOCKET
     python3 -s -m service_framework --describe DIR    prints it as a line of JSON: {"name": ..., "methods": ...}, or
                                                       {"error": ...}
+    python3 -s -m service_framework --check DIR FILE...    prints the syntax errors of these files: {"findings": ...}
 """
 
 from __future__ import annotations
@@ -30,6 +31,8 @@ def serve(folder: str, path: str) -> int:
     faulthandler.enable()
     faulthandler.register(signal.SIGUSR1)  # prints all stacks; the node sends it when the process does not respond
     cast(io.TextIOWrapper, sys.stdout).reconfigure(line_buffering=True)
+    if "PYTHONBREAKPOINT" not in os.environ and os.path.samestat(os.fstat(0), os.stat(os.devnull)):
+        sys.breakpointhook = refuse_breakpoint
     log = LogHandler()
     log.install()
     host = Host(folder, log)
@@ -39,6 +42,11 @@ def serve(folder: str, path: str) -> int:
     except BaseException as error:  # SystemExit as well
         service = error
     return run(host.run(path, service))
+
+
+def refuse_breakpoint(*arguments: Any, **options: Any) -> None:
+    raise RuntimeError('breakpoint(): this service has no terminal; to get a debugger, set start = "debug" in its service.toml '
+                       "on a development node, and run the script that the node's log names")
 
 
 def run(work: Coroutine[Any, Any, int]) -> int:
@@ -70,6 +78,8 @@ def describe_to_stdout(folder: str) -> int:
 
 
 def described(folder: str) -> dict[str, Any]:
+    from . import lint  # a running service does not need it
+
     async def made() -> dict[str, Any]:
         service = make(kind, SimpleLocalProxy(Node()))
         methods = methods_of(service)
@@ -78,15 +88,23 @@ def described(folder: str) -> dict[str, Any]:
         gaps = {"source_warnings": [gap._asdict() for gap in scan.gaps()]} if scan else {}
         return {**describe(service, methods), "warnings": warnings, **gaps}
 
+    first_path = [os.path.abspath(entry) for entry in sys.path]
     try:
         kind = load(folder)
-        return asyncio.run(made())
+        document = asyncio.run(made())
     except (Exception, SystemExit) as error:
         reason = failure(error, folder)
-        return {"error": reason.pop("message"), **reason}
+        document = {"error": reason.pop("message"), **reason, "own_mistake": lint.is_own_mistake(error, folder)}
+    findings = lint.outside_imports(folder, first_path)
+    return {**document, "findings": findings} if findings else document
 
 
 def main(arguments: list[str]) -> int:
+    if len(arguments) >= 2 and arguments[0] == "--check":
+        from .lint import syntax_findings
+
+        print(json.dumps({"findings": syntax_findings(os.path.abspath(arguments[1]), arguments[2:])}))
+        return 0
     if len(arguments) != 2:
         print(__doc__, end="", file=sys.stderr)
         return 2

@@ -34,7 +34,7 @@ class Scan:
         self.own_shared = {_key(node, "set_shared") for node in nodes} - {""}
         self._read_shared = {_key(node, "get_shared") for node in nodes}
         self._own = {name for node in nodes for name in _defined(node)}
-        self._has_server = any(name in SERVERS for node in nodes for module in _imported(node) for name in _prefixes(module))
+        self._has_server = any(name in SERVERS for node in nodes for module in imported(node) for name in _prefixes(module))
 
     def gaps(self) -> list[Gap]:
         """Each with the first place that uses it."""
@@ -50,14 +50,12 @@ class Scan:
         for file in waiting:
             if file in self._files:
                 continue
-            self._files[file] = _nodes_of(file)
+            self._files[file] = nodes_of(file)
             for node in self._files[file]:
-                level = getattr(node, "level", 0)
-                base = self._folder.joinpath(*file.relative_to(self._folder).parts[:-level]) if level else self._folder
-                waiting += [one for module in _imported(node) for name in _prefixes(module) for one in _files_of(base, name)]
+                waiting += imported_files(self._folder, file, node)
 
     def _of_import(self, node: ast.AST) -> Iterator[str]:
-        for name in [] if getattr(node, "level", 0) else _imported(node):
+        for name in [] if getattr(node, "level", 0) else imported(node):
             module = ".".join(name.split(".")[:2])
             is_own = _files_of(self._folder, module) or _files_of(self._folder, name.partition(".")[0])
             if not is_own and (message := layers.import_gap(name)):
@@ -93,7 +91,14 @@ class Scan:
         return ""
 
 
-def _nodes_of(file: pathlib.Path) -> list[ast.AST]:
+def imported_files(folder: pathlib.Path, file: pathlib.Path, node: ast.AST) -> list[pathlib.Path]:
+    """The files of the service that this statement of `file` imports."""
+    level = getattr(node, "level", 0)
+    base = folder.joinpath(*file.relative_to(folder).parts[:-level]) if level else folder
+    return [one for module in imported(node) for name in _prefixes(module) for one in _files_of(base, name)]
+
+
+def nodes_of(file: pathlib.Path) -> list[ast.AST]:
     try:
         return sorted(filter(_line, ast.walk(ast.parse(file.read_bytes()))), key=_line)
     except (OSError, SyntaxError, ValueError, RecursionError):  # Python reports it if the service does import this file
@@ -113,7 +118,7 @@ def _prefixes(name: str) -> list[str]:
     return [name.rsplit(".", count)[0] for count in range(name.count(".") + 1)]
 
 
-def _imported(node: ast.AST) -> list[str]:
+def imported(node: ast.AST) -> list[str]:
     if not isinstance(node, (ast.Import, ast.ImportFrom)):
         return []
     module = getattr(node, "module", None)

@@ -104,14 +104,15 @@ HostingResult<Value> DescribingChild::of_library(std::vector<std::string> descri
   return end ? parse_result(*end, read_text(output_file), end->output) : failed_step(end.error());
 }
 
-HostingResult<Value> DescribingChild::of_python(const HostLaunch& launch) {
+HostingResult<Value> DescribingChild::output_of(const HostLaunch& launch,
+                                                const std::vector<std::string>& arguments) {
   CapturedOutput printed(work_);
   LinePipe errors(loop_,
                   [&](std::string_view line) { printed.write_unfiltered(LogLevel::info, service_, line); });
   const UniqueFd error_output = errors.take_write_end();
   ChildSpec spec;
   spec.argv = launch.argv;
-  spec.argv.insert(spec.argv.end(), {"--describe", launch.directory});
+  spec.argv.insert(spec.argv.end(), arguments.begin(), arguments.end());
   spec.environment = launch.environment;
   // Write no .pyc files into the author's folder; unbuffered, so that output before a crash is not lost.
   spec.environment.insert(spec.environment.end(), {"PYTHONDONTWRITEBYTECODE=1", "PYTHONUNBUFFERED=1"});
@@ -121,7 +122,12 @@ HostingResult<Value> DescribingChild::of_python(const HostLaunch& launch) {
   const auto end = run(std::move(spec));
   if (!end) return failed_step(end.error());
   errors.finish();
-  const auto description = parse_result(*end, end->output, printed.text());
+  document_ = json::parse(end->output).value_or(Value());
+  return parse_result(*end, end->output, printed.text());
+}
+
+HostingResult<Value> DescribingChild::of_python(const HostLaunch& launch) {
+  auto description = output_of(launch, {"--describe", launch.directory});
   if (!description) return description;
   auto complete = described(service_, parse_declared_service(*description));
   if (complete)

@@ -1,7 +1,7 @@
 // DescribingChild: gets the description of a service for `lint`. That runs the author's code, which may
 // crash, hang or print, so it happens in a child process.
 //
-// All functions return the document of hosting/service_description.hpp, or the error with its position if
+// The `of_` functions return the document of hosting/service_description.hpp, or the error with its position if
 // known. The service is loaded but not initialized.
 //
 // Threads: the loop's; it runs the loop until the child has ended. When the loop is stopped from outside, the
@@ -33,6 +33,11 @@ class DescribingChild {
   [[nodiscard]] HostingResult<Value> of_python(const HostLaunch& launch);
   /// Starts the process as a node does, until it has sent `hello`.
   [[nodiscard]] HostingResult<Value> of_host(HostLaunch launch, ServiceSource::Kind kind);
+  /// Runs the command of `launch` with further arguments, and returns the JSON object that it prints.
+  [[nodiscard]] HostingResult<Value> output_of(const HostLaunch& launch,
+                                               const std::vector<std::string>& arguments);
+  /// All that the last `of_python` or `output_of` has received, also after an error; null if that was not JSON.
+  [[nodiscard]] const Value& document() const { return document_; }
 
  private:
   [[nodiscard]] HostingResult<ChildResult> run(ChildSpec spec);
@@ -43,6 +48,7 @@ class DescribingChild {
   Loop& loop_;
   const std::string service_, work_;
   const std::chrono::milliseconds limit_;
+  Value document_;
 };
 
 }  // namespace p2p

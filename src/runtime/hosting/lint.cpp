@@ -1,16 +1,21 @@
 #include "hosting/lint.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
 #include <optional>
+#include <ranges>
 #include <system_error>
 
+#include <fmt/format.h>
 #include <stdlib.h>  // NOLINT: mkdtemp is POSIX's
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/ignore_rules.hpp"
+#include "archive/package.hpp"
 #include "base/read_text.hpp"
 #include "framework/declared_methods.hpp"
 #include "framework/event_handlers.hpp"
@@ -61,6 +66,26 @@ fs::path absolute_folder(const std::string& folder) {
   return absolute.has_filename() ? absolute : absolute.parent_path();
 }
 
+bool is_script(const FolderListing& listing, Kind kind, std::string_view file) {
+  if (kind == Kind::python) return file.ends_with(".py") && !is_build_output(file);
+  if (file.contains(".d.") || (listing.has_page() && file.starts_with("ui/"))) return false;
+  return std::ranges::any_of(std::array{".js", ".mjs", ".cjs", ".ts", ".mts"},
+                             [&](const char* end) { return file.ends_with(end); });
+}
+
+/// The source files of a Python or Node.js service, without those that .deployignore excludes.
+std::vector<std::string> script_files(const fs::path& folder, const FolderListing& listing, Kind kind) {
+  const IgnoreRules rules = IgnoreRules::of_folder(folder).value_or(IgnoreRules());
+  std::vector<std::string> files;
+  for (const std::string& file : listing.files) {
+    bool is_ignored = rules.ignores(file, false);
+    for (fs::path above = fs::path(file).parent_path(); !above.empty(); above = above.parent_path())
+      is_ignored = is_ignored || rules.ignores(above.native(), true);
+    if (!is_ignored && is_script(listing, kind, file)) files.push_back(file);
+  }
+  return files;
+}
+
 class Linter {
  public:
   explicit Linter(const LintRequest& request)
@@ -97,19 +122,117 @@ class Linter {
     const HostingResult<Kind> kind = program_kind();
     if (!kind) return add_error(kind.error());
     if (*kind == Kind::none) return report_no_program();
-    if (!settings_.enabled)
-      return warn("enabled = false: a node does not load this service; the remaining checks were skipped",
-                  shown(settings_.file));
+    if (!settings_.enabled) {
+      add_findings(check_sources(*kind, current_python()), false);
+      warn("enabled = false: a node does not load this service; the remaining checks were skipped",
+           shown(settings_.file));
+      return;
+    }
     const ExaminationResult found = prepare_program(*kind);
     if (found.has_failed()) return add_error(found.reason);
+    check_outside_files(found);
     if (found.kind == Kind::program) return add_program_problems(found);
-    if (found.environment && !found.environment->ready())
-      return warn(
-          "the service's Python packages are not installed here; a node installs them when it loads the "
-          "service, and lint can use them after that; the remaining checks were skipped",
-          shown(name_ + "/requirements.txt"));
-    const HostingResult<Value> description = describe_service(found);
-    description ? check_description(*description) : add_error(description.error());
+    check_code(found);
+  }
+
+  void check_code(const ExaminationResult& found) {
+    lacks_environment_ = found.environment && !found.environment->ready();
+    std::string python = settings_.process.python;
+    if (found.environment) python = lacks_environment_ ? current_python() : found.environment->python();
+    // Another release of Python may reject what the service's own accepts.
+    const bool is_right_python = !lacks_environment_ || python == settings_.process.python;
+    const Value in_sources = check_sources(found.kind, python);
+    if (report_.interrupted) return;
+
+    DescribingChild child(loop_, name_, temporary_.path(), request_.load_limit);
+    const HostingResult<Value> description = describe_service(child, found, python);
+    const bool is_certain =
+        !lacks_environment_ || (is_right_python && child.document()["own_mistake"] == Value(true));
+    if (!description && is_certain) add_error(description.error());
+    add_findings(in_sources, is_right_python && !description);
+    add_findings(child.document()["findings"], false);
+    if (description)
+      check_description(*description);
+    else if (!is_certain)
+      warn_not_loaded(description.error(), python);
+  }
+
+  void warn_not_loaded(const FailureReason& reason, const std::string& python) {
+    const std::string requirements = shown(name_ + "/requirements.txt");
+    report_.findings.push_back(
+        {.level = Level::warning,
+         .message = fmt::format(
+             "the methods were not checked, because the service does not load with {0} here: {1}; "
+             "if it lacks packages, run in its folder: {0} -m pip install -r requirements.txt",
+             quoted_for_shell(python), reason.message),
+         .file = reason.file.empty() ? requirements : shown(reason.file),
+         .line = reason.line});
+  }
+
+  /// The interpreter that service.toml names, or the default one on a machine that lacks it.
+  [[nodiscard]] std::string current_python() const {
+    const std::string& named = settings_.process.python;
+    const std::string path = named.contains('/') ? "." : request_.hosts.path();
+    for (const auto folder : std::views::split(path, ':'))
+      if (::access((place_ / std::string_view(folder) / named).c_str(), X_OK) == 0) return named;
+    return ProcessSettings().python;
+  }
+
+  /// Has the SDK parse each source file, since loading stops at the first missing package and reads only what is imported.
+  Value check_sources(Kind kind, const std::string& python) {
+    if (kind != Kind::python && kind != Kind::nodejs) return {};
+    HostLaunch launch = launch_for(kind, python);
+    if (kind == Kind::python)
+      launch.argv.emplace_back("--check");
+    else
+      launch.argv = {settings_.process.nodejs, "--experimental-vm-modules",
+                     fs::path(request_.hosts.python_sdk).replace_filename("node/dist/lint.js")};
+    launch.argv.push_back(launch.directory);
+    DescribingChild child(loop_, name_, temporary_.path(), request_.load_limit);
+    const HostingResult<Value> output = child.output_of(launch, script_files(place_, listing_, kind));
+    if (output) return (*output)["findings"];
+    warn(fmt::format(
+             "the syntax of its files was not checked, because {} is missing, has failed or took too long",
+             launch.argv.front()),
+         request_.folder);
+    return {};
+  }
+
+  /// Adds what an SDK has found, except on a line that already has an error. A `fatal` finding is an error if `may_fail`.
+  void add_findings(const Value& findings, bool may_fail) {
+    if (!findings.is_array()) return;
+    for (const Value& found : findings.as_array()) {
+      LintFinding finding{.level = may_fail && found["fatal"] == Value(true) ? Level::error : Level::warning,
+                          .message = found["message"].as_string(),
+                          .file = found["file"].is_string() ? shown(name_ + '/' + found["file"].as_string())
+                                                            : request_.folder,
+                          .line = found["line"].is_null() ? 0 : static_cast<int>(found["line"].as_int())};
+      const auto is_same = [&](const LintFinding& other) {
+        return other.level == Level::error && other.line > 0 && other.line == finding.line &&
+               other.file == finding.file;
+      };
+      if (std::ranges::none_of(report_.findings, is_same)) report_.findings.push_back(std::move(finding));
+    }
+  }
+
+  /// These are warnings, because the service works where it is, and wherever the same files exist.
+  void check_outside_files(const ExaminationResult& found) {
+    constexpr std::string_view outside = "is outside the service's folder, so deploy does not upload it";
+    if (found.kind == Kind::python || found.kind == Kind::program)
+      for (const std::string& path :
+           read_pip_inputs(read_text(place_ / "requirements.txt"), place_).named_outside)
+        warn(fmt::format("{} {}; copy it into the folder", path, outside),
+             shown(name_ + "/requirements.txt"));
+    for (const std::string& folder : found.used_folders)
+      warn(fmt::format("a header in ../{} {}; keep that folder on the same nodes, or copy the header", folder,
+                       outside),
+           request_.folder);
+    // Links are checked before the first piece is made.
+    const auto packed = pack_folder(place_, [](std::string_view, std::size_t) -> Result<void> {
+      return fail(Errc::cancelled, "the archive is not needed");
+    });
+    if (!packed && packed.error().code() != Errc::cancelled)
+      warn("deploy would refuse this folder: " + packed.error().message(), request_.folder);
   }
 
   void add_program_problems(const ExaminationResult& found) {
@@ -282,26 +405,33 @@ class Linter {
           {Level::warning, std::move(warning.message), shown(warning.file), warning.line, warning.column});
   }
 
-  HostingResult<Value> describe_service(const ExaminationResult& found) {
-    DescribingChild child(loop_, name_, temporary_.path(), request_.load_limit);
+  HostingResult<Value> describe_service(DescribingChild& child, const ExaminationResult& found,
+                                        const std::string& python) {
     if (found.kind == Kind::command || found.kind == Kind::nodejs)
-      return child.of_host(launch_for(found), found.kind);
+      return child.of_host(launch_for(found.kind, python), found.kind);
     if (found.kind != Kind::python)
       return child.of_library(request_.describer, found.staged_library, found.shown);
     script_ = read_text(place_ / "main.py");
     sources_.push_back({shown(name_ + "/main.py"), script_});
-    return child.of_python(launch_for(found));
+    return child.of_python(launch_for(found.kind, python));
   }
 
   /// As a node would start the process, but ignoring `start = "manual"`.
-  HostLaunch launch_for(const ExaminationResult& found) {
+  HostLaunch launch_for(Kind kind, const std::string& python) {
     HostPaths paths = request_.hosts;
     paths.run_dir = temporary_.path();
     paths.random = &random_;
     ServiceSettings settings = settings_;
     settings.process.manual = false;
-    const std::string python = found.environment ? found.environment->python() : settings.process.python;
-    return make_launcher(paths, services_, name_, found.kind, python, settings)();
+    const auto own_path = paths.variables.find("PYTHONPATH");
+    if (lacks_environment_ && own_path != paths.variables.end())
+      for (const auto folder : std::views::split(own_path->second, ':'))
+        if (!folder.empty())
+          paths.python_sdk += ':' + absolute_folder({folder.begin(), folder.end()}).string();
+    HostLaunch launch = make_launcher(paths, services_, name_, kind, python, settings)();
+    if (lacks_environment_)
+      std::erase(launch.argv, "-s");  // it hides what `pip install --user` has installed
+    return launch;
   }
 
   void check_description(const Value& description) {
@@ -311,18 +441,9 @@ class Linter {
     check_events();
     check_hand_over(description);
     check_copied_host(description);
-    add_source_warnings(description["source_warnings"]);
+    add_findings(description["source_warnings"], false);
     for (LintFinding& finding : find_description_problems(description, name_, other_services(), sources_))
       report_.findings.push_back(std::move(finding));
-  }
-
-  /// Those that the SDK for Python has found in the service's files.
-  void add_source_warnings(const Value& warnings) {
-    if (!warnings.is_array()) return;
-    for (const Value& warning : warnings.as_array())
-      report_.findings.push_back({Level::warning, warning["message"].as_string(),
-                                  shown(name_ + '/' + warning["file"].as_string()),
-                                  static_cast<int>(warning["line"].as_int()), 0});
   }
 
   void check_hand_over(const Value& description) {
@@ -408,6 +529,8 @@ class Linter {
   LintReport report_;
   FolderListing listing_;
   ServiceSettings settings_;
+  bool lacks_environment_ =
+      false;  // no node has installed requirements.txt here, so the user's packages stand in
   SystemRandom random_;
   std::shared_ptr<PreparedBuild> build_;  // keeps the text of C++ sources
   std::string script_;                    // text of the Python source

@@ -140,8 +140,8 @@ TEST_F(Lint, a_python_service_that_crashes_or_hangs_does_not_affect_lint) {
 TEST_F(Lint, a_python_service_with_missing_packages_gets_a_warning) {
   put("prices/main.py", "import nowhere\n");
   put("prices/requirements.txt", "nowhere\n");
-  EXPECT_TRUE(text_of("prices").starts_with(
-      "services/prices/requirements.txt: warning: the service's Python packages are not installed"));
+  EXPECT_TRUE(
+      text_of("prices").starts_with("services/prices/main.py:1: warning: the methods were not checked"));
 }
 
 TEST_F(Lint, a_service_with_a_command_is_started_until_it_says_hello) {

@@ -30,7 +30,10 @@ std::string plain_text(std::string_view text) {
   const bool utf8 = text.starts_with("\xEF\xBB\xBF");
   const bool utf16 = text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF");
   std::string plain(text.substr(utf8 ? 3 : utf16 ? 2 : 0));
-  std::erase_if(plain, [&](char c) { return c == '\r' || (utf16 && c == '\0'); });
+  if (utf16) std::erase(plain, '\0');
+  for (std::size_t i = 0; i + 1 < plain.size(); ++i)
+    if (plain[i] == '\r' && plain[i + 1] != '\n') plain[i] = '\n';  // for pip, a lone CR ends a line too
+  std::erase(plain, '\r');
   return plain;
 }
 
@@ -146,9 +149,9 @@ class PipInputReader {
         continue;
       }
       const std::vector<std::string> words = words_of(line);
-      for (const std::string& file : values_of(words, include_option)) include(folder / file, level + 1);
+      for (const std::string& file : values_of(words, include_option)) include(file, folder, level + 1);
       const bool any = result_.any;  // constraints ask for nothing
-      for (const std::string& file : values_of(words, constraint_option)) include(folder / file, level + 1);
+      for (const std::string& file : values_of(words, constraint_option)) include(file, folder, level + 1);
       result_.any = any;
       for (const std::string& project : values_of(words, editable_option)) {
         result_.any = true;
@@ -180,17 +183,26 @@ class PipInputReader {
   }
 
   /// The path as pip finds it: from the service's folder, or from that of the file that names it.
-  fs::path existing(std::string_view path, const fs::path& folder) const {
+  fs::path existing(std::string_view path, const fs::path& folder) {
     std::error_code error;
     if (path.empty()) return {};
-    for (const fs::path& from : {service_, folder})
-      if (fs::exists(from / path, error)) return fs::canonical(from / path, error);
-    return {};
+    const bool is_beside = !fs::exists(service_ / path, error) && fs::exists(folder / path, error);
+    const fs::path& from = is_beside ? folder : service_;
+    note_name(path, from);
+    return fs::canonical(from / path, error);
   }
 
-  void include(const fs::path& file, int level) {
+  void note_name(std::string_view name, const fs::path& folder) {
+    if (name.contains("${") || result_.named_outside.size() >= PipInputs::max_files) return;
     std::error_code error;
-    const fs::path path = fs::weakly_canonical(file, error);
+    const fs::path path = fs::weakly_canonical(folder / name_in(name), error);
+    if (!error && !is_beneath(path, service_)) result_.named_outside.emplace(name);
+  }
+
+  void include(const std::string& file, const fs::path& folder, int level) {
+    std::error_code error;
+    const fs::path path = fs::weakly_canonical(folder / file, error);
+    note_name(file, folder);
     if (level > PipInputs::max_levels || !included_.insert(path).second) return;
     if (!fs::exists(path, error)) result_.any = true;  // pip says what is missing
     const std::string text = read_text(path);
