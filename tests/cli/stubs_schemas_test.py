@@ -15,7 +15,7 @@ from session import Folders, StubNode, main, run
 from type_checkers import PYTHON_PATH, check_python, check_typescript, reveal_errors
 
 SEED = int(os.environ.get("STUBS_SEED", "1"))
-SERVICES = ["a-b", "a_b", "class", "timeout", "all", "str"]
+SERVICES = ["a-b", "a_b", "class", "timeout", "all", "str", "for_call"]
 METHODS = ["list", "str", "Any", "Literal", "None", "import", "all", "timeout", "map", "a_b", "aB", "new", "constructor"]
 TEXTS = ['"""\nraise SystemExit(9)\n"""', "*/ wrong /*", "\\", "\\N{", "'\"", "\r\x00\x1b[2J", "\u2028wrong\x85", "\u202e",
          "type: int", "\n# mypy: ignore-errors", "@ts-expect-error", "${wrong}{}", "ключ😀", "", "from", "self", "__self", "list",
@@ -89,6 +89,14 @@ class Schemas(unittest.TestCase):
                            f"    await {method}(x={bad!a})  # wrong", f"    (await {method}()).nothing  # wrong"]
             script += [f"a{path}({{x: {json.dumps(good)}}}).then((x) => a{path}({{x}}));",
                        f"a{path}({{x: {json.dumps(bad)}}}); // wrong"]
+        for name, more in {"preset": {"default": None}, "marked": {"nullable": True}}.items():
+            schema = record(x={"type": "string", **more})
+            self.methods[f"for_call/{name}"] = {"params_schema": schema, "result_schema": schema}
+            method = f"a['for_call'].{name}"
+            python += [f"    ((await a.for_call()['for_call'].{name}(x=''))['x'] or '').upper()",
+                       f"    (await {method}(x=''))['x'].upper()  # wrong", f"    await {method}(x=None)  # wrong"]
+            script += [f"{method}({{x: ''}}).then((r) => r.x?.length);",
+                       f"{method}({{x: ''}}).then((r) => r.x.length); // wrong", f"{method}({{x: null}}); // wrong"]
         for number, text in enumerate(TEXTS):
             self.methods[f"odd/m{number}"] = {"params_schema": nonsense(rng, 4), "result_schema": nonsense(rng, 4),
                                               "description": text, "stream": number % 2 == 0}

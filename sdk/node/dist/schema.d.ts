@@ -33,12 +33,16 @@ type OfType<S, Name> = Name extends keyof Scalars ? Scalars[Name] : Name extends
 type ObjectOf<S> = S extends {
     properties: infer P;
 } ? {
-    -readonly [K in keyof P & Present<S, P>]: Infer<P[K]>;
+    -readonly [K in keyof P & Present<S, P>]: Filled<P[K]>;
 } & {
     [K in Exclude<keyof P, Present<S, P>>]?: Infer<P[K]>;
 } : Record<string, S extends {
     additionalProperties: infer Member;
 } ? Infer<Member> : unknown>;
+/** A default is not checked against its schema. */
+type Filled<S> = Infer<S> | (S extends {
+    default: null;
+} ? null : never);
 type Present<S, P> = (S extends {
     required: readonly (infer Name)[];
 } ? Name : never) | {

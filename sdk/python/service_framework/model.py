@@ -31,7 +31,31 @@ def model_shape(kind: Any) -> Shape:
         except ValueError as refused:
             raise _misfit(refused) from refused
 
-    return Shape(_schema_of(kind.model_json_schema() if is_new else kind.schema()), "object", read)
+    schema = _schema_of(kind.model_json_schema() if is_new else kind.schema())
+    if not is_new:
+        _add_nulls(schema, kind)
+    return Shape(schema, "object", read)
+
+
+def _add_nulls(schema: Schema, kind: Any) -> None:
+    """Pydantic 1 describes Optional[T] as T."""
+    for field in getattr(getattr(kind, "__pydantic_model__", kind), "__fields__", {}).values():
+        _add_null(schema if field.name == "__root__" else schema.get("properties", {}).get(field.alias), field)
+
+
+def _add_null(schema: Any, field: Any) -> None:
+    if not isinstance(schema, dict):
+        return
+    inner = schema.get("allOf", [schema])[0]
+    if field.sub_fields:
+        parts: Any = next((inner[key] for key in ("anyOf", "oneOf", "items", "additionalProperties") if key in inner), [])
+        for part, sub_field in zip(parts if isinstance(parts, list) else [parts], field.sub_fields):
+            _add_null(part, sub_field)
+    else:
+        _add_nulls(inner, field.type_)
+    rules = [key for key in schema if key not in ("title", "description", "default")]
+    if field.allow_none and rules:
+        schema["anyOf"] = [{key: schema.pop(key) for key in rules}, {"type": "null"}]
 
 
 def _misfit(refused: Any) -> Misfit:

@@ -75,6 +75,8 @@ def _computed_fields(whole: Any) -> dict[str, Schema]:
             hint = field_hints(whole).get(field.name)
             schema: Schema = next((shape.schema for plain, shape in PLAIN.items() if plain is hint), {})
             schemas[field.name] = {**schema, "readOnly": True}
+            if field.default is None:
+                schemas[field.name]["default"] = None
     return schemas
 
 

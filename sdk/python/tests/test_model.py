@@ -117,6 +117,15 @@ class Models(unittest.TestCase):
                     shape.read({"items": [{"day": "x"}]})
                 self.assertEqual(shape.schema["properties"]["items"]["items"]["required"], ["day"])
                 self.assertNotIn("$ref", str(shape.schema))
+                self.assert_null_is_described(base)
+
+    def assert_null_is_described(self, base):
+        inner = type("Inner", (base,), {"__annotations__": {"note": Optional[str], "count": int}, "__module__": __name__})
+        outer = type("Outer", (base,), {"__annotations__": {"rows": list[Optional[inner]]}, "__module__": __name__})
+        row, null = shape_of(outer).schema["properties"]["rows"]["items"]["anyOf"]
+        self.assertEqual(null, {"type": "null"})
+        self.assertEqual(row["properties"]["note"]["anyOf"], [{"type": "string"}, null])
+        self.assertEqual(row["properties"]["count"]["type"], "integer")
 
 
 if __name__ == "__main__":

@@ -24,7 +24,7 @@ async def right() -> None:
         assert (await other.proxy.shop.sell(item="tea"))["total"] > 2
         assert (await other.call("system.ping"))["pong"]
         assert [line["count"] async for line in other.stream("shop.sales", {"last": 2})] == [2]
-        assert all(one.result["pong"] for one in await other.proxy.system.all("role:worker").ping())
+        assert all(one.ok and one.result["pong"] for one in await other.proxy.system.all("role:worker").ping())
 
 
 async def mistakes() -> None:
@@ -39,7 +39,8 @@ async def mistakes() -> None:
         cluster.call("shop.sel", {"item": "tea"})  # wrong
         cluster.call("shop.sell", {"item": 1})  # wrong
         cluster.call("shop.sell")  # wrong
-        cluster.broadcast("system.ping")[0].result["pnog"]  # wrong
+        cluster.broadcast("system.ping")[0].result["pong"]  # wrong
+        cluster.broadcast("system.ping").check()[0].result["pnog"]  # wrong
         next(cluster.stream("shop.sales", {"last": 2}))["cuont"]  # wrong
     async with AsyncCluster() as other:
         await other.proxy.shpo.sell(item="tea")  # wrong

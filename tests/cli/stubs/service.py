@@ -26,10 +26,11 @@ class Run(BaseService):
         assert (await shop.sell.explain())["chosen"]
         assert [line["count"] + 1 async for line in shop.sales(last=2)] == [3]
         assert (await shop.sales(last=2))[0]["count"] == 2
-        assert [one.result["total"] async for one in shop.sell.map(["tea"])] == [2.5]
+        assert [one.result["total"] async for one in shop.sell.map(["tea"]) if one.success] == [2.5]
         assert [one.result[0]["count"] for one in await shop.all("role:worker").sales(last=2) if one.success] == [2]
         answers: list[NodeAnswer] = await shop.all().timeout(30).sell(item="tea")
         await shop[answers[0].node_id].health_check()
+        assert (await self.proxy.for_call().shop.sell(item="tea"))["total"] > 2
         untyped: SimpleLocalProxy = self.proxy
         await untyped["SYSTEM".lower()].ping()
         return receipt
@@ -57,7 +58,12 @@ class Run(BaseService):
         await shop.all().sell(item=1)  # wrong
         await shop.all()["timeout"]()  # wrong
         (await shop.all().sell(item="tea"))[0].result["totl"]  # wrong
-        [one.result["totl"] for one in await shop.all().sell(item="tea")]  # wrong
-        [one.result["totl"] async for one in shop.sell.map(["tea"])]  # wrong
+        [one.result["totl"] for one in await shop.all().sell(item="tea") if one.success]  # wrong
+        [one.result["totl"] async for one in shop.sell.map(["tea"]) if one.success]  # wrong
+        [one.result["total"] for one in await shop.all().sell(item="tea")]  # wrong
+        [one.result["total"] async for one in shop.sell.map(["tea"])]  # wrong
+        (await shop.sell(item="tea"))["coupon"].upper()  # wrong
+        await self.proxy.for_call().shop.sell(item=1)  # wrong
+        shop.for_call()  # wrong
         [line["cuont"] async for line in shop.sales(last=1)]  # wrong
         [line async for line in shop.sell(item="tea")]  # wrong

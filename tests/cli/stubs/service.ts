@@ -25,6 +25,7 @@ export default class Run extends BaseService {
     await shop.sell({ item: 'tea', pay: 'gold' }); // wrong
     await this.proxy.system.ping({ loud: true }); // wrong
     (await shop.sell({ item: 'tea' })).totl; // wrong
+    (await shop.sell({ item: 'tea' })).coupon.length; // wrong
     (await shop.sell({ item: 'tea' })).note.length; // wrong
     (await shop.sell({ item: 'tea' })).extras.gift.valueOf(); // wrong
     (await shop.sell({ item: 'tea' }, { all: true }))[0].result?.totl; // wrong

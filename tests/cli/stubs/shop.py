@@ -24,6 +24,7 @@ class Receipt:
     note: Optional[str]
     extras: Extras
     total: float = dataclasses.field(init=False, default=2.5)
+    coupon: str = dataclasses.field(init=False, default=None)
 
 
 class Run(BaseService):

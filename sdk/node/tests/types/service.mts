@@ -30,6 +30,11 @@ export default class Run extends BaseService<{ limit: number }> implements Hooks
     this.every(this.config.limit, async () => (await cluster.store_get<number>(this, 'sold')).value?.toFixed());
   }
 
+  preset({ note }: Infer<{ type: 'object'; properties: { note: { type: 'string'; default: null } } }>) {
+    // @ts-expect-error: its default is null
+    return note.length;
+  }
+
   optional({ note }: Infer<typeof Run.methods.optional.params>) {
     // @ts-expect-error: it may be absent
     return note.length;

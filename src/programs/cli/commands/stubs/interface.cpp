@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "cli/output/cells.hpp"
 
@@ -22,7 +23,9 @@ bool allows_null(const Type& type) {
 Type choice_of(std::vector<Type> parts) {
   if (parts.empty() || std::ranges::find(parts, Kind::any, &Type::kind) != parts.end()) return {};
   if (parts.size() == 1) return std::move(parts.front());
-  return {.kind = Kind::choice, .parts = std::move(parts)};
+  bool is_nullable = false;
+  for (Type& part : parts) is_nullable = std::exchange(part.is_nullable_result, false) || is_nullable;
+  return {.kind = Kind::choice, .parts = std::move(parts), .is_nullable_result = is_nullable};
 }
 
 /// Follows a reference such as "#/$defs/Item". Returns null if it leads nowhere.
@@ -45,6 +48,9 @@ class SchemaReader {
     open_.push_back(&schema);
     Type type = read_keywords(schema);
     open_.pop_back();
+    const Value* fallback = schema.find("default");
+    if ((fallback != nullptr && fallback->is_null()) || schema["nullable"] == Value(true))
+      type.is_nullable_result = type.kind != Kind::any && !allows_null(type);
     return type;
   }
 

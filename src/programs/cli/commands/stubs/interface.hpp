@@ -43,6 +43,8 @@ struct Type {
   std::vector<FieldOf<Type>> fields{};  ///< of a record
   /// One for the items of an array or a map, and for the further members of an open record; several for a tuple or a choice.
   std::vector<Type> parts{};
+  /// From `default: null` or `nullable: true`. Neither makes null a valid argument.
+  bool is_nullable_result = false;
 };
 
 using Field = FieldOf<Type>;

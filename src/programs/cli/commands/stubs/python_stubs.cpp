@@ -22,7 +22,7 @@ constexpr ProxyStyle service_style{"Proxy",
                                    "_Call[{}]",
                                    "_Stream[{}]",
                                    "",
-                                   " timeout idempotent as_service ",
+                                   " timeout idempotent as_service for_call ",
                                    " timeout idempotent as_service all "};
 constexpr std::string_view client_options = " timeout idempotent all ";
 constexpr ProxyStyle blocking_style{"Proxy",        "{}",          "_list[{}]", "Generator[{}, None, None]",
@@ -91,7 +91,7 @@ struct PythonMethod {
 class PythonModule {
  public:
   PythonModule(const Services& services, std::string_view start) {
-    classes_.append(python_common).append(start).append(python_answers);
+    classes_.append(python_common).append(start);
     for (const auto& [service, methods] : services) {
       std::vector<PythonMethod>& added = services_[service];
       for (const auto& [name, method] : methods) added.push_back(add_method(service, name, method));
@@ -103,6 +103,8 @@ class PythonModule {
     for (const auto& [service, methods] : services_) members[service] = add_service(service, methods, style);
     classes_ += fmt::format("\n    class {}(_Options, _UntypedProxy):\n{}", style.name,
                             lookups(members, style.proxy_options, "_UnknownService"));
+    if (is_among(style.proxy_options, "for_call"))
+      classes_ += "        def for_call(self: _Self) -> _Self: ...\n";
   }
 
   /// Completes the class that `start` begins with the functions that take a method's name.

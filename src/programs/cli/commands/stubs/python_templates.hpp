@@ -19,6 +19,13 @@ if TYPE_CHECKING:
 
     class _UnknownService: ...
 
+    class _Rows(Sequence[_T]):
+        def __iter__(self) -> Iterator[_T]: ...
+        @_overload
+        def __getitem__(self, index: int) -> _T: ...
+        @_overload
+        def __getitem__(self: _Self, index: slice) -> _Self: ...
+
     class _Options:
         def timeout(self: _Self, seconds: float) -> _Self: ...
         def idempotent(self: _Self) -> _Self: ...
@@ -28,18 +35,33 @@ inline constexpr std::string_view python_service_start = R"(        def as_servi
 
     import service_framework as _sdk
     from service_framework import NodeAnswer as _UntypedAnswer, SimpleLocalProxy as _UntypedProxy
-    _UntypedAnswers = list[_UntypedAnswer]
 
     class _Stream(Coroutine[Any, Any, list[_T]], AsyncIterable[_T]): ...
 
-    class _ItemAnswer(_sdk.ItemAnswer, Generic[_T]):
+    class _Success(_UntypedAnswer, Generic[_T]):
+        success: Literal[True]
         result: _T
+
+    class _Failure(_UntypedAnswer, Generic[_T]):
+        success: Literal[False]
+        result: Union[_T, None]
+
+    class _Answers(_Rows[Union[_Success[_T], _Failure[_T]]], list[_UntypedAnswer]):
+        """Has typed results, and is still accepted in place of the SDK's list."""
+
+    class _ItemSuccess(_sdk.ItemAnswer, Generic[_T]):
+        success: Literal[True]
+        result: _T
+
+    class _ItemFailure(_sdk.ItemAnswer, Generic[_T]):
+        success: Literal[False]
+        result: Union[_T, None]
 
     class _Method(_Options, Generic[_T]):
         def all(self, selector: str = ..., **options: Any) -> Any: ...
         def explain(self) -> _Call[dict[str, Any]]: ...
         def map(self, items: Union[Iterable[Any], AsyncIterable[Any]], /, *, ordered: bool = ...,
-                per_node: int = ...) -> AsyncGenerator[_ItemAnswer[_T], None]: ...
+                per_node: int = ...) -> AsyncGenerator[Union[_ItemSuccess[_T], _ItemFailure[_T]], None]: ...
 )";
 
 inline constexpr std::string_view python_client_start = R"(
@@ -48,26 +70,22 @@ inline constexpr std::string_view python_client_start = R"(
     from p2p_client.proxy import Proxy as _GenericProxy
     _UntypedProxy = _GenericProxy[Any]
 
-    class _UntypedAnswers(_sdk.Results[_UntypedAnswer]):
-        def check(self: _Self) -> _Self: ...
+    class _Success(_UntypedAnswer, Generic[_T]):
+        ok: Literal[True]
+        result: _T
+
+    class _Failure(_UntypedAnswer, Generic[_T]):
+        ok: Literal[False]
+        result: Union[_T, None]
+
+    class _Successes(_Rows[_Success[_T]], _sdk.Results[_UntypedAnswer]): ...
+
+    class _Answers(_Rows[Union[_Success[_T], _Failure[_T]]], _sdk.Results[_UntypedAnswer]):
+        """Has typed results, and is still accepted in place of the SDK's list."""
+        def check(self) -> _Successes[_T]: ...
 
     class _Method(_Options, Generic[_T]):
         def all(self, selector: Union[str, None] = ..., **options: Any) -> Any: ...
-)";
-
-inline constexpr std::string_view python_answers = R"(
-    class _Answer(_UntypedAnswer, Generic[_T]):
-        result: _T
-
-    class _Rows(Sequence[_T]):
-        def __iter__(self) -> Iterator[_T]: ...
-        @_overload
-        def __getitem__(self, index: int) -> _T: ...
-        @_overload
-        def __getitem__(self: _Self, index: slice) -> _Self: ...
-
-    class _Answers(_Rows[_Answer[_T]], _UntypedAnswers):
-        """Has typed results, and is still accepted in place of the SDK's list."""
 )";
 
 inline constexpr std::string_view python_service_end = R"(

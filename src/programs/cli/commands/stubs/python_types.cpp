@@ -81,7 +81,8 @@ std::string typed_dict_call(const std::string& name, const std::string& members,
 }  // namespace
 
 std::string PythonTypes::hint(const Type& type, Use use, const std::string& name) {
-  const std::vector<std::string> hints = distinct(alternatives(type, use, name));
+  std::vector<std::string> hints = distinct(alternatives(type, use, name));
+  if (use == Use::result && type.is_nullable_result) hints.emplace_back("None");
   return hints.size() == 1 ? hints.front() : fmt::format("Union[{}]", fmt::join(hints, ", "));
 }
 

@@ -41,7 +41,7 @@ std::vector<std::string> ts_parts(const Type& type, Use use, const std::string& 
   return parts;
 }
 
-std::string ts_type(const Type& type, Use use, const std::string& indent) {
+std::string ts_declared_type(const Type& type, Use use, const std::string& indent) {
   const bool is_argument = use == Use::argument;
   switch (type.kind) {
     case Type::Kind::any: break;
@@ -64,6 +64,11 @@ std::string ts_type(const Type& type, Use use, const std::string& indent) {
       return fmt::format("{}", fmt::join(distinct(ts_parts(type, use, indent)), " | "));
   }
   return "any";
+}
+
+std::string ts_type(const Type& type, Use use, const std::string& indent) {
+  return ts_declared_type(type, use, indent) +
+         (use == Use::result && type.is_nullable_result ? " | null" : "");
 }
 
 std::string ts_method(const std::string& name, const Method& method) {
