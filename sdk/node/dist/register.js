@@ -19,7 +19,17 @@ loader._resolveFilename = (specifier, ...rest) => {
         return (0, resolve_1.own_file)(specifier, error);
     }
 };
-if (loader.registerHooks)
+/**
+ * In earlier releases, a `load` hook from `registerHooks` keeps CommonJS from requiring an ES module that has imports. The
+ * dependencies of express and axios do that.
+ */
+function has_working_hooks() {
+    const version = process.versions.node;
+    const first = { 22: '22.22.3', 24: '24.11.1' }[Number.parseInt(version, 10)] ?? '25.2.1';
+    const rank = (text) => text.split('.', 3).reduce((sum, part) => sum * 1000 + Number.parseInt(part, 10), 0);
+    return rank(version) >= rank(first);
+}
+if (loader.registerHooks && has_working_hooks())
     loader.registerHooks({ resolve: resolve_1.resolve, load: resolve_1.load });
 else if (node_worker_threads_1.isMainThread)
     loader.register?.((0, node_url_1.pathToFileURL)(require.resolve('./resolve')).href);

@@ -22,5 +22,16 @@ loader._resolveFilename = (specifier, ...rest) => {
   }
 };
 
-if (loader.registerHooks) loader.registerHooks({ resolve, load });
+/**
+ * In earlier releases, a `load` hook from `registerHooks` keeps CommonJS from requiring an ES module that has imports. The
+ * dependencies of express and axios do that.
+ */
+function has_working_hooks(): boolean {
+  const version = process.versions.node;
+  const first = { 22: '22.22.3', 24: '24.11.1' }[Number.parseInt(version, 10)] ?? '25.2.1';
+  const rank = (text: string): number => text.split('.', 3).reduce((sum, part) => sum * 1000 + Number.parseInt(part, 10), 0);
+  return rank(version) >= rank(first);
+}
+
+if (loader.registerHooks && has_working_hooks()) loader.registerHooks({ resolve, load });
 else if (isMainThread) loader.register?.(pathToFileURL(require.resolve('./resolve')).href);
