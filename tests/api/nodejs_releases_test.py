@@ -49,6 +49,15 @@ class Releases(NodeCase):
                     self.assertIn(f"v{release}.", self.node.call(f"{name}/fetch") + ".")
                 shutil.rmtree(self.node.folders.services / name)
 
+    def test_require_loads_typescript_with_sucrase_where_the_hooks_run_in_a_thread(self) -> None:
+        packages = npm_packages.install(pathlib.Path(__file__).with_name("real_packages"))
+        (packages / "sizes.ts").write_text("export enum Size { large = 7 }")
+        main = f"""module.exports = class {{
+          static methods = {{ size: {{ public: true }} }};
+          size() {{ return require('{packages}/sizes.ts').Size.large; }} }};"""
+        self.node.folders.put("sizes", {"service.toml": self.settings("24.10"), "main.js": main})
+        self.node.wait_call("sizes/size", wanted=7, seconds=30)
+
     def test_lint_checks_typescript_without_packages_or_says_that_it_cannot(self) -> None:
         folder = self.node.folders.path / "draft"
         folder.mkdir(0o755)

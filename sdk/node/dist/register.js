@@ -9,6 +9,7 @@ const node_module_1 = __importDefault(require("node:module"));
 const node_url_1 = require("node:url");
 const node_worker_threads_1 = require("node:worker_threads");
 const resolve_1 = require("./resolve");
+const typescript_1 = require("./typescript");
 const loader = node_module_1.default;
 const resolve_filename = loader._resolveFilename.bind(loader);
 loader._resolveFilename = (specifier, ...rest) => {
@@ -29,6 +30,22 @@ function has_working_hooks() {
     const rank = (text) => text.split('.', 3).reduce((sum, part) => sum * 1000 + Number.parseInt(part, 10), 0);
     return rank(version) >= rank(first);
 }
+/** The hooks of the thread do not apply to `require`. */
+function let_require_use_sucrase() {
+    for (const extension of ['.ts', '.mts']) {
+        const standard = loader._extensions[extension] ?? loader._extensions['.js'];
+        loader._extensions[extension] = (module, file) => {
+            const url = (0, node_url_1.pathToFileURL)(file).href;
+            const sucrase = (0, typescript_1.sucrase_for)(url);
+            if (sucrase)
+                module._compile((0, typescript_1.without_types)(sucrase, url), file, 'module');
+            else
+                standard?.(module, file);
+        };
+    }
+}
+if (loader.registerHooks && !has_working_hooks())
+    let_require_use_sucrase();
 if (loader.registerHooks && has_working_hooks())
     loader.registerHooks({ resolve: resolve_1.resolve, load: resolve_1.load });
 else if (node_worker_threads_1.isMainThread)
