@@ -7,9 +7,9 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     unix_socket host_python host_cpp host_crash host_limits host_hostile host_reload host_packages host_types memory timers exclusive program_updates
     deploy packages written_settings config_set page monitoring trace_export service_page session browser jobs job_permissions repeat
     out_of_memory documents privilege health_checks health_routing vars runbooks grants schedules notify notify_refusals receivers mail later_release
-    program_runner program_process node_sdk_calls
+    program_runner program_process node_sdk_calls rights background
     program_folder program_requirements program_habits long_calls first_start
-    host_nodejs isolated_calls store_commands store_kits fleet_kits)
+    host_nodejs nodejs_releases isolated_calls store_commands store_kits fleet_kits)
   add_test(NAME api.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(api.${name} PROPERTIES LABELS api TIMEOUT 900
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"

@@ -14,6 +14,8 @@ export declare class Background {
     readonly spawn: (work: Work) => Task;
     readonly every: (seconds: number, tick: Work, name?: string) => Task;
     readonly sleep: (seconds: number) => Promise<void>;
+    /** The response to `ping`. */
+    report(): object;
     /** No timer begins a run until `resume_timers`. Resolves when those that are running have finished. */
     hold_timers(): Promise<void>;
     resume_timers(): void;

@@ -7,7 +7,10 @@ const clock_1 = require("./clock");
 const errors_1 = require("./errors");
 const failure_1 = require("./failure");
 const scope_1 = require("./scope");
+const values_1 = require("./values");
 const FAILURES_GAUGE = 'p2p_timer_failures:'; // followed by the name of the timer
+const LONG_RUN_MS = 1000; // the node hears of timers whose run has taken longer
+const MOST_CRASHES = 1000; // names of tasks; further ones share the name "other"
 class Background {
     clock;
     log;
@@ -17,7 +20,8 @@ class Background {
     #failures = new Map(); // in a row, of the timers that are failing
     #changed;
     #state = 'running';
-    #ticking = 0; // timers in the middle of a run
+    #ticking = new Map(); // timers in the middle of a run
+    #crashes = new Map(); // the last task of each name that has crashed
     constructor(clock, log, metrics, service) {
         this.clock = clock;
         this.log = log;
@@ -53,11 +57,23 @@ class Background {
             reject(reason);
         });
     });
+    /** The response to `ping`. */
+    report() {
+        const runs = [...this.#ticking]
+            .map(([timer, { seconds, began }]) => ({
+            name: (0, values_1.well_formed)(String(this.#tasks.get(timer))),
+            interval_ms: Math.min(Math.round(seconds * 1000), Number.MAX_SAFE_INTEGER),
+            duration_ms: Math.round(this.clock.now() - began),
+        }))
+            .filter((run) => run.duration_ms > LONG_RUN_MS);
+        const lists = { running_timers: runs, crashed_tasks: [...this.#crashes.keys()].map(values_1.well_formed) };
+        return Object.fromEntries(Object.entries(lists).filter(([, entries]) => entries.length > 0));
+    }
     /** No timer begins a run until `resume_timers`. Resolves when those that are running have finished. */
     hold_timers() {
         if (this.#state === 'running')
             this.#state = 'held';
-        return this.#changed.until(() => this.#ticking === 0 || this.#state !== 'held');
+        return this.#changed.until(() => this.#ticking.size === 0 || this.#state !== 'held');
     }
     resume_timers() {
         if (this.#state === 'held')
@@ -79,8 +95,22 @@ class Background {
         const scope = new scope_1.Scope();
         this.#tasks.set(scope, name);
         const done = scope_1.shared.scope.run(scope, () => this.#supervise(scope, body));
-        done.catch((error) => this.log.failure(`background task failed: ${name}`, error));
+        void this.#watch(name, scope, done);
         return { done, cancel: () => this.#cancel(scope, 'the task was cancelled') };
+    }
+    /** A task counts as crashed until one with the same name, started after the crash, has succeeded. */
+    async #watch(name, scope, done) {
+        const earlier_crash = this.#crashes.get(name);
+        try {
+            await done;
+            if (!scope.cancelled && this.#crashes.get(name) === earlier_crash)
+                this.#crashes.delete(name);
+        }
+        catch (error) {
+            if (!scope.cancelled)
+                this.#crashes.set(this.#crashes.size < MOST_CRASHES ? name : 'other', scope);
+            this.log.failure(`background task failed: ${name}`, error);
+        }
     }
     async #supervise(scope, body) {
         try {
@@ -108,14 +138,14 @@ class Background {
                 await this.#changed.until(() => this.#state !== 'held' || scope.cancelled);
             }
             else {
-                await this.#tick(scope, tick);
+                await this.#tick(scope, seconds, tick);
                 if (!scope.cancelled)
                     await this.sleep(seconds);
             }
         }
     }
-    async #tick(scope, tick) {
-        this.#ticking += 1;
+    async #tick(scope, seconds, tick) {
+        this.#ticking.set(scope, { seconds, began: this.clock.now() });
         try {
             await this.#run(tick, scope);
             this.#set_failures(scope, 0);
@@ -127,7 +157,7 @@ class Background {
             this.log.failure(`timer failed and will run again as scheduled: ${this.#tasks.get(scope)}`, error);
         }
         finally {
-            this.#ticking -= 1;
+            this.#ticking.delete(scope);
             this.#changed.notify();
         }
     }

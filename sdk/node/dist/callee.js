@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Inbox = exports.Callee = void 0;
 // Callee: a method of another service, and the three ways to call it: for its result, for its items, and on many nodes.
+const call_site_1 = require("./call_site");
 const clock_1 = require("./clock");
 const errors_1 = require("./errors");
 const options_1 = require("./options");
@@ -13,25 +14,30 @@ const OPTIONS = ['target', 'timeout_ms', 'signal', 'all', ...FLAGS];
 const CREDIT_STEP = peer_1.INITIAL_CREDIT / 2;
 class Callee {
     peer;
+    bound;
     #name;
+    #method; // without the target
     #target;
     #head; // the members of `params` that all calls share
-    constructor(peer, names) {
+    constructor(peer, names, bound) {
         this.peer = peer;
+        this.bound = bound;
         this.#name = names.join('.');
+        this.#method = `${names[0]}.${names.at(-1)}`;
         this.#target = names.length > 2 ? this.#checked_target(names.slice(1, -1).join('.')) : undefined;
         this.#head = (0, values_1.encode)({ service: names[0], method: names.at(-1), target: this.#target }, 'proxy').slice(0, -1);
     }
     call(args, options) {
-        const scope = scope_1.shared.scope.getStore();
+        const scope = this.bound ?? scope_1.shared.scope.getStore();
+        const site = new call_site_1.CallSite(this.#method, options?.target ?? this.#target, this.call);
         if (options?.stream)
-            return this.#items(scope, args, options);
-        const response = new Promise((resolve, reject) => this.#send(scope, args, options, { resolve, reject }));
+            return this.#items(scope, args, options, site);
+        const response = new Promise((resolve, reject) => this.#send(scope, args, options, { resolve, reject, site }));
         return options?.all ? response.then(answers_in) : response;
     }
     /** The call starts with the iteration, and is cancelled when that ends early. */
-    async *#items(scope, args, options) {
-        const inbox = new Inbox(this.peer);
+    async *#items(scope, args, options, site) {
+        const inbox = new Inbox(this.peer, site);
         const id = this.#send(scope, args, options, inbox);
         try {
             for (let count = 1; inbox.items.length > 0 || (await inbox.has_more()); count++) {
@@ -49,7 +55,7 @@ class Callee {
             throw new TypeError(`${this.#name}: pass the arguments in an object, such as { name: value }`);
         }
         const parent = options?.as_service && scope?.cancelled ? undefined : scope?.parent_for(this.peer);
-        const inherited = parent === undefined ? '' : `,"parent":${parent},"outlive":true`;
+        const inherited = parent === undefined ? this.#late_members(scope, options) : `,"parent":${parent},"outlive":true`;
         const chosen = options === undefined ? '' : this.#members_for(options);
         const params = `${this.#head},"args":${(0, values_1.encode)(args ?? {}, 'args')}${chosen}${inherited}}`;
         const method = options?.all ? 'broadcast' : 'call';
@@ -58,6 +64,12 @@ class Callee {
             return this.peer.request(method, params, pending);
         return this.#send_cancellable(method, params, pending, task, options?.signal);
     }
+    /** The store and events always have the service's identity. */
+    #late_members(scope, options) {
+        if (!scope || options?.as_service || this.#method.startsWith('_node.'))
+            return '';
+        return scope.late_members_for(this.peer, this.bound !== undefined);
+    }
     #send_cancellable(method, params, pending, task, signal) {
         signal?.throwIfAborted();
         const ending = (how) => (outcome) => {
@@ -65,7 +77,8 @@ class Callee {
             signal?.removeEventListener('abort', abort);
             pending[how](outcome);
         };
-        const id = this.peer.request(method, params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
+        const { take, site } = pending;
+        const id = this.peer.request(method, params, { resolve: ending('resolve'), reject: ending('reject'), take, site });
         const abort = () => this.peer.cancel(id, signal?.reason);
         const leave_task = task?.on_cancel((reason) => this.peer.cancel(id, reason));
         signal?.addEventListener('abort', abort);
@@ -109,10 +122,12 @@ class Callee {
 exports.Callee = Callee;
 /** The unread items of a stream, and how it has ended. */
 class Inbox {
+    site;
     items = [];
     #changed;
     #end;
-    constructor(peer) {
+    constructor(peer, site) {
+        this.site = site;
         this.#changed = new clock_1.Condition(peer.clock);
     }
     take = (items) => {

@@ -29,6 +29,10 @@ export declare class RpcError extends Error {
     readonly code: number;
     readonly data?: Record<string, unknown> | undefined;
     name: string;
+    /** Of a failed call through the proxy: "stock.reserve". */
+    readonly method?: string;
+    /** The node on which that call has failed, or its `target` if no other node has responded. */
+    readonly node?: string;
     /** `message` is for people; `data` is for programs, with members such as `reason`, `errors` or `retry_after`. */
     constructor(code: number, message: string, data?: Record<string, unknown> | undefined);
     static read(error: ErrorDocument): RpcError;

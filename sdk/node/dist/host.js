@@ -23,7 +23,7 @@ class Host {
         const peer = new peer_1.Peer(options.transport, options.clock ?? clock_1.system_clock);
         this.#peer = peer;
         this.log = new log_1.Log(peer);
-        peer.requests.set('ping', (id) => peer.respond(id, {}));
+        peer.requests.set('ping', (id) => peer.respond(id, this.#life?.background.report() ?? {}));
         peer.requests.set('config', (id, { config }) => {
             this.#configured = this.#configured.then(() => this.#answer(id, () => this.#life?.change(config)));
         });
@@ -52,6 +52,7 @@ class Host {
         try {
             const declaration = new declaration_1.Declaration(await load(), this.options.folder);
             const welcome = await this.#hello(declaration);
+            this.#peer.node_id = welcome.node;
             this.log.set_level(welcome.log_level ?? 'info');
             this.#life = new life_1.Life(this.#peer, this.log, declaration, welcome);
             await this.#life.begin();

@@ -7,6 +7,7 @@ export interface Invoke {
     method: string;
     args?: unknown;
     caller?: Caller;
+    ticket?: number;
     deadline_ms?: number;
     trace?: string;
     tracestate?: string;
@@ -14,22 +15,24 @@ export interface Invoke {
 export declare class Invocation extends Scope {
     #private;
     readonly id: number;
+    /** Whether its result was sent. */
+    has_returned: boolean;
     constructor(peer: Peer, id: number, asked: Invoke);
     get method(): string;
     get args(): unknown;
     get deadline_ms(): number | undefined;
     get trace(): string | undefined;
     get caller(): Caller;
+    get proxy(): Call['proxy'];
     get remaining(): number;
     get traceparent(): string;
     get tracestate(): string;
     /** A getter, so that a method can take it out of its parameter. Of the reports in one tick, the last is sent. */
     get progress(): Call['progress'];
-    /**
-     * Work that outlasts its method calls under the service's identity. But JavaScript cannot stop a cancelled method, and a caller
-     * must not gain that identity by cancelling. So those calls keep their parent, and the node refuses them.
-     */
+    /** JavaScript cannot stop a cancelled method. So its calls keep their parent, and the node refuses them. */
     parent_for(peer: object): number | undefined;
+    /** A node that does not know `after` refuses the call if it has a `parent`. */
+    late_members_for(peer: object, is_bound: boolean): string;
     /** Returns false if the call has already had its response. */
     end(): boolean;
     cancel(reason: RpcError): void;

@@ -5,14 +5,18 @@ exports.Invocation = void 0;
 const clock_1 = require("./clock");
 const failure_1 = require("./failure");
 const peer_1 = require("./peer");
+const proxy_1 = require("./proxy");
 const scope_1 = require("./scope");
 const values_1 = require("./values");
 class Invocation extends scope_1.Scope {
     id;
+    /** Whether its result was sent. */
+    has_returned = false;
     #peer;
     #asked;
     #began;
     #has_ended = false;
+    #proxy;
     #credit = peer_1.INITIAL_CREDIT;
     #granted;
     #unsent_progress;
@@ -38,6 +42,10 @@ class Invocation extends scope_1.Scope {
     get caller() {
         return this.#asked.caller ?? super.caller;
     }
+    get proxy() {
+        this.#proxy ??= (0, proxy_1.make_proxy)(this.#peer, this);
+        return this.#proxy;
+    }
     get remaining() {
         return Math.max(0, this.#began + (this.deadline_ms ?? Infinity) - this.#peer.clock.now()) / 1000;
     }
@@ -59,12 +67,18 @@ class Invocation extends scope_1.Scope {
             this.#unsent_progress = (0, values_1.encode)({ id: this.id, value, text: (0, failure_1.shortened)(String(text)) }, 'progress');
         };
     }
-    /**
-     * Work that outlasts its method calls under the service's identity. But JavaScript cannot stop a cancelled method, and a caller
-     * must not gain that identity by cancelling. So those calls keep their parent, and the node refuses them.
-     */
+    /** JavaScript cannot stop a cancelled method. So its calls keep their parent, and the node refuses them. */
     parent_for(peer) {
         return peer === this.#peer && (!this.#has_ended || this.cancelled) ? this.id : undefined;
+    }
+    /** A node that does not know `after` refuses the call if it has a `parent`. */
+    late_members_for(peer, is_bound) {
+        if (peer !== this.#peer)
+            return '';
+        const { ticket, method, trace } = this.#asked;
+        const returned = this.has_returned && !is_bound;
+        const after = `,"after":${(0, values_1.encode)({ id: this.id, ticket, method, trace, returned }, 'after')}`;
+        return returned ? after : `,"parent":${this.id}${after}`;
     }
     /** Returns false if the call has already had its response. */
     end() {

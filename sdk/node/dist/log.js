@@ -25,7 +25,12 @@ class Log {
         this.#least = index < 0 ? LEVELS.length : index;
     }
     failure(what, thrown) {
-        this.#write('error', what, (0, failure_1.is_error)(thrown) ? thrown : (0, failure_1.summary)(thrown));
+        try {
+            this.#write('error', what, (0, failure_1.is_error)(thrown) ? thrown : (0, failure_1.summary)(thrown));
+        }
+        catch {
+            this.#write('error', what, 'an error that cannot be converted to text');
+        }
     }
     #write(level, message, details) {
         if (LEVELS.indexOf(level) < this.#least || this.#drops())

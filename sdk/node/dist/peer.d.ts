@@ -1,3 +1,4 @@
+import type { CallSite } from './call_site';
 import { type Clock } from './clock';
 export declare const INITIAL_CREDIT = 64;
 export interface Transport {
@@ -14,6 +15,8 @@ export interface Pending {
     resolve(result: unknown): void;
     reject(error: unknown): void;
     take?(items: unknown[]): void;
+    /** Of a call through the proxy. */
+    site?: CallSite;
 }
 export declare class Peer {
     #private;
@@ -21,6 +24,8 @@ export declare class Peer {
     readonly clock: Clock;
     readonly requests: Map<string, (id: number, params: never) => void>;
     readonly notifications: Map<string, (params: never) => void>;
+    /** Known after `hello`. */
+    node_id: string;
     constructor(transport: Transport, clock: Clock);
     /** While this holds, no method begins and no stream continues. */
     get is_congested(): boolean;
@@ -28,13 +33,13 @@ export declare class Peer {
     receive(text: string): void;
     /** `params` is JSON text. Returns the id of the request. */
     request(method: string, params: string, pending: Pending): number;
-    /** Rejects the request with `reason`, unless it has ended. */
-    cancel(id: number, reason: unknown): void;
+    /** Rejects the request with `reason`, or returns false if it has ended. */
+    cancel(id: number, reason: unknown): boolean;
     /** Waits for the responses to all requests, and returns how many are still missing. */
     settle(limit_ms: number): Promise<number>;
     /** `params` is an object or its JSON text. */
     notify(method: string, params: object | string, at_once?: boolean): void;
-    /** Responds with an error if the result cannot be sent. */
-    respond(id: number, result: unknown): void;
+    /** If the result cannot be sent, responds with an error and returns false. */
+    respond(id: number, result: unknown): boolean;
     respond_error(id: number, thrown: unknown): void;
 }

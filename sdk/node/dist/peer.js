@@ -1,7 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Peer = exports.INITIAL_CREDIT = void 0;
-// Peer: JSON-RPC with the node, over any transport. `requests` and `notifications` hold the handlers of the node's messages.
 const clock_1 = require("./clock");
 const errors_1 = require("./errors");
 const failure_1 = require("./failure");
@@ -16,6 +15,8 @@ class Peer {
     #pending = new Map();
     #answered;
     #last_id = 0;
+    /** Known after `hello`. */
+    node_id = '';
     constructor(transport, clock) {
         this.transport = transport;
         this.clock = clock;
@@ -37,7 +38,7 @@ class Peer {
         else if (method !== undefined)
             this.#serve(id, method, params ?? {});
         else if (error)
-            this.#take(id)?.reject(errors_1.RpcError.read(error));
+            this.#reject(id, errors_1.RpcError.read(error));
         else
             this.#take(id)?.resolve(result);
     }
@@ -48,13 +49,14 @@ class Peer {
         this.#pending.set(id, pending);
         return id;
     }
-    /** Rejects the request with `reason`, unless it has ended. */
+    /** Rejects the request with `reason`, or returns false if it has ended. */
     cancel(id, reason) {
         const pending = this.#take(id);
         if (!pending)
-            return;
+            return false;
         this.notify('$/cancel', { id, reason: 'caller' });
         pending.reject(reason);
+        return true;
     }
     /** Waits for the responses to all requests, and returns how many are still missing. */
     async settle(limit_ms) {
@@ -66,13 +68,15 @@ class Peer {
         const text = typeof params === 'string' ? params : (0, values_1.encode)(params, method);
         this.#send(`{"jsonrpc":"2.0","method":"${method}","params":${text}}`, method === '$/item' ? 'an item' : method, at_once);
     }
-    /** Responds with an error if the result cannot be sent. */
+    /** If the result cannot be sent, responds with an error and returns false. */
     respond(id, result) {
         try {
             this.#send(`{"jsonrpc":"2.0","id":${id},"result":${(0, values_1.encode)(result, 'result')}}`, 'the result');
+            return true;
         }
         catch (error) {
             this.respond_error(id, error);
+            return false;
         }
     }
     respond_error(id, thrown) {
@@ -101,6 +105,11 @@ class Peer {
             handler(id, params);
         else
             this.respond_error(id, new errors_1.RpcError(errors_1.Errc.method_not_found, `unknown request ${method}`));
+    }
+    #reject(id, error) {
+        const pending = this.#take(id);
+        pending?.site?.add_to(error, this.node_id);
+        pending?.reject(error);
     }
     #take(id) {
         const pending = this.#pending.get(id);

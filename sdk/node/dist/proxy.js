@@ -6,11 +6,14 @@ const node_util_1 = require("node:util");
 const callee_1 = require("./callee");
 const MOST_CACHED = 1000; // members of one proxy; names may come from a caller
 const PROBED_BY_JAVASCRIPT = ['then', 'toJSON'];
-/** A member that was used once becomes an ordinary property. Only new names reach the Proxy, which is slow. */
-function make_proxy(peer) {
+/**
+ * Calls belong to `bound`, or else to the scope in which they are made.
+ * A member that was used once becomes an ordinary property. Only new names reach the Proxy, which is slow.
+ */
+function make_proxy(peer, bound) {
     let cached = 0;
     const member = (names) => {
-        const callee = new callee_1.Callee(peer, names);
+        const callee = new callee_1.Callee(peer, names, bound);
         const self = names.length < 2 ? {} : callee.call.bind(callee);
         for (const own of ['name', 'length'])
             Reflect.deleteProperty(self, own);

@@ -3,6 +3,7 @@ import type { Call, Caller, Members } from './types';
 export declare class Scope implements Call {
     #private;
     get caller(): Caller;
+    get proxy(): Call['proxy'];
     get remaining(): number;
     get traceparent(): string;
     get tracestate(): string;
@@ -12,6 +13,8 @@ export declare class Scope implements Call {
     get signal(): AbortSignal;
     /** The `parent` of messages that are sent over this connection. */
     parent_for(_peer: object): number | undefined;
+    /** Once its method has ended, the members of a call from which the node decides whose rights that has. */
+    late_members_for(_peer: object, _is_bound: boolean): string;
     /** Returns a function that removes the listener. */
     on_cancel(listener: (reason: RpcError) => void): () => void;
     cancel(reason: RpcError): void;

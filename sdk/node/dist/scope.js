@@ -12,6 +12,9 @@ class Scope {
     get caller() {
         return { user: '', role: '', node: '' };
     }
+    get proxy() {
+        throw new TypeError('proxy: no method is running; take it from the call in the method, or use the option as_service here');
+    }
     get remaining() {
         return Infinity;
     }
@@ -42,6 +45,10 @@ class Scope {
     /** The `parent` of messages that are sent over this connection. */
     parent_for(_peer) {
         return undefined;
+    }
+    /** Once its method has ended, the members of a call from which the node decides whose rights that has. */
+    late_members_for(_peer, _is_bound) {
+        return '';
     }
     /** Returns a function that removes the listener. */
     on_cancel(listener) {

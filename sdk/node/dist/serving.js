@@ -81,7 +81,7 @@ class Serving {
     }
     #succeed(call, result) {
         if (this.#end(call))
-            this.peer.respond(call.id, result);
+            call.has_returned = this.peer.respond(call.id, result);
     }
     #fail(call, error) {
         if (this.#end(call))

@@ -4,7 +4,7 @@ import { Fleet } from './testing_fleet';
 import { type LogLine } from './testing_node';
 import { type EmittedEvent } from './testing_reports';
 import { Store } from './testing_store';
-import type { Role, ServiceClass, Untyped } from './types';
+import type { Caller, Role, ServiceClass, Untyped } from './types';
 export { ServiceFailure } from './testing_errors';
 export type { StartedJob } from './testing_fleet';
 export type { Outcome, Runbook } from './testing_runbook';
@@ -45,6 +45,8 @@ export declare class ServiceHarness {
     readonly fleet: Fleet;
     /** Those that the service has made. */
     readonly calls: RecordedCall[];
+    /** Whose identity each of them had. */
+    readonly callers: Caller[];
     /** Those that the service has emitted. */
     readonly events: EmittedEvent[];
     readonly logs: LogLine[];

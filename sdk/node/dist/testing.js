@@ -35,6 +35,8 @@ class ServiceHarness {
     fleet;
     /** Those that the service has made. */
     calls;
+    /** Whose identity each of them had. */
+    callers;
     /** Those that the service has emitted. */
     events;
     logs;
@@ -61,11 +63,12 @@ class ServiceHarness {
         const place = typeof source === 'function' ? folder : source;
         this.#folder = (0, node_path_1.resolve)(typeof place === 'string' ? place : (0, node_url_1.fileURLToPath)(place));
         this.#settings = new testing_settings_1.Settings(this.#folder);
-        this.#node = new testing_node_1.SimulatedNode(node_id, this.#folder, io_wait);
+        this.#node = new testing_node_1.SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
         this.#reports = new testing_reports_1.Reports(node_id, () => this.#node.declared.name);
         this.store = store instanceof testing_store_1.Store ? store : new testing_store_1.Store(store);
         this.fleet = fleet;
         this.calls = this.#node.replacements.calls;
+        this.callers = this.#node.replacements.callers;
         this.events = this.#reports.events;
         this.logs = this.#node.logs;
         this.progress = this.#node.progress;
@@ -174,7 +177,7 @@ class ServiceHarness {
             cancel: () => {
                 if (!call.done)
                     this.#unread.delete(result);
-                this.#node.peer.cancel(id, (0, testing_calls_1.cancelled)());
+                this.#node.cancel(id, (0, testing_calls_1.cancelled)());
                 return this.advance(0);
             },
         };

@@ -1,7 +1,8 @@
 import { RpcError } from './errors';
 import type { Peer } from './peer';
 import type { SimulatedClock } from './testing_clock';
-import type { Untyped } from './types';
+import type { Rights } from './testing_rights';
+import type { Caller, Untyped } from './types';
 type Handler = (args: Untyped) => unknown;
 export type Handlers = Record<string, Handler>;
 /** A result, an RpcError, or a function of the arguments. For a stream, a list or a generator function. */
@@ -17,6 +18,7 @@ interface Surroundings {
     readonly id: string;
     readonly peer: Peer;
     readonly clock: SimulatedClock;
+    readonly rights: Rights;
     fail(what: string, cause?: unknown): void;
     warn(text: string): void;
 }
@@ -25,8 +27,10 @@ export declare class Replacements {
     #private;
     private readonly node;
     readonly calls: RecordedCall[];
+    /** One for each of `calls`. */
+    readonly callers: Caller[];
     /** The methods of `_node` and of the service itself, unless the test replaces them. */
-    readonly defaults: Map<string, Handler>;
+    readonly defaults: Map<string, (args: Untyped, caller: Caller) => unknown>;
     constructor(node: Surroundings);
     add(method: string, answer: Answer, node: string): void;
 }

@@ -7,7 +7,6 @@ exports.collected = collected;
 const errors_1 = require("./errors");
 const failure_1 = require("./failure");
 const invocation_1 = require("./invocation");
-const scope_1 = require("./scope");
 const testing_errors_1 = require("./testing_errors");
 const values_1 = require("./values");
 /** Of a broadcast, as in src/mesh/fleet/fan_out.cpp. */
@@ -34,6 +33,8 @@ async function answered(answer, args) {
 class Replacements {
     node;
     calls = [];
+    /** One for each of `calls`. */
+    callers = [];
     /** The methods of `_node` and of the service itself, unless the test replaces them. */
     defaults = new Map();
     #answers = new Map(); // by method and node
@@ -56,7 +57,7 @@ class Replacements {
     async #serve(id, request) {
         const { peer } = this.node;
         const call = new invocation_1.Invocation(peer, id, { method: `${request.service}.${request.method}` });
-        const parent = request.parent === undefined ? undefined : (0, scope_1.context)();
+        const parent = this.node.rights.scope_of(request.parent);
         const leave_parent = parent?.on_cancel((reason) => call.cancel(reason));
         this.#running.set(id, call);
         try {
@@ -73,11 +74,14 @@ class Replacements {
     }
     async #result(call, request) {
         const { args, target = '' } = request;
-        if (!request.explain)
+        const caller = this.node.rights.caller_of(request);
+        if (!request.explain) {
             this.calls.push({ method: call.method, args, target });
+            this.callers.push(caller);
+        }
         if (this.#is_refused_by_nodes(request))
             this.node.warn(`${call.method}: ${REFUSAL}`);
-        const answers = this.#find(call.method, target);
+        const answers = this.#find(call.method, target, caller);
         const [chosen, answer] = answers.find(([node]) => node === this.node.id) ?? answers[0];
         if (request.explain)
             return { chosen, candidates: answers.map(([node_id]) => ({ node_id })), excluded: [] };
@@ -92,14 +96,15 @@ class Replacements {
         const only_looks = method === 'service_action' && args.action === 'status';
         return options !== undefined || (!['local', 'auto', this.node.id].includes(target) && !only_looks);
     }
-    #find(method, target) {
+    #find(method, target, caller) {
         const answers = this.#answers.get(method);
         if (answers?.has(target))
             return [[target, answers.get(target)]];
         if (answers)
             return [...answers].sort(([one], [other]) => (one < other ? -1 : 1));
-        if (this.defaults.has(method))
-            return [[this.node.id, this.defaults.get(method)]];
+        const standard = this.defaults.get(method);
+        if (standard)
+            return [[this.node.id, (args) => standard(args, caller)]];
         const message = `the service called ${method}, which the test has not replaced; add replace('${method}', ...)`;
         this.node.fail(message);
         throw (0, testing_errors_1.node_error)('method_not_found', message);

@@ -1,7 +1,9 @@
+import { RpcError } from './errors';
 import { Host } from './host';
 import { Peer } from './peer';
 import { Replacements } from './testing_calls';
 import { SimulatedClock } from './testing_clock';
+import type { Rights } from './testing_rights';
 import type { Caller, LogLevel, MethodOptions, ServiceClass, Welcome } from './types';
 export interface LogLine {
     level: LogLevel;
@@ -17,6 +19,7 @@ interface Declared {
 export declare class SimulatedNode {
     #private;
     readonly id: string;
+    readonly rights: Rights;
     readonly logs: LogLine[];
     readonly metrics: Map<string, number>;
     readonly progress: {
@@ -30,7 +33,7 @@ export declare class SimulatedNode {
     readonly replacements: Replacements;
     caller: Caller;
     declared: Declared;
-    constructor(id: string, folder: string, io_wait: number);
+    constructor(id: string, folder: string, io_wait: number, rights: Rights);
     fail(what: string, cause?: unknown): void;
     /** Throws those that have not been thrown yet. */
     throw_failures(): void;
@@ -38,13 +41,15 @@ export declare class SimulatedNode {
     start(kind: ServiceClass, welcome: Welcome): Promise<void>;
     configure(config: object): Promise<void>;
     stop(): Promise<unknown>;
+    /** Cancels a call of the service, and those that it makes, unless it has ended. */
+    cancel(id: number, reason: RpcError): void;
     options_of(method: string): MethodOptions | undefined;
     /** The result of a stream is the list of its items. */
-    call(method: string, args: object): {
+    call(method: string, args: object, caller?: Caller): {
         id: number;
         result: Promise<unknown>;
     };
-    stream(method: string, args: object): {
+    stream(method: string, args: object, caller?: Caller): {
         id: number;
         items: AsyncGenerator<unknown>;
     };

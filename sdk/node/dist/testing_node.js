@@ -20,6 +20,7 @@ const GRACE_MS = 10_000;
 const TIMER_GAUGE = 'p2p_timer_failures:'; // a report to the node, not a metric of the service
 class SimulatedNode {
     id;
+    rights;
     logs = [];
     metrics = new Map();
     progress = [];
@@ -33,8 +34,9 @@ class SimulatedNode {
     #failures = new Map(); // with their causes
     #warned = new Set();
     #checks = new testing_health_1.CheckHistory((text) => this.warn(text));
-    constructor(id, folder, io_wait) {
+    constructor(id, folder, io_wait, rights) {
         this.id = id;
+        this.rights = rights;
         this.caller = { user: 'test', role: 'admin', node: id };
         this.clock = new testing_clock_1.SimulatedClock(() => this.host, io_wait);
         this.peer = new peer_1.Peer(transport_to(() => this.host), this.clock);
@@ -71,8 +73,9 @@ class SimulatedNode {
     async start(kind, welcome) {
         this.peer.requests.set('hello', (id, { service }) => {
             this.declared = service;
+            this.rights.declare(service.name, service.methods);
             for (const { name } of service.methods)
-                this.replacements.defaults.set(`${service.name}.${name}`, (args) => this.#call_itself(name, args));
+                this.replacements.defaults.set(`${service.name}.${name}`, (args, caller) => this.#call_itself(name, args, caller));
             this.peer.respond(id, welcome);
         });
         await this.#hook('initialize()', ({ resolve, reject }) => {
@@ -88,13 +91,18 @@ class SimulatedNode {
         const { state } = await this.#hook('cleanup()', (pending) => this.peer.request('shutdown', `{"grace_ms":${GRACE_MS}}`, pending));
         return state;
     }
+    /** Cancels a call of the service, and those that it makes, unless it has ended. */
+    cancel(id, reason) {
+        if (this.peer.cancel(id, reason))
+            this.rights.scope_of(id)?.cancel((0, testing_calls_1.cancelled)());
+    }
     options_of(method) {
         return this.declared.methods.find(({ name }) => name === method);
     }
     /** The result of a stream is the list of its items. */
-    call(method, args) {
+    call(method, args, caller = this.caller) {
         if (this.options_of(method)?.stream) {
-            const { id, items } = this.stream(method, args);
+            const { id, items } = this.stream(method, args, caller);
             return { id, result: (0, testing_calls_1.collected)(items) };
         }
         let id = 0;
@@ -102,15 +110,15 @@ class SimulatedNode {
             if (method === 'health_check' && !this.options_of(method))
                 resolve({ status: 'healthy' });
             else
-                id = this.#invoke(method, args, { resolve, reject });
+                id = this.#invoke(method, args, caller, { resolve, reject });
         });
         if (method === 'health_check')
             void result.catch(() => false).then((found) => this.#checks.add(found));
         return { id, result };
     }
-    stream(method, args) {
+    stream(method, args, caller = this.caller) {
         const inbox = new callee_1.Inbox(this.peer);
-        const id = this.#invoke(method, args, inbox);
+        const id = this.#invoke(method, args, caller, inbox);
         return { id, items: this.#read(id, inbox) };
     }
     async *#read(id, inbox) {
@@ -121,24 +129,25 @@ class SimulatedNode {
             }
         }
         finally {
-            this.peer.cancel(id, (0, testing_calls_1.cancelled)());
+            this.cancel(id, (0, testing_calls_1.cancelled)());
         }
     }
-    #call_itself(method, args) {
-        const call = this.options_of(method)?.stream ? this.stream(method, args) : this.call(method, args);
+    #call_itself(method, args, caller) {
+        const call = this.options_of(method)?.stream ? this.stream(method, args, caller) : this.call(method, args, caller);
         this.clock.follow(call.id);
         return 'items' in call ? call.items : call.result;
     }
-    #invoke(method, args, pending) {
+    #invoke(method, args, caller, pending) {
         const deadline_ms = (this.options_of(method)?.timeout || CALL_SECONDS) * 1000;
         const trace = `00-${(0, node_crypto_1.randomBytes)(16).toString('hex')}-${(0, node_crypto_1.randomBytes)(8).toString('hex')}-01`;
         const ending = (how) => (outcome) => {
             cancel_timer();
             pending[how](outcome instanceof errors_1.RpcError ? (0, testing_errors_1.named)(outcome) : outcome);
         };
-        const params = (0, values_1.encode)({ method, args, deadline_ms, caller: this.caller, trace }, method);
+        const params = (0, values_1.encode)({ method, args, deadline_ms, caller, trace }, method);
         const id = this.peer.request('invoke', params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
-        const expire = () => this.peer.cancel(id, (0, testing_errors_1.node_error)('timeout', `${method}: the deadline has passed`));
+        this.rights.begin(id, caller);
+        const expire = () => this.cancel(id, (0, testing_errors_1.node_error)('timeout', `${method}: the deadline has passed`));
         const cancel_timer = this.clock.deadline(deadline_ms, expire);
         return id;
     }

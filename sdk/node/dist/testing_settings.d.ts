@@ -1,3 +1,4 @@
+import { Rights } from './testing_rights';
 import { type Table } from './testing_toml';
 export declare class Settings {
     #private;
@@ -6,4 +7,5 @@ export declare class Settings {
     config(given: Table | undefined, vars: Record<string, string> | undefined): Table;
     /** "reset" goes to all handlers of the node's own events, whose names have a colon. */
     handlers_of(event: string): string[];
+    rights(node_id: string): Rights;
 }

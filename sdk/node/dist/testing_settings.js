@@ -1,9 +1,10 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Settings = void 0;
-// What the test kit takes from service.toml: `config`, `vars` and `events`.
+// What the test kit takes from service.toml: `config`, `vars`, `events`, `role` and `promote_late_calls`.
 const node_fs_1 = require("node:fs");
 const node_path_1 = require("node:path");
+const testing_rights_1 = require("./testing_rights");
 const testing_toml_1 = require("./testing_toml");
 const testing_vars_1 = require("./testing_vars");
 const values_1 = require("./values");
@@ -31,6 +32,9 @@ class Settings {
         if (keys.length === 0)
             throw new TypeError(`deliver: events in ${this.#file} has no handler for ${event}`);
         return [...new Set(keys.map((each) => String(table[each])))].sort();
+    }
+    rights(node_id) {
+        return new testing_rights_1.Rights(node_id, (this.#document.role ?? 'operator'), this.#document.promote_late_calls !== false);
     }
     #table(name) {
         const table = this.#document[name] ?? {};

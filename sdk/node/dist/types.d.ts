@@ -64,6 +64,8 @@ export interface Caller {
 /** The second parameter of a method. */
 export interface Call {
     readonly caller: Caller;
+    /** Calls for this caller wherever it is used. Give it to shared queues and callbacks, where `this.proxy` may act for another. */
+    readonly proxy: ServiceProxy;
     /** Aborted when the caller cancels, the deadline passes, or the service stops. */
     readonly signal: AbortSignal;
     readonly cancelled: boolean;

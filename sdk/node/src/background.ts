@@ -7,15 +7,19 @@ import type { Log } from './log';
 import type { Metrics } from './metrics';
 import { Scope, shared } from './scope';
 import type { Task, Work } from './types';
+import { well_formed } from './values';
 
 const FAILURES_GAUGE = 'p2p_timer_failures:'; // followed by the name of the timer
+const LONG_RUN_MS = 1000; // the node hears of timers whose run has taken longer
+const MOST_CRASHES = 1000; // names of tasks; further ones share the name "other"
 
 export class Background {
   readonly #tasks = new Map<Scope, string>(); // with their names
   readonly #failures = new Map<Scope, number>(); // in a row, of the timers that are failing
   readonly #changed: Condition;
   #state: 'running' | 'held' | 'stopped' = 'running';
-  #ticking = 0; // timers in the middle of a run
+  readonly #ticking = new Map<Scope, { seconds: number; began: number }>(); // timers in the middle of a run
+  readonly #crashes = new Map<string, Scope>(); // the last task of each name that has crashed
 
   constructor(
     private readonly clock: Clock,
@@ -59,10 +63,23 @@ export class Background {
       });
     });
 
+  /** The response to `ping`. */
+  report(): object {
+    const runs = [...this.#ticking]
+      .map(([timer, { seconds, began }]) => ({
+        name: well_formed(String(this.#tasks.get(timer))),
+        interval_ms: Math.min(Math.round(seconds * 1000), Number.MAX_SAFE_INTEGER),
+        duration_ms: Math.round(this.clock.now() - began),
+      }))
+      .filter((run) => run.duration_ms > LONG_RUN_MS);
+    const lists = { running_timers: runs, crashed_tasks: [...this.#crashes.keys()].map(well_formed) };
+    return Object.fromEntries(Object.entries(lists).filter(([, entries]) => entries.length > 0));
+  }
+
   /** No timer begins a run until `resume_timers`. Resolves when those that are running have finished. */
   hold_timers(): Promise<void> {
     if (this.#state === 'running') this.#state = 'held';
-    return this.#changed.until(() => this.#ticking === 0 || this.#state !== 'held');
+    return this.#changed.until(() => this.#ticking.size === 0 || this.#state !== 'held');
   }
 
   resume_timers(): void {
@@ -84,8 +101,20 @@ export class Background {
     const scope = new Scope();
     this.#tasks.set(scope, name);
     const done = shared.scope.run(scope, () => this.#supervise(scope, body));
-    done.catch((error) => this.log.failure(`background task failed: ${name}`, error));
+    void this.#watch(name, scope, done);
     return { done, cancel: () => this.#cancel(scope, 'the task was cancelled') };
+  }
+
+  /** A task counts as crashed until one with the same name, started after the crash, has succeeded. */
+  async #watch(name: string, scope: Scope, done: Promise<void>): Promise<void> {
+    const earlier_crash = this.#crashes.get(name);
+    try {
+      await done;
+      if (!scope.cancelled && this.#crashes.get(name) === earlier_crash) this.#crashes.delete(name);
+    } catch (error) {
+      if (!scope.cancelled) this.#crashes.set(this.#crashes.size < MOST_CRASHES ? name : 'other', scope);
+      this.log.failure(`background task failed: ${name}`, error);
+    }
   }
 
   async #supervise(scope: Scope, body: (scope: Scope) => Promise<void>): Promise<void> {
@@ -111,14 +140,14 @@ export class Background {
       if (this.#state === 'held') {
         await this.#changed.until(() => this.#state !== 'held' || scope.cancelled);
       } else {
-        await this.#tick(scope, tick);
+        await this.#tick(scope, seconds, tick);
         if (!scope.cancelled) await this.sleep(seconds);
       }
     }
   }
 
-  async #tick(scope: Scope, tick: Work): Promise<void> {
-    this.#ticking += 1;
+  async #tick(scope: Scope, seconds: number, tick: Work): Promise<void> {
+    this.#ticking.set(scope, { seconds, began: this.clock.now() });
     try {
       await this.#run(tick, scope);
       this.#set_failures(scope, 0);
@@ -127,7 +156,7 @@ export class Background {
       this.#set_failures(scope, (this.#failures.get(scope) ?? 0) + 1);
       this.log.failure(`timer failed and will run again as scheduled: ${this.#tasks.get(scope)}`, error);
     } finally {
-      this.#ticking -= 1;
+      this.#ticking.delete(scope);
       this.#changed.notify();
     }
   }

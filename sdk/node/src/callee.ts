@@ -1,4 +1,5 @@
 // Callee: a method of another service, and the three ways to call it: for its result, for its items, and on many nodes.
+import { CallSite } from './call_site';
 import { Condition } from './clock';
 import { type ErrorDocument, RpcError } from './errors';
 import { check_options } from './options';
@@ -20,28 +21,32 @@ const CREDIT_STEP = INITIAL_CREDIT / 2;
 
 export class Callee {
   readonly #name: string;
+  readonly #method: string; // without the target
   readonly #target: string | undefined;
   readonly #head: string; // the members of `params` that all calls share
 
   constructor(
     private readonly peer: Peer,
     names: string[],
+    private readonly bound?: Scope,
   ) {
     this.#name = names.join('.');
+    this.#method = `${names[0]}.${names.at(-1)}`;
     this.#target = names.length > 2 ? this.#checked_target(names.slice(1, -1).join('.')) : undefined;
     this.#head = encode({ service: names[0], method: names.at(-1), target: this.#target }, 'proxy').slice(0, -1);
   }
 
   call(args?: unknown, options?: Options): Promise<unknown> | AsyncIterableIterator<unknown> {
-    const scope = shared.scope.getStore();
-    if (options?.stream) return this.#items(scope, args, options);
-    const response = new Promise((resolve, reject) => this.#send(scope, args, options, { resolve, reject }));
+    const scope = this.bound ?? shared.scope.getStore();
+    const site = new CallSite(this.#method, options?.target ?? this.#target, this.call);
+    if (options?.stream) return this.#items(scope, args, options, site);
+    const response = new Promise((resolve, reject) => this.#send(scope, args, options, { resolve, reject, site }));
     return options?.all ? response.then(answers_in) : response;
   }
 
   /** The call starts with the iteration, and is cancelled when that ends early. */
-  async *#items(scope: Scope | undefined, args: unknown, options: Options): AsyncIterableIterator<unknown> {
-    const inbox = new Inbox(this.peer);
+  async *#items(scope: Scope | undefined, args: unknown, options: Options, site: CallSite): AsyncIterableIterator<unknown> {
+    const inbox = new Inbox(this.peer, site);
     const id = this.#send(scope, args, options, inbox);
     try {
       for (let count = 1; inbox.items.length > 0 || (await inbox.has_more()); count++) {
@@ -58,13 +63,19 @@ export class Callee {
       throw new TypeError(`${this.#name}: pass the arguments in an object, such as { name: value }`);
     }
     const parent = options?.as_service && scope?.cancelled ? undefined : scope?.parent_for(this.peer);
-    const inherited = parent === undefined ? '' : `,"parent":${parent},"outlive":true`;
+    const inherited = parent === undefined ? this.#late_members(scope, options) : `,"parent":${parent},"outlive":true`;
     const chosen = options === undefined ? '' : this.#members_for(options);
     const params = `${this.#head},"args":${encode(args ?? {}, 'args')}${chosen}${inherited}}`;
     const method = options?.all ? 'broadcast' : 'call';
     const task = parent === undefined ? scope : undefined; // the node itself cancels the calls of a parent
     if (!task && !options?.signal) return this.peer.request(method, params, pending);
     return this.#send_cancellable(method, params, pending, task, options?.signal);
+  }
+
+  /** The store and events always have the service's identity. */
+  #late_members(scope: Scope | undefined, options: Options | undefined): string {
+    if (!scope || options?.as_service || this.#method.startsWith('_node.')) return '';
+    return scope.late_members_for(this.peer, this.bound !== undefined);
   }
 
   #send_cancellable(method: string, params: string, pending: Pending, task?: Scope, signal?: AbortSignal): number {
@@ -74,8 +85,9 @@ export class Callee {
       signal?.removeEventListener('abort', abort);
       pending[how](outcome);
     };
-    const id = this.peer.request(method, params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
-    const abort = (): void => this.peer.cancel(id, signal?.reason);
+    const { take, site } = pending;
+    const id = this.peer.request(method, params, { resolve: ending('resolve'), reject: ending('reject'), take, site });
+    const abort = (): boolean => this.peer.cancel(id, signal?.reason);
     const leave_task = task?.on_cancel((reason) => this.peer.cancel(id, reason));
     signal?.addEventListener('abort', abort);
     return id;
@@ -117,7 +129,10 @@ export class Inbox implements Pending {
   readonly #changed: Condition;
   #end: { error?: unknown } | undefined;
 
-  constructor(peer: Peer) {
+  constructor(
+    peer: Peer,
+    readonly site?: CallSite,
+  ) {
     this.#changed = new Condition(peer.clock);
   }
 

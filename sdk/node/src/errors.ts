@@ -32,6 +32,10 @@ export interface ErrorDocument {
 
 export class RpcError extends Error {
   override name = 'RpcError';
+  /** Of a failed call through the proxy: "stock.reserve". */
+  declare readonly method?: string;
+  /** The node on which that call has failed, or its `target` if no other node has responded. */
+  declare readonly node?: string;
 
   /** `message` is for people; `data` is for programs, with members such as `reason`, `errors` or `retry_after`. */
   constructor(

@@ -31,7 +31,7 @@ export class Host {
     const peer = new Peer(options.transport, options.clock ?? system_clock);
     this.#peer = peer;
     this.log = new Log(peer);
-    peer.requests.set('ping', (id) => peer.respond(id, {}));
+    peer.requests.set('ping', (id) => peer.respond(id, this.#life?.background.report() ?? {}));
     peer.requests.set('config', (id, { config }: Pick<Welcome, 'config'>) => {
       this.#configured = this.#configured.then(() => this.#answer(id, () => this.#life?.change(config)));
     });
@@ -66,6 +66,7 @@ export class Host {
     try {
       const declaration = new Declaration(await load(), this.options.folder);
       const welcome = await this.#hello(declaration);
+      this.#peer.node_id = welcome.node;
       this.log.set_level(welcome.log_level ?? 'info');
       this.#life = new Life(this.#peer, this.log, declaration, welcome);
       await this.#life.begin();

@@ -3,6 +3,7 @@ import { Condition } from './clock';
 import type { RpcError } from './errors';
 import { shortened } from './failure';
 import { INITIAL_CREDIT, type Peer } from './peer';
+import { make_proxy } from './proxy';
 import { Scope } from './scope';
 import type { Call, Caller } from './types';
 import { encode } from './values';
@@ -12,6 +13,7 @@ export interface Invoke {
   method: string;
   args?: unknown;
   caller?: Caller;
+  ticket?: number;
   deadline_ms?: number;
   trace?: string;
   tracestate?: string;
@@ -19,10 +21,13 @@ export interface Invoke {
 
 export class Invocation extends Scope {
   readonly id: number;
+  /** Whether its result was sent. */
+  has_returned = false;
   readonly #peer: Peer;
   readonly #asked: Invoke;
   readonly #began: number;
   #has_ended = false;
+  #proxy: Call['proxy'] | undefined;
   #credit = INITIAL_CREDIT;
   #granted: Condition | undefined;
   #unsent_progress: string | undefined;
@@ -55,6 +60,11 @@ export class Invocation extends Scope {
     return this.#asked.caller ?? super.caller;
   }
 
+  override get proxy(): Call['proxy'] {
+    this.#proxy ??= make_proxy(this.#peer, this);
+    return this.#proxy;
+  }
+
   override get remaining(): number {
     return Math.max(0, this.#began + (this.deadline_ms ?? Infinity) - this.#peer.clock.now()) / 1000;
   }
@@ -77,12 +87,18 @@ export class Invocation extends Scope {
     };
   }
 
-  /**
-   * Work that outlasts its method calls under the service's identity. But JavaScript cannot stop a cancelled method, and a caller
-   * must not gain that identity by cancelling. So those calls keep their parent, and the node refuses them.
-   */
+  /** JavaScript cannot stop a cancelled method. So its calls keep their parent, and the node refuses them. */
   override parent_for(peer: object): number | undefined {
     return peer === this.#peer && (!this.#has_ended || this.cancelled) ? this.id : undefined;
+  }
+
+  /** A node that does not know `after` refuses the call if it has a `parent`. */
+  override late_members_for(peer: object, is_bound: boolean): string {
+    if (peer !== this.#peer) return '';
+    const { ticket, method, trace } = this.#asked;
+    const returned = this.has_returned && !is_bound;
+    const after = `,"after":${encode({ id: this.id, ticket, method, trace, returned }, 'after')}`;
+    return returned ? after : `,"parent":${this.id}${after}`;
   }
 
   /** Returns false if the call has already had its response. */

@@ -26,7 +26,11 @@ export class Log {
   }
 
   failure(what: string, thrown: unknown): void {
-    this.#write('error', what, is_error(thrown) ? thrown : summary(thrown));
+    try {
+      this.#write('error', what, is_error(thrown) ? thrown : summary(thrown));
+    } catch {
+      this.#write('error', what, 'an error that cannot be converted to text');
+    }
   }
 
   #write(level: LogLevel, message: unknown, details?: unknown): void {

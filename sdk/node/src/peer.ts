@@ -1,4 +1,5 @@
 // Peer: JSON-RPC with the node, over any transport. `requests` and `notifications` hold the handlers of the node's messages.
+import type { CallSite } from './call_site';
 import { type Clock, Condition } from './clock';
 import { Errc, type ErrorDocument, RpcError } from './errors';
 import { error_document, shortened, summary } from './failure';
@@ -22,6 +23,8 @@ export interface Pending {
   resolve(result: unknown): void;
   reject(error: unknown): void;
   take?(items: unknown[]): void;
+  /** Of a call through the proxy. */
+  site?: CallSite;
 }
 
 interface Message {
@@ -38,6 +41,8 @@ export class Peer {
   readonly #pending = new Map<number, Pending>();
   readonly #answered: Condition;
   #last_id = 0;
+  /** Known after `hello`. */
+  node_id = '';
 
   constructor(
     readonly transport: Transport,
@@ -59,7 +64,7 @@ export class Peer {
     const { id, method, params, result, error } = message as Message;
     if (id === undefined) this.notifications.get(method ?? '')?.((params ?? {}) as never);
     else if (method !== undefined) this.#serve(id, method, params ?? {});
-    else if (error) this.#take(id)?.reject(RpcError.read(error));
+    else if (error) this.#reject(id, RpcError.read(error));
     else this.#take(id)?.resolve(result);
   }
 
@@ -71,12 +76,13 @@ export class Peer {
     return id;
   }
 
-  /** Rejects the request with `reason`, unless it has ended. */
-  cancel(id: number, reason: unknown): void {
+  /** Rejects the request with `reason`, or returns false if it has ended. */
+  cancel(id: number, reason: unknown): boolean {
     const pending = this.#take(id);
-    if (!pending) return;
+    if (!pending) return false;
     this.notify('$/cancel', { id, reason: 'caller' });
     pending.reject(reason);
+    return true;
   }
 
   /** Waits for the responses to all requests, and returns how many are still missing. */
@@ -91,12 +97,14 @@ export class Peer {
     this.#send(`{"jsonrpc":"2.0","method":"${method}","params":${text}}`, method === '$/item' ? 'an item' : method, at_once);
   }
 
-  /** Responds with an error if the result cannot be sent. */
-  respond(id: number, result: unknown): void {
+  /** If the result cannot be sent, responds with an error and returns false. */
+  respond(id: number, result: unknown): boolean {
     try {
       this.#send(`{"jsonrpc":"2.0","id":${id},"result":${encode(result, 'result')}}`, 'the result');
+      return true;
     } catch (error) {
       this.respond_error(id, error);
+      return false;
     }
   }
 
@@ -126,6 +134,12 @@ export class Peer {
     const handler = this.requests.get(method);
     if (handler) handler(id, params as never);
     else this.respond_error(id, new RpcError(Errc.method_not_found, `unknown request ${method}`));
+  }
+
+  #reject(id: number, error: RpcError): void {
+    const pending = this.#take(id);
+    pending?.site?.add_to(error, this.node_id);
+    pending?.reject(error);
   }
 
   #take(id: number): Pending | undefined {

@@ -2,16 +2,20 @@
 import { inspect } from 'node:util';
 import { Callee } from './callee';
 import type { Peer } from './peer';
+import type { Scope } from './scope';
 import type { Untyped } from './types';
 
 const MOST_CACHED = 1000; // members of one proxy; names may come from a caller
 const PROBED_BY_JAVASCRIPT = ['then', 'toJSON'];
 
-/** A member that was used once becomes an ordinary property. Only new names reach the Proxy, which is slow. */
-export function make_proxy(peer: Peer): Untyped {
+/**
+ * Calls belong to `bound`, or else to the scope in which they are made.
+ * A member that was used once becomes an ordinary property. Only new names reach the Proxy, which is slow.
+ */
+export function make_proxy(peer: Peer, bound?: Scope): Untyped {
   let cached = 0;
   const member = (names: string[]): object => {
-    const callee = new Callee(peer, names);
+    const callee = new Callee(peer, names, bound);
     const self = names.length < 2 ? {} : callee.call.bind(callee);
     for (const own of ['name', 'length']) Reflect.deleteProperty(self, own);
     const get = (_: object, name: string | symbol): object | undefined => {

@@ -13,6 +13,10 @@ export class Scope implements Call {
     return { user: '', role: '', node: '' };
   }
 
+  get proxy(): Call['proxy'] {
+    throw new TypeError('proxy: no method is running; take it from the call in the method, or use the option as_service here');
+  }
+
   get remaining(): number {
     return Infinity;
   }
@@ -49,6 +53,11 @@ export class Scope implements Call {
   /** The `parent` of messages that are sent over this connection. */
   parent_for(_peer: object): number | undefined {
     return undefined;
+  }
+
+  /** Once its method has ended, the members of a call from which the node decides whose rights that has. */
+  late_members_for(_peer: object, _is_bound: boolean): string {
+    return '';
   }
 
   /** Returns a function that removes the listener. */

@@ -81,7 +81,7 @@ export class Serving {
   }
 
   #succeed(call: Invocation, result: unknown): void {
-    if (this.#end(call)) this.peer.respond(call.id, result);
+    if (this.#end(call)) call.has_returned = this.peer.respond(call.id, result);
   }
 
   #fail(call: Invocation, error: unknown): void {

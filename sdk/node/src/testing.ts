@@ -20,7 +20,7 @@ import { type LogLine, SimulatedNode } from './testing_node';
 import { type EmittedEvent, Reports } from './testing_reports';
 import { Settings } from './testing_settings';
 import { Store } from './testing_store';
-import type { Role, ServiceClass, Untyped, Welcome } from './types';
+import type { Caller, Role, ServiceClass, Untyped, Welcome } from './types';
 
 export { ServiceFailure } from './testing_errors';
 export type { StartedJob } from './testing_fleet';
@@ -65,6 +65,8 @@ export class ServiceHarness {
   readonly fleet: Fleet;
   /** Those that the service has made. */
   readonly calls: RecordedCall[];
+  /** Whose identity each of them had. */
+  readonly callers: Caller[];
   /** Those that the service has emitted. */
   readonly events: EmittedEvent[];
   readonly logs: LogLine[];
@@ -94,11 +96,12 @@ export class ServiceHarness {
     const place = typeof source === 'function' ? folder : source;
     this.#folder = resolve(typeof place === 'string' ? place : fileURLToPath(place));
     this.#settings = new Settings(this.#folder);
-    this.#node = new SimulatedNode(node_id, this.#folder, io_wait);
+    this.#node = new SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
     this.#reports = new Reports(node_id, () => this.#node.declared.name);
     this.store = store instanceof Store ? store : new Store(store);
     this.fleet = fleet;
     this.calls = this.#node.replacements.calls;
+    this.callers = this.#node.replacements.callers;
     this.events = this.#reports.events;
     this.logs = this.#node.logs;
     this.progress = this.#node.progress;
@@ -210,7 +213,7 @@ export class ServiceHarness {
       },
       cancel: () => {
         if (!call.done) this.#unread.delete(result);
-        this.#node.peer.cancel(id, cancelled());
+        this.#node.cancel(id, cancelled());
         return this.advance(0);
       },
     };

@@ -3,10 +3,10 @@ import { Errc, RpcError } from './errors';
 import { summary } from './failure';
 import { Invocation } from './invocation';
 import type { Peer } from './peer';
-import { context } from './scope';
 import type { SimulatedClock } from './testing_clock';
 import { named, node_error } from './testing_errors';
-import type { Untyped } from './types';
+import type { Origin, Rights } from './testing_rights';
+import type { Caller, Untyped } from './types';
 import { decode, encode } from './values';
 
 /** Of a broadcast, as in src/mesh/fleet/fan_out.cpp. */
@@ -40,12 +40,9 @@ export interface RecordedCall {
   target: string;
 }
 
-interface Request {
-  service: string;
-  method: string;
+interface Request extends Origin {
   args: Untyped;
   target?: string;
-  parent?: number;
   timeout_ms?: number;
   stream?: boolean;
   explain?: boolean;
@@ -57,6 +54,7 @@ interface Surroundings {
   readonly id: string;
   readonly peer: Peer;
   readonly clock: SimulatedClock;
+  readonly rights: Rights;
   fail(what: string, cause?: unknown): void;
   warn(text: string): void;
 }
@@ -70,8 +68,10 @@ export async function answered(answer: Answer, args: unknown): Promise<unknown> 
 
 export class Replacements {
   readonly calls: RecordedCall[] = [];
+  /** One for each of `calls`. */
+  readonly callers: Caller[] = [];
   /** The methods of `_node` and of the service itself, unless the test replaces them. */
-  readonly defaults = new Map<string, Handler>();
+  readonly defaults = new Map<string, (args: Untyped, caller: Caller) => unknown>();
   readonly #answers = new Map<string, Map<string, Answer>>(); // by method and node
   readonly #running = new Map<number, Invocation>();
 
@@ -92,7 +92,7 @@ export class Replacements {
   async #serve(id: number, request: Request): Promise<void> {
     const { peer } = this.node;
     const call = new Invocation(peer, id, { method: `${request.service}.${request.method}` });
-    const parent = request.parent === undefined ? undefined : (context() as Invocation);
+    const parent = this.node.rights.scope_of(request.parent);
     const leave_parent = parent?.on_cancel((reason) => call.cancel(reason));
     this.#running.set(id, call);
     try {
@@ -108,9 +108,13 @@ export class Replacements {
 
   async #result(call: Invocation, request: Request): Promise<unknown> {
     const { args, target = '' } = request;
-    if (!request.explain) this.calls.push({ method: call.method, args, target });
+    const caller = this.node.rights.caller_of(request);
+    if (!request.explain) {
+      this.calls.push({ method: call.method, args, target });
+      this.callers.push(caller);
+    }
     if (this.#is_refused_by_nodes(request)) this.node.warn(`${call.method}: ${REFUSAL}`);
-    const answers = this.#find(call.method, target);
+    const answers = this.#find(call.method, target, caller);
     const [chosen, answer] = answers.find(([node]) => node === this.node.id) ?? answers[0];
     if (request.explain) return { chosen, candidates: answers.map(([node_id]) => ({ node_id })), excluded: [] };
     if (request.options)
@@ -125,11 +129,12 @@ export class Replacements {
     return options !== undefined || (!['local', 'auto', this.node.id].includes(target) && !only_looks);
   }
 
-  #find(method: string, target: string): Answers {
+  #find(method: string, target: string, caller: Caller): Answers {
     const answers = this.#answers.get(method);
     if (answers?.has(target)) return [[target, answers.get(target)]];
     if (answers) return [...answers].sort(([one], [other]) => (one < other ? -1 : 1)) as Answers;
-    if (this.defaults.has(method)) return [[this.node.id, this.defaults.get(method)]];
+    const standard = this.defaults.get(method);
+    if (standard) return [[this.node.id, (args: Untyped) => standard(args, caller)]];
     const message = `the service called ${method}, which the test has not replaced; add replace('${method}', ...)`;
     this.node.fail(message);
     throw node_error('method_not_found', message);

@@ -10,6 +10,7 @@ import { cancelled, collected, Replacements } from './testing_calls';
 import { SimulatedClock } from './testing_clock';
 import { named, node_error, ServiceFailure } from './testing_errors';
 import { CheckHistory } from './testing_health';
+import type { Rights } from './testing_rights';
 import type { Caller, LogLevel, MethodOptions, ServiceClass, Untyped, Welcome } from './types';
 import { encode } from './values';
 
@@ -48,6 +49,7 @@ export class SimulatedNode {
     readonly id: string,
     folder: string,
     io_wait: number,
+    readonly rights: Rights,
   ) {
     this.caller = { user: 'test', role: 'admin', node: id };
     this.clock = new SimulatedClock(() => this.host, io_wait);
@@ -90,8 +92,9 @@ export class SimulatedNode {
   async start(kind: ServiceClass, welcome: Welcome): Promise<void> {
     this.peer.requests.set('hello', (id, { service }: { service: Declared }) => {
       this.declared = service;
+      this.rights.declare(service.name, service.methods);
       for (const { name } of service.methods)
-        this.replacements.defaults.set(`${service.name}.${name}`, (args) => this.#call_itself(name, args));
+        this.replacements.defaults.set(`${service.name}.${name}`, (args, caller) => this.#call_itself(name, args, caller));
       this.peer.respond(id, welcome);
     });
     await this.#hook('initialize()', ({ resolve, reject }) => {
@@ -112,28 +115,33 @@ export class SimulatedNode {
     return state;
   }
 
+  /** Cancels a call of the service, and those that it makes, unless it has ended. */
+  cancel(id: number, reason: RpcError): void {
+    if (this.peer.cancel(id, reason)) this.rights.scope_of(id)?.cancel(cancelled());
+  }
+
   options_of(method: string): MethodOptions | undefined {
     return this.declared.methods.find(({ name }) => name === method);
   }
 
   /** The result of a stream is the list of its items. */
-  call(method: string, args: object): { id: number; result: Promise<unknown> } {
+  call(method: string, args: object, caller = this.caller): { id: number; result: Promise<unknown> } {
     if (this.options_of(method)?.stream) {
-      const { id, items } = this.stream(method, args);
+      const { id, items } = this.stream(method, args, caller);
       return { id, result: collected(items) };
     }
     let id = 0;
     const result = new Promise((resolve, reject) => {
       if (method === 'health_check' && !this.options_of(method)) resolve({ status: 'healthy' });
-      else id = this.#invoke(method, args, { resolve, reject });
+      else id = this.#invoke(method, args, caller, { resolve, reject });
     });
     if (method === 'health_check') void result.catch(() => false).then((found) => this.#checks.add(found));
     return { id, result };
   }
 
-  stream(method: string, args: object): { id: number; items: AsyncGenerator<unknown> } {
+  stream(method: string, args: object, caller = this.caller): { id: number; items: AsyncGenerator<unknown> } {
     const inbox = new Inbox(this.peer);
-    const id = this.#invoke(method, args, inbox);
+    const id = this.#invoke(method, args, caller, inbox);
     return { id, items: this.#read(id, inbox) };
   }
 
@@ -144,26 +152,27 @@ export class SimulatedNode {
         this.peer.notify('$/credit', { id, items: 1 });
       }
     } finally {
-      this.peer.cancel(id, cancelled());
+      this.cancel(id, cancelled());
     }
   }
 
-  #call_itself(method: string, args: object): unknown {
-    const call = this.options_of(method)?.stream ? this.stream(method, args) : this.call(method, args);
+  #call_itself(method: string, args: object, caller: Caller): unknown {
+    const call = this.options_of(method)?.stream ? this.stream(method, args, caller) : this.call(method, args, caller);
     this.clock.follow(call.id);
     return 'items' in call ? call.items : call.result;
   }
 
-  #invoke(method: string, args: object, pending: Pending): number {
+  #invoke(method: string, args: object, caller: Caller, pending: Pending): number {
     const deadline_ms = (this.options_of(method)?.timeout || CALL_SECONDS) * 1000;
     const trace = `00-${randomBytes(16).toString('hex')}-${randomBytes(8).toString('hex')}-01`;
     const ending = (how: 'resolve' | 'reject') => (outcome: unknown) => {
       cancel_timer();
       pending[how](outcome instanceof RpcError ? named(outcome) : outcome);
     };
-    const params = encode({ method, args, deadline_ms, caller: this.caller, trace }, method);
+    const params = encode({ method, args, deadline_ms, caller, trace }, method);
     const id = this.peer.request('invoke', params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
-    const expire = (): void => this.peer.cancel(id, node_error('timeout', `${method}: the deadline has passed`));
+    this.rights.begin(id, caller);
+    const expire = (): void => this.cancel(id, node_error('timeout', `${method}: the deadline has passed`));
     const cancel_timer = this.clock.deadline(deadline_ms, expire);
     return id;
   }

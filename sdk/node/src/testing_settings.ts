@@ -1,8 +1,10 @@
-// What the test kit takes from service.toml: `config`, `vars` and `events`.
+// What the test kit takes from service.toml: `config`, `vars`, `events`, `role` and `promote_late_calls`.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Rights } from './testing_rights';
 import { read_toml, type Table } from './testing_toml';
 import { value_of_var } from './testing_vars';
+import type { Role } from './types';
 import { is_object } from './values';
 
 export class Settings {
@@ -30,6 +32,10 @@ export class Settings {
     const keys = Object.keys(table).filter((each) => (event === 'reset' ? each.includes(':') : each === key));
     if (keys.length === 0) throw new TypeError(`deliver: events in ${this.#file} has no handler for ${event}`);
     return [...new Set(keys.map((each) => String(table[each])))].sort();
+  }
+
+  rights(node_id: string): Rights {
+    return new Rights(node_id, (this.#document.role ?? 'operator') as Role, this.#document.promote_late_calls !== false);
   }
 
   #table(name: string): Table {

@@ -10,13 +10,21 @@ import contextvars
 import functools
 import inspect
 import os
-from typing import Any, Callable, Coroutine
+from typing import Any, Callable, Coroutine, NamedTuple
 
 from .call_context import Context, current
+from .cancel_requests import cancel_requests, start_counted
 from .threads import Threads
 
 Ticker = Callable[[], Any]
 FAILURES_GAUGE = "p2p_timer_failures:"  # followed by the name of the timer
+LONG_RUN = 1.0  # seconds; the node hears of timers whose run has taken longer
+
+
+class TimerRun(NamedTuple):
+    name: str
+    interval: float
+    began: float  # by the loop's clock
 
 
 class Background:
@@ -33,19 +41,31 @@ class Background:
         self._failures: dict[str, dict[object, int]] = {}  # in a row, by name and timer
         self._resumed = asyncio.Event()  # clear while timers are held
         self._resumed.set()
-        self._running = 0  # timers in the middle of a run
+        self._running: dict[object, TimerRun] = {}  # by timer
+        self._crashes: dict[str, object] = {}  # a mark of the last one, by the name of the task
         self._when_held: list[Callable[[], None]] = []
 
     def spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
-        own = contextvars.copy_context()
-        own.run(current.set, Context())
-        task = own.run(asyncio.get_running_loop().create_task, work)
-        self._tasks.add(task)
-        task.add_done_callback(self._end)
-        return task
+        return self._start(work, _name_of(work))
 
     def every(self, seconds: float, tick: Ticker) -> asyncio.Task[Any]:
-        return self.spawn(self._repeat(seconds, tick))
+        return self._start(self._repeat(seconds, tick), _name_of(tick))
+
+    def _start(self, work: Coroutine[Any, Any, Any], name: str) -> asyncio.Task[Any]:
+        own = contextvars.copy_context()
+        own.run(current.set, Context())
+        task = own.run(start_counted, work)
+        self._tasks.add(task)
+        task.add_done_callback(functools.partial(self._end, name, self._crashes.get(name)))
+        return task
+
+    def report(self) -> dict[str, Any]:
+        """The response to `ping`."""
+        now = asyncio.get_running_loop().time()
+        runs = [{"name": run.name, "interval_ms": _milliseconds(run.interval), "duration_ms": _milliseconds(now - run.began)}
+                for run in self._running.values() if now - run.began > LONG_RUN]
+        lists = {"running_timers": runs, "crashed_tasks": list(self._crashes)}
+        return {name: entries for name, entries in lists.items() if entries}
 
     def hold_timers(self, done: Callable[[], None]) -> None:
         """No timer begins a run until `resume_timers`. Calls `done` when those that are running have finished."""
@@ -62,21 +82,26 @@ class Background:
             self._when_held.pop()()
 
     async def _repeat(self, seconds: float, tick: Ticker) -> None:
-        name, timer = _name_of(tick), object()
+        name, timer = _name_of(tick), asyncio.current_task()
         try:
             while True:
                 while not self._resumed.is_set():  # they may be held again before this task wakes
                     await self._resumed.wait()
-                self._running += 1
+                self._running[timer] = TimerRun(name, float(seconds), asyncio.get_running_loop().time())
+                earlier_requests = cancel_requests(timer)  # libraries cancel a task to end a timeout, and some leave it counted
                 try:
                     await self._run(tick)
-                except Exception as error:
+                except (GeneratorExit, KeyboardInterrupt, SystemExit):  # the process is ending
+                    raise
+                except BaseException as error:
+                    if not isinstance(error, Exception) and cancel_requests(timer) > earlier_requests:
+                        raise
                     self._count(name, timer, failed=True)
                     self._failed(f"timer failed and will run again as scheduled: {name}", error)
                 else:
                     self._count(name, timer, failed=False)
                 finally:
-                    self._running -= 1
+                    del self._running[timer]
                     self._end_holding()
                 await asyncio.sleep(seconds)
         finally:
@@ -103,11 +128,19 @@ class Background:
         if inspect.isgenerator(result) or inspect.isasyncgen(result):
             raise TypeError("every() cannot run a generator; pass a function that iterates over it")
 
-    def _end(self, task: asyncio.Task[Any]) -> None:
+    def _end(self, name: str, earlier_crash: object, task: asyncio.Task[Any]) -> None:
+        """A task counts as crashed until one with the same name, started after the crash, has succeeded."""
         self._tasks.discard(task)
-        error = None if task.cancelled() else task.exception()
-        if error:
+        if task.cancelled() and cancel_requests(task):
+            return
+        try:
+            task.result()
+        except BaseException as error:
+            self._crashes[name] = object()
             self._failed("background task failed", error)
+        else:
+            if self._crashes.get(name) is earlier_crash:
+                self._crashes.pop(name, None)
 
     async def stop(self, seconds: float) -> None:
         """Cancels all tasks and waits up to `seconds` for them to end."""
@@ -117,7 +150,11 @@ class Background:
             await asyncio.wait(self._tasks, timeout=seconds)
 
 
-def _name_of(tick: Ticker) -> str:
+def _milliseconds(seconds: float) -> int:
+    return round(min(1e15, max(0.0, seconds * 1000)))  # an interval may be infinite
+
+
+def _name_of(tick: object) -> str:
     """`scan`, or `lambda at main.py:12`."""
     while isinstance(tick, functools.partial):
         tick = tick.func

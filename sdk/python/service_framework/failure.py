@@ -37,7 +37,10 @@ def summary(error: BaseException) -> str:
     """`KeyError: 'DB_URL'`"""
     if isinstance(error, (BadDeclaration, Unsendable)):  # messages of this SDK, complete without the type
         return str(error)
-    text = error.msg if isinstance(error, SyntaxError) else str(error)  # the place is reported separately
+    try:
+        text = error.msg if isinstance(error, SyntaxError) else str(error)  # the place is reported separately
+    except Exception:
+        text = "(its __str__ has failed too)"
     if isinstance(error, MemoryError) and not text:
         text = "the process exceeded its memory limit; raise limits.memory_mib in service.toml"
     if sys.version_info >= (3, 11) and isinstance(error, BaseExceptionGroup):  # noqa: F821 (unknown before 3.11)

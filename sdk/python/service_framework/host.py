@@ -89,7 +89,7 @@ class Host:
         os._exit(1 if error else 0)
 
     def _ping(self, id: int, params: Params) -> None:
-        self._node.respond(id, {})
+        self._node.respond(id, self._life.background_report() if self._life else {})
 
     def _hold_timers(self, id: int, params: Params) -> None:
         if self._life:

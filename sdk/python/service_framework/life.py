@@ -67,6 +67,9 @@ class Life:
                 own["config"] = own_before
             raise
 
+    def background_report(self) -> Params:
+        return self._runtime.background.report()
+
     def hold_timers(self, done: Callable[[], None]) -> None:
         self._runtime.background.hold_timers(done)
 

@@ -16,13 +16,13 @@ from .node import Node, Params
 
 
 class OutgoingCall(collections.abc.Coroutine[Any, Any, Any]):
-    __slots__ = ("_result", "_node", "_params")
+    __slots__ = ("__name__", "_result", "_node", "_params")
 
     def __init__(self, node: Node, params: Params, result: Coroutine[Any, Any, Any]) -> None:
         self._node = node
         self._params = params
         self._result = result
-        result.__qualname__ = f"proxy.{params['service']}.{params['method']}"  # the name in that warning
+        self.__name__ = result.__qualname__ = f"proxy.{params['service']}.{params['method']}"  # in that warning, and of a task
 
     def __await__(self) -> Generator[Any, Any, Any]:
         return self._result.__await__()

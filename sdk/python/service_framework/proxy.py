@@ -16,7 +16,8 @@ Options stand before the arguments or before the method's name:
 `.explain()` in place of the arguments returns which node would get the call. A method that has the name of an
 option needs brackets: `["timeout"]`.
 
-A call made by a method inherits the method's caller, deadline and trace.
+A call made by a method inherits the method's caller, deadline and trace. Work that a method hands to a shared queue
+or a callback runs in another context; give it `self.proxy.for_call()`.
 
 Errors: a failed call raises RpcError. Threads: only the service's event loop, not `run_blocking`.
 """
@@ -25,7 +26,7 @@ from __future__ import annotations
 
 from typing import Any, AsyncIterator, NamedTuple, NoReturn, TypeVar
 
-from .call_context import current
+from .call_context import Context, current
 from .codec import to_send
 from .mapping import ItemAnswer, Mapping
 from .node import Node, Params
@@ -49,13 +50,15 @@ class NodeAnswer(NamedTuple):
 class _Names:
     """The names and options given so far."""
 
-    def __init__(self, node: Node, names: tuple[str, ...] = (), wishes: Params | None = None) -> None:
+    def __init__(self, node: Node, names: tuple[str, ...] = (), wishes: Params | None = None,
+                 call: Context | None = None) -> None:
         self._node = node
         self._names = names
         self._wishes = wishes or {}
+        self._call = call  # to which it is bound
 
     def _with(self: N, **wishes: Any) -> N:
-        return type(self)(self._node, self._names, {**self._wishes, **wishes})
+        return type(self)(self._node, self._names, {**self._wishes, **wishes}, self._call)
 
     def as_service(self: N) -> N:
         return self._with(as_service=True)
@@ -68,11 +71,18 @@ class _Names:
 
 
 class SimpleLocalProxy(_Names):
+    def for_call(self) -> SimpleLocalProxy:
+        """A proxy that calls for the caller of the running method, in whichever task or callback it is used."""
+        call = self._call or current.get()
+        if call._id is None:
+            raise RuntimeError("for_call(): no method is running; call it in the method, or use as_service() here")
+        return SimpleLocalProxy(self._node, self._names, self._wishes, call)
+
     def __getattr__(self, service: str) -> ServiceMethodProxy:
         return self[_public(service)]
 
     def __getitem__(self, service: str) -> ServiceMethodProxy:
-        return ServiceMethodProxy(self._node, (service,), self._wishes)
+        return ServiceMethodProxy(self._node, (service,), self._wishes, self._call)
 
 
 class ServiceMethodProxy(_Names):
@@ -80,7 +90,7 @@ class ServiceMethodProxy(_Names):
         return self[_public(name)]
 
     def __getitem__(self, name: str) -> MethodCaller:
-        return MethodCaller(self._node, (*self._names, name), self._wishes)
+        return MethodCaller(self._node, (*self._names, name), self._wishes, self._call)
 
     def all(self, selector: str = "", **options: Any) -> ServiceMethodProxy:
         """Selects every live node that runs the service, or those that match `web-*`, `role:worker`, `tag:disk=ssd`.
@@ -126,7 +136,7 @@ class MethodCaller(ServiceMethodProxy):
 
         async def call(node: str, item: Any) -> Any:
             arguments = to_send(item if isinstance(item, dict) else [item])
-            there = MethodCaller(self._node, (service, node, method), {**self._wishes, "outcome": True})
+            there = MethodCaller(self._node, (service, node, method), {**self._wishes, "outcome": True}, self._call)
             return await self._node.request("call", there._params(arguments))
 
         idempotent = self._wishes.get("idempotent", False)
@@ -137,8 +147,8 @@ class MethodCaller(ServiceMethodProxy):
         params: Params = {"service": service, "method": method, "args": arguments, **self._wishes}
         if target:
             params = _with_target(params, ".".join(target))
-        if (parent := current.get().parent) is not None:
-            params["parent"] = parent
+        call = self._call or current.get()
+        params.update(call._origin(as_service="as_service" in params, is_bound=self._call is not None))
         return params
 
 

@@ -70,6 +70,7 @@ class Serving:
             call.work = self._start(id, call, method, method.parameters.read(params.get("args") or {}))
         except Exception as error:
             self._count(failed=True)
+            call.context._end(has_returned=False)
             self._node.respond_error(id, rpc_error(error))
             return
         self._running[id] = call
@@ -120,6 +121,7 @@ class Serving:
         try:
             self._node.respond(id, result)
             call.responded = True
+            call.context._end(has_returned=True)
             return
         except MemoryError:
             del result  # the error below waits for its turn, and must hold neither the result nor its copies
@@ -143,10 +145,10 @@ class Serving:
             self._count(failed=False)
         except BaseException as error:
             self._count(failed=True)
+            call.context._end(has_returned=False)
             was_stopped = isinstance(error, asyncio.CancelledError) and call.stopped
             self._node.respond_error(id, was_stopped or rpc_error(error))
             traceback.clear_frames(error.__traceback__)  # frees now what the method held, not at some later collection
-        call.context.parent = None
 
     def _count(self, failed: bool) -> None:
         self._calls += 1

@@ -37,7 +37,7 @@ from .testing_fleet import Fleet, Outcome
 from .testing_store import Store
 from .testing_loop import ServiceFailure, SimulatedLoop
 from .testing_node import LogLine, SimulatedNode, next_of
-from .testing_source import config_from_vars, load_service, table_in, use_legacy_rules
+from .testing_source import config_from_vars, load_service, rights_in, table_in, use_legacy_rules
 
 __all__ = ["Fleet", "LogLine", "Outcome", "RecordedCall", "RunningCall", "ServiceFailure", "ServiceHarness"]
 __tracebackhide__ = True  # pytest leaves this file out of its reports
@@ -78,10 +78,11 @@ class ServiceHarness:
             settings.update(config_from_vars(folder, vars or {}))
         self._welcome = {"node": node_id, "generation": 1, "config": settings, "state": to_send(state, "state")}
         self._data_dir, self._waits = data_dir, (job_wait, io_wait)
-        self._node = SimulatedNode(node_id)
+        self._node = SimulatedNode(node_id, rights_in(folder, node_id))
         self._loop: SimulatedLoop | None = None  # None unless the service runs
         self._undo = contextlib.ExitStack()
         self.calls: list[RecordedCall] = self._node.replacements.calls  # those that the service has made
+        self.callers: list[Caller] = self._node.replacements.callers  # whose identity each of them had
         self.logs: list[LogLine] = self._node.logs
         self.progress: list[tuple[float, str]] = self._node.progress
         self.invalidations: list[dict[str, Any]] = self._node.invalidations  # of cached results

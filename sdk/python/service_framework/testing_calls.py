@@ -10,10 +10,12 @@ import math
 from contextvars import ContextVar
 from typing import Any, AsyncGenerator, Callable, NamedTuple
 
+from .call_context import Caller
 from .item_stream import ItemStream
 from .nearest import did_you_mean
 from .node import Node, Params
 from .rpc_error import Errc, RpcError
+from .testing_rights import Rights, nested_caller
 
 OUTCOMES: dict[int, str] = {  # of a broadcast, as in src/mesh/fleet/fan_out.cpp
     Errc.timeout: "timeout",
@@ -41,8 +43,11 @@ class RecordedCall(NamedTuple):
 
 
 class Replacements:
-    def __init__(self, node_id: str, failed: Callable[[str, BaseException | None], None], warn: Callable[[str], None]) -> None:
+    def __init__(self, node_id: str, failed: Callable[[str, BaseException | None], None], warn: Callable[[str], None],
+                 rights: Rights) -> None:
         self.calls: list[RecordedCall] = []
+        self.callers: list[Caller] = []  # one for each of `calls`
+        self._rights = rights
         self.own: dict[str, Callable[..., Any]] = {}  # the service's methods, which it may call through its proxy
         self.deadlines: dict[int, float] = {}  # of the calls to the service, by id
         self._node_id, self._failed = node_id, failed
@@ -62,6 +67,11 @@ class Replacements:
         link.notifications.update({"$/cancel": self._cancel, "$/credit": self._grant})
 
     def _begin(self, id: int, params: Params) -> None:
+        try:
+            nested_caller.set(self._rights.caller_of(params))
+        except RpcError as error:
+            self._link.respond_error(id, error)
+            return
         items = ItemStream(self._link, id)
         task = asyncio.create_task(self._respond(id, params, items))
         self._running[id] = task, items
@@ -94,6 +104,7 @@ class Replacements:
             nodes = list(self._find(method, target))
             return {"chosen": nodes[0], "candidates": [{"node_id": node} for node in nodes], "excluded": []}
         self.calls.append(RecordedCall(method, params["args"], target))
+        self.callers.append(nested_caller.get())
         if self._is_refused_by_nodes(params):
             self._warn_once(f"{method}: {REFUSAL}")
         answers = self._find(method, target)

@@ -30,6 +30,7 @@ from .source import describe, make
 from .testing_calls import Replacements, within
 from .testing_health import CheckHistory
 from .testing_loop import ServiceFailure, SimulatedLoop, owner
+from .testing_rights import Rights, nested_caller
 
 CALL_TIMEOUT, START_TIMEOUT, STOP_TIMEOUT = 30.0, 30.0, 10.0  # the defaults of a node
 TIMER_GAUGE = "p2p_timer_failures:"  # a report to the node, not a metric of the service
@@ -64,6 +65,23 @@ class _Link(Node):
         await self._loop.create_unix_connection(lambda: self.connection, sock=end)
 
 
+class _NodeLink(_Link):
+    """Tells `rights` about each `invoke`, in the order of the messages."""
+
+    def __init__(self, rights: Rights) -> None:
+        super().__init__()
+        self._rights = rights
+
+    def _send_request(self, method: str, params: Params) -> tuple[int, asyncio.Future[Any]]:
+        id, response = super()._send_request(method, params)
+        self._rights.begin(id, Caller(**params["caller"]))
+        return id, response
+
+    def _take_answer(self, message: Params) -> None:
+        self._rights.end(message["id"])
+        super()._take_answer(message)
+
+
 class _Life(Life):
     failed: Callable[[str, BaseException], None]
 
@@ -80,9 +98,10 @@ class _Life(Life):
 
 
 class SimulatedNode:
-    def __init__(self, node_id: str) -> None:
+    def __init__(self, node_id: str, rights: Rights) -> None:
+        self._rights = rights
         self.caller = Caller("test", "admin", node_id)
-        self.replacements = Replacements(node_id, self.add_failure, self._warn)
+        self.replacements = Replacements(node_id, self.add_failure, self._warn, rights)
         self.logs: list[LogLine] = []
         self.metrics: dict[str, float] = {}
         self.progress: list[tuple[float, str]] = []
@@ -111,6 +130,8 @@ class SimulatedNode:
         self._methods = methods_of(self.service)
         describe(self.service, self._methods)  # raises for an `info` that cannot be sent
         self.replacements.own = {f"{name_of(self.service)}.{name}": functools.partial(self._own, name) for name in self._methods}
+        roles = {name: str(method.description.get("role", "operator")) for name, method in self._methods.items()}
+        self._rights.declare(name_of(self.service), roles)
         self._life = _Life(self.service, self._methods, host, welcome)
         self._life.failed = self.add_failure
         host.requests["invoke"] = self._invoke
@@ -122,7 +143,7 @@ class SimulatedNode:
         self._life.invoke(id, params)
 
     async def _connect(self) -> Node:
-        host, self._link = _Link(), _Link()
+        host, self._link = _Link(), _NodeLink(self._rights)
         for link, end in zip((host, self._link), socket.socketpair()):
             await link.attach(end)
             self._undo.callback(link.connection.close)
@@ -156,7 +177,8 @@ class SimulatedNode:
     def _request(self, method: str, arguments: Params) -> tuple[float, Params]:
         options: Params = self._methods[method].description if method in self._methods else {}
         seconds = options.get("timeout", CALL_TIMEOUT)
-        context = {"caller": self.caller._asdict(), "trace": f"00-{secrets.token_hex(16)}-{secrets.token_hex(8)}-01"}
+        caller = nested_caller.get(self.caller)
+        context = {"caller": caller._asdict(), "trace": f"00-{secrets.token_hex(16)}-{secrets.token_hex(8)}-01"}
         return seconds, {"method": method, "args": arguments, "deadline_ms": round(seconds * 1000), **context}
 
     async def call(self, method: str, arguments: Params) -> Any:

@@ -15,6 +15,7 @@ from typing import Any, Mapping
 
 from . import legacy, source
 from .base_service import BaseService
+from .testing_rights import Rights
 from .testing_vars import value_of_var
 
 _set_aside: dict[pathlib.Path, dict[str, types.ModuleType]] = {}  # by service: modules whose names another one needs
@@ -80,3 +81,12 @@ def table_in(folder: pathlib.Path, name: str) -> dict[str, Any]:
     if not isinstance(table, dict):
         raise ValueError(f"{file}: {name} must be a table")
     return table
+
+
+def rights_in(folder: pathlib.Path, node_id: str) -> Rights:
+    """By `role` and `promote_late_calls` of service.toml. Every template sets one, so this works without a TOML library."""
+    file = folder / "service.toml"
+    text = file.read_text(encoding="utf-8-sig") if file.exists() else ""
+    top_level = re.split(r"^[ \t]*\[", text, flags=re.M)[0]
+    words = dict(re.findall(r"""^[ \t]*["']?(\w+)["']?[ \t]*=[ \t]*["']*(\w+)""", top_level, re.M))
+    return Rights(node_id, words.get("role", "operator"), words.get("promote_late_calls") != "false")

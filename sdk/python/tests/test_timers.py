@@ -17,8 +17,14 @@ class Run(BaseService):
         if healthy:
             return
         self.logger.info("scanning")
-        if await self.steps.get() == "fail":
+        if (how := await self.steps.get()) == "fail":
             raise ValueError("no disk")
+        if how == "stray":
+            slow = asyncio.create_task(asyncio.sleep(60))
+            slow.cancel()
+            await slow
+        if how == "unprintable":
+            raise type("Odd", (BaseException,), {"__str__": None})()
 
     @service_method
     async def step(self, how: str):
@@ -37,6 +43,14 @@ class Timers(unittest.TestCase):
         for how, count in ("fail", 1), ("fail", 2), ("pass", 0), ("fail", 1), ("cancel", 0):
             self.node.invoke("step", how=how)
             self.assertEqual(self.node.expect("metric")["params"]["gauges"], {"p2p_timer_failures:scan": count})
+
+    def test_a_timer_continues_after_a_stray_cancellation_but_not_after_its_own(self):
+        self.start("self.scan")
+        for how, count in ("stray", 1), ("unprintable", 2), ("cancel", 0):
+            self.node.invoke("step", how=how)
+            self.assertEqual(self.node.expect("metric")["params"]["gauges"], {"p2p_timer_failures:scan": count})
+        self.assertEqual(self.node.lines().count("scanning"), 3)
+        self.assertEqual(self.node.answer_of(self.node.ask("ping")), {})
 
     def test_holding_waits_for_the_running_timer_and_starts_no_other_run(self):
         self.assertTrue(self.start("self.scan")["timers"])

@@ -6,7 +6,8 @@
 
 namespace p2p {
 
-inline constexpr int protocol_level = 16;
+inline constexpr int protocol_level = 17;
+inline constexpr int late_calls_level = 17;  ///< of nodes that know promote_late_calls and start = "debug"
 inline constexpr int teams_level = 16;   ///< of nodes that know single sign-on, groups and auditors' rules
 inline constexpr int grants_level = 15;  ///< of nodes whose services can start runbooks
 inline constexpr int databases_level =

@@ -15,13 +15,20 @@ namespace p2p {
 namespace {
 
 /// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key, and * is any key.
-constexpr std::pair<std::string_view, int> new_setting_keys[] = {
-    {"interchangeable", 9}, {"health", 9},
-    {"vars", 10},           {"events", 10},
-    {"exclusive", 10},      {"health.warm_up", 11},
-    {"limits.tasks", 12},   {"isolation=account", 12},
-    {"isolation=auto", 12}, {"program", programs_level},
-    {"nodejs", 15},         {"vars.*.type", 15}};
+constexpr std::pair<std::string_view, int> new_setting_keys[] = {{"interchangeable", 9},
+                                                                 {"health", 9},
+                                                                 {"vars", 10},
+                                                                 {"events", 10},
+                                                                 {"exclusive", 10},
+                                                                 {"health.warm_up", 11},
+                                                                 {"limits.tasks", 12},
+                                                                 {"isolation=account", 12},
+                                                                 {"isolation=auto", 12},
+                                                                 {"program", programs_level},
+                                                                 {"nodejs", 15},
+                                                                 {"vars.*.type", 15},
+                                                                 {"promote_late_calls", late_calls_level},
+                                                                 {"start=debug", late_calls_level}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
   if (const std::size_t equals = key.find('='); equals != std::string_view::npos) {

@@ -20,7 +20,9 @@ Result<ClientRequest> call_request(P2PClient& client, const MethodCall& call) {
                     .with("hint", "write service.method; 'p2p_admin methods' lists them"));
   Value envelope{{"params", call.params}, {"id", 1}};
   if (!call.target.empty()) envelope.set("target", call.target);
-  if (const auto left = client.time_left()) envelope.set("timeout_ms", std::min(*left, max_timeout).count());
+  // A request cannot ask for more, so only the method's own limit applies then. That is longer in a debugger.
+  if (const auto left = client.time_left(); left && *left <= max_timeout)
+    envelope.set("timeout_ms", left->count());
   ClientRequest request{.method = "POST", .target = "/rpc/" + path->text(), .body = json::dump(envelope)};
   if (call.no_cache) request.headers += "Cache-Control: no-cache\r\n";
   if (call.on_item) request.headers += fmt::format("Accept: {}, application/json;q=0.5\r\n", lines_type);

@@ -21,10 +21,13 @@ void add_health_rows(const std::string& name, const Value& health, ProblemReport
   if (health["state"] == Value("warning")) add(ProblemCode::health_warning, health["reason"].as_string());
   if (health["warning"].is_string()) add(ProblemCode::health_warning, health["warning"].as_string());
   if (health["keeps_restarting"] == Value(true)) add(ProblemCode::service_restarting, {});
-  if (const Value& timers = health["failing_timers"]; timers.is_array())
-    for (const Value& timer : timers.as_array()) add(ProblemCode::timer_failing, timer.as_string());
-  if (const Value& methods = health["failing_methods"]; methods.is_array())
-    for (const Value& method : methods.as_array()) add(ProblemCode::method_failing, method.as_string());
+  for (const auto& [member, code] : {std::pair{"failing_timers", ProblemCode::timer_failing},
+                                     {"failing_methods", ProblemCode::method_failing},
+                                     {"overdue_timers", ProblemCode::timer_overdue},
+                                     {"crashed_tasks", ProblemCode::task_crashed},
+                                     {"promoted_methods", ProblemCode::call_promoted}})
+    if (const Value& names = health[member]; names.is_array())
+      for (const Value& each : names.as_array()) add(code, each.as_string());
 }
 
 void add_limit_row(const std::string& name, const Value& limits, ProblemReport& report) {

@@ -6,6 +6,7 @@
 
 #include "base/units.hpp"
 #include "model/check_warnings.hpp"
+#include "model/problems/problem.hpp"
 #include "model/service_health.hpp"
 
 namespace p2p {
@@ -67,6 +68,7 @@ struct HealthChecker::Copy final : CallReceiver {
   std::vector<Done> waiting;
   std::map<std::string, FailureWindow> methods;
   Instant next_sample{};
+  std::set<std::string> overdue_timers;
 
   // Of the last check.
   bool is_checking = false, has_timed_out = false;
@@ -129,6 +131,7 @@ void HealthChecker::update(Copy& copy, const ServiceSlot& slot) {
   if (slot.is_paused) return cancel(copy);  // or the reload would wait for the check
   Generation& generation = *slot.running->generation();
   sample_methods(copy, generation);
+  watch_timers(copy, *slot.running);
   const std::chrono::milliseconds interval = interval_of(*slot.running);
   if (copy.interval != interval && !copy.has_passed) hooks_.changed();
   if (std::exchange(copy.interval, interval) != interval || (copy.timer == 0 && !copy.is_checking))
@@ -152,6 +155,14 @@ void HealthChecker::sample_methods(Copy& copy, const Generation& generation) {
       if (counts_against_copy(static_cast<Errc>(outcome - 1))) failures += totals.by_outcome[outcome];
     copy.methods[method->name].add(totals.ended, failures, now);
   }
+}
+
+void HealthChecker::watch_timers(Copy& copy, const LiveService& live) {
+  const std::set<std::string> before = std::exchange(copy.overdue_timers, live.background().overdue_timers());
+  for (const std::string& timer : copy.overdue_timers)
+    if (!before.contains(timer))
+      log_.warn("Service." + copy.service, "{}",
+                make_problem(ProblemCode::timer_overdue, {copy.service, timer}).reason);
 }
 
 /// Up to a fifth earlier, so that the copies of a service do not all ask their database at the same moment.
@@ -307,8 +318,14 @@ Value HealthChecker::describe(std::string_view service) const {
     if (failures >= timer_failure_limit) timers.emplace_back(name);
   for (const auto& [name, window] : copy->methods)
     if (window.is_failing()) methods.emplace_back(name);
-  if (!timers.empty()) health.set("failing_timers", std::move(timers));
-  if (!methods.empty()) health.set("failing_methods", std::move(methods));
+  const auto list = [&health](const char* member, const auto& names) {
+    if (!names.empty()) health.set(member, Array(names.begin(), names.end()));
+  };
+  list("failing_timers", timers);
+  list("failing_methods", methods);
+  list("overdue_timers", copy->overdue_timers);
+  list("crashed_tasks", slot_of(*copy)->running->background().crashed_tasks);
+  list("promoted_methods", slot_of(*copy)->running->instance().promoted_methods());
   return health;
 }
 

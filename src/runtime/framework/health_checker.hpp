@@ -59,8 +59,8 @@ class HealthChecker {
   [[nodiscard]] bool awaits_first_result() const;
   /// Why calls should avoid the service: it is unhealthy, or has not passed yet. Otherwise empty.
   [[nodiscard]] std::string announced_reason(std::string_view service) const;
-  /// {"state", "reason", "since", "warming_up", "warning", "keeps_restarting", "failing_timers", "failing_methods"};
-  /// null when the service is not running.
+  /// {"state", "reason", "since", "warming_up", "warning", "keeps_restarting", "failing_timers", "failing_methods",
+  /// "overdue_timers", "crashed_tasks", "promoted_methods"}; null when the service is not running.
   [[nodiscard]] Value describe(std::string_view service) const;
 
  private:
@@ -73,6 +73,7 @@ class HealthChecker {
   void note_result(Copy& copy, const CheckResult& result);
   void update(Copy& copy, const ServiceSlot& slot);
   void sample_methods(Copy& copy, const Generation& generation);
+  void watch_timers(Copy& copy, const LiveService& live);
   void schedule(Copy& copy, std::chrono::milliseconds delay);
   void start(Copy& copy);
   void finish(Copy& copy, const CheckResult& result);

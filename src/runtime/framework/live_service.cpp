@@ -39,6 +39,12 @@ FailureReason initialize_threw(const std::exception_ptr& thrown) {
   return reason;
 }
 
+MethodOverrides with_debugging_time(MethodOverrides overrides, const std::vector<MethodInfo>& methods) {
+  for (const MethodInfo& method : methods)
+    overrides[method.name].timeout_ns = std::chrono::nanoseconds(debugging_time).count();
+  return overrides;
+}
+
 }  // namespace
 
 LiveService::LiveService(ServiceDependencies& dependencies, std::unique_ptr<ServiceInstance> instance,
@@ -99,8 +105,9 @@ GenerationPtr LiveService::make_generation(const MethodOverrides& overrides,
                                            std::vector<std::string>* rejected) {
   std::vector<MethodInfo>& methods = instance_->object().declared_methods();
   for (std::size_t i = 0; i < methods.size(); ++i) methods[i].options.is_public = declared_public_[i];
-  auto generation = std::make_shared<Generation>(name_, number_, &instance_->object(), methods,
-                                                 dependencies_.runner.stats(), rejected, overrides);
+  auto generation = std::make_shared<Generation>(
+      name_, number_, &instance_->object(), methods, dependencies_.runner.stats(), rejected,
+      settings_.process.is_debugged ? with_debugging_time(overrides, methods) : overrides);
   // The service's own get_service_info reports its methods as they are now.
   for (MethodInfo& method : methods) {
     const MethodEntry* entry = generation->find(method.name);

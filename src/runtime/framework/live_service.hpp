@@ -78,6 +78,10 @@ class LiveService {
   [[nodiscard]] std::map<std::string, std::int64_t> timer_failures() const {
     return runtime_.timer_failures().counts();
   }
+  [[nodiscard]] BackgroundReport background() const {
+    const BackgroundReport* const of_process = instance_->background();
+    return of_process != nullptr ? *of_process : runtime_.background();
+  }
 
   /// While timers are held, none of them begins a run. A run that was due meanwhile begins afterwards.
   void hold_timers(bool held);

@@ -14,6 +14,7 @@
 
 #include <p2p/service.hpp>
 
+#include "framework/background_report.hpp"
 #include "framework/confinement.hpp"
 #include "framework/service_settings.hpp"
 
@@ -76,6 +77,10 @@ class ServiceInstance {
   /// As in LiveService, for timers that run in the service's own process.
   virtual void hold_timers(bool held) { (void)held; }
   [[nodiscard]] virtual bool is_finishing_timers() const { return false; }
+  /// Null unless its timers and tasks run in its own process.
+  [[nodiscard]] virtual const BackgroundReport* background() const { return nullptr; }
+  /// The methods whose work has needed the service's identity after they had returned.
+  [[nodiscard]] virtual std::vector<std::string> promoted_methods() const { return {}; }
 
   /// Whether it has declared a hand_over() whose result is available only after it has stopped.
   [[nodiscard]] virtual bool hands_over_at_stop() const { return false; }

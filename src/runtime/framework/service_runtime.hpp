@@ -19,6 +19,7 @@
 
 #include "base/log.hpp"
 #include "bridge/service_bridge.hpp"
+#include "framework/background_watch.hpp"
 #include "framework/service_metrics.hpp"
 #include "framework/service_task.hpp"
 #include "framework/timer_failures.hpp"
@@ -64,6 +65,7 @@ class ServiceRuntime final : public detail::Runtime {
   /// Whether health_check has started one of them.
   [[nodiscard]] bool has_check_job() const noexcept { return check_jobs_.use_count() > 1; }
   [[nodiscard]] const TimerFailures& timer_failures() const noexcept { return timer_failures_; }
+  [[nodiscard]] BackgroundReport background() const { return background_.report(executor_.clock().now()); }
   /// While timers are held, none of them begins a run.
   void hold_timers(bool held) noexcept { are_timers_held_ = held; }
   [[nodiscard]] bool is_finishing_timers() const noexcept { return are_timers_held_ && running_timers_ > 0; }
@@ -94,6 +96,9 @@ class ServiceRuntime final : public detail::Runtime {
     if (!held) ++running_timers_;
   }
   void end_timer_run() override { --running_timers_; }
+  void note_timer(const detail::Timer& timer, bool is_running) override {
+    background_.note_timer(timer, is_running, executor_.clock().now());
+  }
 
   [[nodiscard]] bool log_enabled(LogSeverity level) const noexcept override;
   void log(LogSeverity level, std::string_view text, const LogField* fields, std::size_t count) override;
@@ -127,6 +132,7 @@ class ServiceRuntime final : public detail::Runtime {
   CallerPtr identity_;
   ServiceMetrics::MetricList& metrics_;
   TimerFailures timer_failures_;
+  BackgroundWatch background_;
   std::size_t running_timers_ = 0;
   bool are_timers_held_ = false;
   std::atomic<ServiceStatus> status_{ServiceStatus::starting};

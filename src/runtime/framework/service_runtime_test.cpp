@@ -97,6 +97,40 @@ TEST_F(ServiceRuntimeTest, failures_of_a_timer_are_counted_until_a_success_or_a_
   EXPECT_TRUE(failures().empty());
 }
 
+TEST_F(ServiceRuntimeTest, a_timer_is_overdue_from_a_minute_into_its_run_until_that_ends) {
+  const auto overdue = [&] { return node.services.find("a")->running->background().overdue_timers(); };
+  host<Ticking>().busy = 100_s;
+  node.executor.advance(69s);
+  EXPECT_TRUE(overdue().empty());
+  node.executor.advance(2s);
+  EXPECT_EQ(overdue(), std::set<std::string>{"tick"});
+  node.executor.advance(40s);
+  EXPECT_TRUE(overdue().empty());
+}
+
+TEST(BackgroundWatch, only_the_success_of_a_later_task_clears_a_crash) {
+  BackgroundWatch watch;
+  const std::uint64_t before = watch.crashes();
+  watch.note_crash("work");
+  watch.note_success("work", before);
+  watch.note_success("rest", watch.crashes());
+  EXPECT_EQ(watch.report({}).crashed_tasks, std::set<std::string>{"work"});
+  watch.note_success("work", watch.crashes());
+  EXPECT_TRUE(watch.report({}).crashed_tasks.empty());
+}
+
+TEST(BackgroundReport, a_hosts_report_is_bounded_and_may_be_anything) {
+  BackgroundReport sent{.running_timers = {{"hourly", 1h, 119min}, {"stuck", 1h, 121min}}};
+  for (int i = 0; i < 500; ++i) sent.crashed_tasks.insert(std::to_string(i));
+  const BackgroundReport read = BackgroundReport::read(sent.to_value());
+  EXPECT_EQ(read.overdue_timers(), std::set<std::string>{"stuck"});
+  EXPECT_EQ(read.crashed_tasks.size(), BackgroundReport::max_names + 1);
+  EXPECT_TRUE(read.crashed_tasks.contains("other"));
+  for (const Value& odd :
+       {Value(), Value("pong"), Value{{"running_timers", Value::array({1})}, {"crashed_tasks", 2}}})
+    EXPECT_EQ(BackgroundReport::read(odd).to_value(), Value::object());
+}
+
 TEST(TimerFailures, names_are_bounded_and_recovered_timers_make_room) {
   TimerFailures failures;
   for (int i = 0; i < 500; ++i) failures.cell(std::to_string(i)).value = 1;

@@ -34,6 +34,9 @@ enum class Isolation {
   automatic  ///< its own where the launcher exists, and otherwise the node's
 };
 
+/// How long a service with `start = "debug"` may stay at a breakpoint.
+inline constexpr std::chrono::hours debugging_time{1};
+
 /// For a service in a process of its own: how it is started, its environment and its limits.
 struct ProcessSettings {
   /// 0: no limit.
@@ -51,6 +54,8 @@ struct ProcessSettings {
 
   bool own_process = false;          ///< for services in C++, which otherwise run inside the node
   bool manual = false;               ///< the process is started manually, for example under a debugger
+  bool is_debugged = false;          ///< implies `manual`; its start and its calls may take `debugging_time`
+  bool promotes_late_calls = true;   ///< see host/late_calls.hpp
   std::vector<std::string> command;  ///< for a host in another language; starts with the program
   std::string python = "python3";
   std::string nodejs{};          ///< the interpreter of a service for the Node.js SDK; empty: it is none

@@ -34,21 +34,27 @@ std::string amr_with_service(const std::string& amr, const std::string& service)
 
 }  // namespace
 
+Caller capped_identity(const Caller& caller, const std::string& service, Role role) {
+  Caller capped = caller;
+  capped.role = std::min(caller.role, role);
+  capped.amr = amr_with_service(caller.amr, service);
+  capped.user_id = 0;
+  capped.job.clear();
+  capped.runbook.clear();
+  capped.rules.clear();
+  return capped;
+}
+
 CallCap::CallCap(std::string service, const std::string& node, Role role, CallAudit* audit)
     : service_(std::move(service)), own_(service_caller(service_, node, role)), audit_(audit) {}
 
 CallerPtr CallCap::identity_for(const CallerPtr& caller) {
   if (caller == last_caller_) return last_identity_;
-  auto capped = std::make_shared<Caller>(*caller);
-  capped->role = std::min(caller->role, own_->role);
+  auto capped = std::make_shared<Caller>(capped_identity(*caller, service_, own_->role));
   if (capped->role != caller->role)
     capped->role_hint = fmt::format("the service {} is isolated, so its calls have at most its own role, {}",
                                     service_, role_name(own_->role));
-  if (caller->subject != own_->subject) capped->amr = amr_with_service(caller->amr, service_);
-  capped->user_id = 0;
-  capped->job.clear();
-  capped->runbook.clear();
-  capped->rules.clear();
+  if (caller->subject == own_->subject) capped->amr = caller->amr;
   last_caller_ = caller;
   last_identity_ = std::move(capped);
   return last_identity_;

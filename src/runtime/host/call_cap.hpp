@@ -11,6 +11,10 @@
 
 namespace p2p {
 
+/// The identity of the calls that `service` makes for `caller`. It has at most `role`, and no rules. It keeps the name,
+/// scopes and credential, so that auditing and revocation work, and its `amr` names the service.
+[[nodiscard]] Caller capped_identity(const Caller& caller, const std::string& service, Role role);
+
 class CallCap {
  public:
   /// `role`: the service's. `audit` may be null.
@@ -18,8 +22,7 @@ class CallCap {
 
   [[nodiscard]] const CallerPtr& own_identity() const noexcept { return own_; }
 
-  /// The identity of the calls that the service makes for `caller`. It has at most the service's role, and no rules. It
-  /// keeps the name, scopes and credential, so that auditing and revocation work, and its `amr` names the service.
+  /// `capped_identity` with the service's role.
   [[nodiscard]] CallerPtr identity_for(const CallerPtr& caller);
 
   /// Refuses the methods of `system` that are closed whatever the role, and records that.

@@ -48,6 +48,12 @@ class HostInstance final : public ServiceInstance {
   void kill_process() override { host_->kill("did not stop in time"); }
   void hold_timers(bool held) override { host_->hold_timers(held); }
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }
+  [[nodiscard]] const BackgroundReport* background() const override {
+    return host_ ? &host_->background() : nullptr;
+  }
+  [[nodiscard]] std::vector<std::string> promoted_methods() const override {
+    return host_ ? host_->promoted_methods() : std::vector<std::string>();
+  }
   [[nodiscard]] bool hands_over_at_stop() const override { return declared_.hand_over; }
   [[nodiscard]] bool has_config_changed() const override { return declared_.config_changed; }
   [[nodiscard]] bool has_loaded_code() const override {

@@ -10,20 +10,31 @@
 namespace p2p {
 namespace {
 
-Value invoke_params(const std::string& method, Value arguments, const Context& context) {
+/// A C++ service calls its own methods inside its process, which must know the roles that service.toml has set for them.
+void add_overridden_roles(const Generation& generation, Value& params) {
+  Value roles;
+  for (const MethodEntry* method : generation.methods())
+    if (method->role != method->info->options.role) roles.set(method->name, role_name(method->role));
+  if (!roles.is_null()) params.set("roles", std::move(roles));
+}
+
+Value invoke_params(ServiceHost& host, const std::string& method, Value arguments, const Context& context) {
   const auto* record = static_cast<const CallRecord*>(context.owner);
   Value params;
-  params.make_object().reserve(6);
+  params.make_object().reserve(7);
   params.set("method", method).set("args", arguments.is_null() ? Value::object() : std::move(arguments));
   if (const Duration left = context.remaining(); left.ns < std::numeric_limits<std::int64_t>::max() / 2)
     params.set("deadline_ms", std::max<std::int64_t>(1, left.ns / 1'000'000));
   params.set("caller", Value{{"user", context.caller.user},
                              {"role", role_name(context.caller.role)},
                              {"node", context.caller.node}});
+  params.set("ticket", host.ticket_for(context));
   params.set("trace",
              fmt::format(FMT_COMPILE("00-{:016x}{:016x}-{:016x}-{:02x}"), context.trace[0], context.trace[1],
                          record == nullptr ? 0 : record->span, record == nullptr ? 1 : record->trace_flags));
   if (std::string state = context.tracestate(); !state.empty()) params.set("tracestate", std::move(state));
+  if (record != nullptr && record->method != nullptr && host.language() == "cpp")
+    add_overridden_roles(*record->method->generation, params);
   return params;
 }
 
@@ -56,7 +67,7 @@ detail::Frame HostedService::start_call(BaseService& service, const MethodInfo& 
 Task<Value> HostedService::call(const MethodInfo* method, Value arguments) {
   const Context& context = co_await this_call();
   HostCall call(host_, runtime(), context);
-  call.send_request("invoke", invoke_params(method->name, std::move(arguments), context));
+  call.send_request("invoke", invoke_params(host_, method->name, std::move(arguments), context));
   while (!call.is_done()) co_await call.next_event();
   co_return call.take_result();
 }
@@ -64,7 +75,7 @@ Task<Value> HostedService::call(const MethodInfo* method, Value arguments) {
 Stream<Value> HostedService::items(const MethodInfo* method, Value arguments) {
   const Context& context = co_await this_call();
   HostCall call(host_, runtime(), context);
-  call.send_stream_request("invoke", invoke_params(method->name, std::move(arguments), context));
+  call.send_stream_request("invoke", invoke_params(host_, method->name, std::move(arguments), context));
   while (true) {
     while (call.has_item()) co_yield call.take_item();
     if (call.is_done()) break;

@@ -108,6 +108,7 @@ NestedCall::NestedCall(CallRunner& home, detail::Runtime& runtime, CallCap* cap,
     const auto& record = *static_cast<const CallRecord*>(parent->owner);
     outer_.caller = cap == nullptr ? record.identity() : cap->identity_for(record.identity());
     outer_.continue_trace(record);
+    outer_.promotion = record.promotion;
     outer_.method = record.method;  // while a service restarts, its own calls are still accepted
     outer_.context = *parent;
     outer_.context.waiting = nullptr;
@@ -127,6 +128,17 @@ NestedCall::NestedCall(CallRunner& home, detail::Runtime& runtime, CallCap* cap,
 
 NestedCall::~NestedCall() {
   if (pending_.record != nullptr) runtime_.drop_call(pending_);
+}
+
+void NestedCall::make_late(LateCall late) {
+  outer_.promotion = std::move(late.promotion);
+  outer_.caller = std::move(late.caller);
+  if (outer_.caller != nullptr)
+    outer_.context.caller = {outer_.caller->subject, outer_.caller->role, home_.node_id()};
+  outer_.context.trace[0] = late.trace.trace[0];
+  outer_.context.trace[1] = late.trace.trace[1];
+  outer_.span = late.trace.span;
+  outer_.trace_flags = late.trace.flags;
 }
 
 Result<void> NestedCall::check_cap() const {

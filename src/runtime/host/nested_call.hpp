@@ -15,6 +15,7 @@
 
 #include "base/result.hpp"
 #include "host/call_cap.hpp"
+#include "host/late_calls.hpp"
 #include "registry/call_record.hpp"
 
 namespace p2p {
@@ -36,6 +37,8 @@ class NestedCall final : private detail::Completion {
   NestedCall& operator=(const NestedCall&) = delete;
   ~NestedCall();
 
+  /// Before `start`, for a call without a parent that is made for a method that has ended.
+  void make_late(LateCall late);
   /// May call `ended` before it returns.
   void start();
   void stop(Stop why);

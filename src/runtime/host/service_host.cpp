@@ -75,11 +75,12 @@ void ServiceHost::start(Declared declared) {
     if (!listener) return fail_start(std::move(listener.error()));
     acceptor_ = *std::move(listener);
   }
-  if (!launch_.manual_file.empty()) {
-    log_.info(name(),
-              "the service waits for you to start its process by hand; the command and its environment "
-              "variables are in {}",
-              launch_.manual_file);
+  if (!launch_.manual_stem.empty()) {
+    log_.info(
+        name(),
+        "the service waits for you to start its process by hand: run {0}.sh; the command and its environment "
+        "variables are in {0}.env",
+        launch_.manual_stem);
     return;
   }
   timer_ = loop_.post_at(loop_.clock().now() + launch_.start_timeout, [this] {
@@ -151,7 +152,7 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
                    "send protocol 1 in its hello message"});
   Result<DeclaredService> declared = parse_declared_service(params["service"]);
   if (!declared) return refuse(std::move(declared.error()));
-  if (launch_.role_cap) {
+  if (launch_.is_isolated) {
     // The name decides whose calls, store and events the process gets.
     if (!declared->name.empty() && declared->name != launch_.folder)
       return refuse(
@@ -159,12 +160,15 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
            fmt::format("it calls itself {:.64}, but an isolated service must have the name of its "
                        "folder, {}; rename the folder, so that the service keeps its data and store",
                        declared->name, launch_.folder)});
-    cap_ = std::make_unique<CallCap>(launch_.folder, home_.node_id(), *launch_.role_cap, launch_.audit);
+    cap_ = std::make_unique<CallCap>(launch_.folder, home_.node_id(), launch_.role, launch_.audit);
   }
   loop_.cancel(std::exchange(timer_, 0));
   if (language.is_string()) language_ = language.as_string().substr(0, 64);
   if (declared->name.empty()) declared->name = launch_.folder;
   service_ = declared->name;
+  LateCalls::Service service{service_, {}, launch_.role, launch_.promotes_late_calls};
+  for (const MethodInfo& method : declared->methods) service.methods.insert(method.name);
+  late_calls_ = std::make_unique<LateCalls>(std::move(service), home_.revocations(), launch_.audit, log_);
   has_timers_ = params["timers"] == Value(true);
   hello_id_ = id;
   loop_.post(
@@ -277,9 +281,13 @@ void ServiceHost::grant(std::int64_t id, std::size_t items) {
 }
 
 void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
-  if (id == ping_id_) ping_id_ = 0;
+  if (id == ping_id_) {
+    ping_id_ = 0;
+    if (result) background_ = BackgroundReport::read(*result);
+  }
   if (id == hold_id_) hold_id_ = 0;
-  abandoned_calls_.erase(id);
+  if (abandoned_calls_.erase(id) > 0 && result && late_calls_ != nullptr)
+    late_calls_->note_discarded_result(id);
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   HostCall* call = found->second;
@@ -335,14 +343,12 @@ void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value pa
                  "the call was refused: this service already has {} outgoing calls running, which is twice "
                  "limits.in_flight in its service.toml; wait for some to finish, or raise that limit",
                  nested_.size())));
-  const Context* inside = nullptr;
-  if (const Value& parent = params["parent"]; !parent.is_null()) {
-    const auto call = parent.kind() == Value::Kind::integer ? calls_.find(parent.as_int()) : calls_.end();
-    if (call == calls_.end() || call->second->context().owner == nullptr)
-      return channel_->send_response(id, fail(Errc::cancelled,
-                                              "the call was not run, because the method that made it had "
-                                              "already ended; await calls before the method returns"));
-    inside = &call->second->context();
+  const Context* const inside = running_call(params["parent"]);
+  std::optional<LateCall> late;
+  if (inside == nullptr && !(params["parent"].is_null() && params["after"].is_null())) {
+    Result<LateCall> admitted = admit_late_call(params);
+    if (!admitted) return channel_->send_response(id, fail(std::move(admitted.error())));
+    late = *std::move(admitted);
   }
   auto items = [this, id](const Value& batch) { return channel_->send_items(id, batch.as_array()); };
   auto full = [this] { return channel_->queued() > max_queued_bytes; };
@@ -351,7 +357,40 @@ void ServiceHost::start_nested_call(std::int64_t id, bool is_broadcast, Value pa
       std::make_unique<NestedCall>(home_, *runtime_, cap_.get(), inside, is_broadcast, std::move(params),
                                    std::move(items), std::move(full), std::move(ended));
   NestedCall& begun = *(nested_[id] = std::move(call));
+  if (late) begun.make_late(*std::move(late));
   begun.start();
+}
+
+/// The context of the `invoke` with this id; null if it has ended.
+const Context* ServiceHost::running_call(const Value& id) const {
+  const auto call = id.kind() == Value::Kind::integer ? calls_.find(id.as_int()) : calls_.end();
+  if (call == calls_.end() || call->second->context().owner == nullptr) return nullptr;
+  return &call->second->context();
+}
+
+Result<LateCall> ServiceHost::admit_late_call(const Value& params) {
+  const Value& id = params["after"]["id"];
+  const bool is_being_cancelled = id.kind() == Value::Kind::integer && abandoned_calls_.contains(id.as_int());
+  if (params["after"].is_null() || is_being_cancelled)
+    return fail(
+        Errc::cancelled,
+        "the call was not run, because the method that made it had already ended; await calls before the "
+        "method returns");
+  return late_calls_->admit(params["after"]);
+}
+
+/// A call whose role was raised by promotion passes its original caller on, or a second promotion would hide them.
+std::int64_t ServiceHost::ticket_for(const Context& context) {
+  const auto* const record = static_cast<const CallRecord*>(context.owner);
+  if (record == nullptr || late_calls_ == nullptr) return 0;
+  const bool is_raised =
+      record->promotion != nullptr && record->promotion->caller->role < context.caller.role;
+  const CallerPtr caller = is_raised ? record->promotion->caller : record->identity();
+  return caller == nullptr ? 0 : late_calls_->ticket_for(caller);
+}
+
+std::vector<std::string> ServiceHost::promoted_methods() const {
+  return late_calls_ == nullptr ? std::vector<std::string>() : late_calls_->promoted_methods();
 }
 
 /// The call is destroyed later, from the loop, because this runs inside its callback.

@@ -61,13 +61,16 @@ struct HostLaunch {
   std::string socket;             ///< path of the Unix socket to which it connects
   std::vector<std::string> environment;
   std::string token;
-  std::optional<Role> role_cap{};  ///< of an isolated service (call_cap.hpp)
-  CallAudit* audit = nullptr;      ///< for the calls that the cap refuses
+  Role role = Role::operator_;      ///< of the service's own identity
+  bool is_isolated = false;         ///< see call_cap.hpp
+  bool promotes_late_calls = true;  ///< see late_calls.hpp
+  CallAudit* audit = nullptr;       ///< for refused and promoted calls
   LeftoverProcesses* leftovers = nullptr;
   ProgramPorts* ports = nullptr;
   std::optional<ProgramStart> adopted{};  ///< the program has survived the previous node
   ProgramRecorder record{};               ///< set if the program outlives this one
-  std::string manual_file;  ///< if set, the user starts the process by hand with the variables in this file
+  /// If set, the user starts the process by hand. With `.sh`, this path has a script for that; with `.env`, its variables.
+  std::string manual_stem;
   ProcessSettings::Limits limits;
   std::chrono::milliseconds start_timeout{30'000};  ///< time limit for `hello`
   Value node = Value::object();                     ///< more members for the response to `hello`
@@ -107,6 +110,12 @@ class ServiceHost final : private HostListener {
   /// As in LiveService. Does nothing unless the process has announced timers in `hello`.
   void hold_timers(bool held);
   [[nodiscard]] bool is_finishing_timers() const noexcept { return hold_id_ != 0 && !has_ended(); }
+  /// As of its last response to `ping`.
+  [[nodiscard]] const BackgroundReport& background() const noexcept { return background_; }
+  /// As in LateCalls.
+  [[nodiscard]] std::vector<std::string> promoted_methods() const;
+  /// The `ticket` of an `invoke` with this context.
+  [[nodiscard]] std::int64_t ticket_for(const Context& context);
   /// The language as reported in `hello`: "python 3.11.2".
   [[nodiscard]] const std::string& language() const noexcept { return language_; }
   [[nodiscard]] std::size_t memory_bytes() const { return process_ ? process_->memory_bytes() : 0; }
@@ -154,6 +163,8 @@ class ServiceHost final : private HostListener {
   void update_metrics(const Value& params);
   void invalidate(const Value& params);
   void start_nested_call(std::int64_t id, bool is_broadcast, Value params);
+  [[nodiscard]] const Context* running_call(const Value& id) const;
+  [[nodiscard]] Result<LateCall> admit_late_call(const Value& params);
   void finish_nested_call(std::int64_t id, Result<Value> result);
   void stop_overdue_calls(Instant now);
   void cancel_nested_calls(const Context& context);
@@ -174,6 +185,8 @@ class ServiceHost final : private HostListener {
   std::string account_;  // empty: the node's
   detail::Runtime* runtime_ = nullptr;
   std::unique_ptr<CallCap> cap_;
+  std::unique_ptr<LateCalls> late_calls_;  // from `hello` on
+  BackgroundReport background_;
   Declared declared_;
   ExitHandler exit_handler_;
   LeftoverProcesses::Mark mark_;

@@ -340,7 +340,9 @@ ExaminationResult examine_program(const ExaminationRequest& request, const Servi
   if (source->kind == ServiceSource::Kind::python)
     return examine_script(request, account, source->kind, std::move(settings), std::move(files_so_far));
   const bool in_node = !settings.process.own_process;
-  if (in_node && settings.process != ProcessSettings())  // do not silently ignore a limit
+  ProcessSettings allowed;
+  allowed.promotes_late_calls = settings.process.promotes_late_calls;
+  if (in_node && settings.process != allowed)  // do not silently ignore a limit
     return failed({"settings",
                    "the keys `limits`, `env`, `start` and `python` apply only to a service that runs in its "
                    "own process; add `isolation = \"process\"` or remove them",

@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "hosting/account_package.hpp"
 #include "hosting/compile_command.hpp"
@@ -50,16 +51,26 @@ void prefix_search_path(std::vector<std::string>& environment, const std::string
     if (variable.starts_with(start)) variable.insert(start.size(), prefix);
 }
 
-/// For starting the host by hand, for example in a debugger: writes its environment variables and command.
+void replace_private_file(const std::string& path, const std::string& text) {
+  std::error_code ignored;
+  std::filesystem::remove(path, ignored);
+  (void)write_private(path, text);
+}
+
+/// For starting the host by hand, for example in a debugger: a script, and a file with the variables for an IDE.
 void write_manual(const HostLaunch& launch) {
-  std::string text = "P2P_TOKEN=" + launch.token + '\n';
-  for (const std::string& line : launch.environment) text += line + '\n';
+  std::vector<std::string> variables{"P2P_TOKEN=" + launch.token};
+  variables.insert(variables.end(), launch.environment.begin(), launch.environment.end());
   std::vector<std::string> command = launch.argv;
   command.insert(command.end(), {launch.directory, launch.socket});
-  text += "# cd " + shell_line({launch.directory}) + " && " + shell_line(command) + '\n';
-  std::error_code ignored;
-  std::filesystem::remove(launch.manual_file, ignored);
-  (void)write_private(launch.manual_file, text);
+  const std::string directory = shell_line({launch.directory});
+  replace_private_file(launch.manual_stem + ".sh",
+                       fmt::format("#!/bin/sh\n# Arguments are put before the command, as in: gdb --args\n"
+                                   "export {}\ncd {} && exec \"$@\" {}\n",
+                                   shell_line(variables), directory, shell_line(command)));
+  replace_private_file(
+      launch.manual_stem + ".env",
+      fmt::format("{}\n# cd {} && {}\n", fmt::join(variables, "\n"), directory, shell_line(command)));
 }
 
 }  // namespace
@@ -100,10 +111,12 @@ HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& 
   launch.limits = settings.process.limits;
   launch.start_timeout = settings.start;
   launch.node = paths.node;
-  if (settings.process.asks_for_account()) launch.role_cap = settings.role;
+  launch.role = settings.role;
+  launch.is_isolated = settings.process.asks_for_account();
+  launch.promotes_late_calls = settings.process.promotes_late_calls;
   launch.audit = paths.audit;
   launch.fence = std::move(fence);
-  if (settings.process.manual) launch.manual_file = paths.run_dir + '/' + folder + ".env";
+  if (settings.process.manual) launch.manual_stem = paths.run_dir + '/' + folder;
   return [&paths, order = std::move(launch),
           file = std::make_shared<OwnedFile>(kind == ServiceSource::Kind::sources ? program : "")] {
     HostLaunch once = order;
@@ -114,7 +127,7 @@ HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& 
     // token.
     if (once.socket.size() > OneShotUnixListener::max_path_length)
       once.socket = fmt::format("/tmp/p2p-{:016x}.sock", number);
-    if (!once.manual_file.empty()) write_manual(once);
+    if (!once.manual_stem.empty()) write_manual(once);
     return once;
   };
 }

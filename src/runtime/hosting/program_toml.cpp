@@ -124,6 +124,7 @@ void refuse_keys_of_other_services(TomlReader& reader, const TomlNode& file) {
       {"build", "the node does not compile it"},
       {"config", "it gets its settings from program.env and [vars]"},
       {"methods", "it has no methods"},
+      {"promote_late_calls", "it has no methods"},
       {"events", "it has no methods"}};
   for (const auto& [key, reason] : reasons)
     if (const TomlNode* found = file.find(key))

@@ -272,17 +272,34 @@ void check_nodejs_keys(TomlReader& reader, const Node& file) {
               key));
 }
 
-constexpr std::string_view starts[] = {"auto", "manual"};
+void read_start(TomlReader& reader, const Node& node, const std::string& path, ServiceSettings& into) {
+  static constexpr std::string_view names[] = {"auto", "manual", "debug"};
+  const std::string_view name = names[reader.choice(node, path, names)];
+  into.process.manual = name != "auto";
+  into.process.is_debugged = name == "debug";
+}
+
+/// A breakpoint must not stop the node or fail a check, and leaving the debugger must not use up the restarts.
+void prepare_debugging(ServiceSettings& settings) {
+  settings.process.own_process = true;
+  settings.start = debugging_time;
+  settings.health.interval = 0ms;
+  settings.restart.max_failures = 1000;
+  settings.build.flags.insert(settings.build.flags.end(), {"-O0", "-g"});
+}
+
 constexpr std::string_view reloads[] = {"overlap", "stop-first", "manual", "pause"};
 
 constexpr Key<ServiceSettings> keys[] = {
     {"enabled", [](auto& r, auto& n, auto& p, auto& s) { s.enabled = r.flag(n, p); }},
     {"entry", [](auto& r, auto& n, auto& p, auto& s) { s.entry = r.word(n, p); }},
     {"isolation", &read_isolation},
-    {"start", [](auto& r, auto& n, auto& p, auto& s) { s.process.manual = r.choice(n, p, starts) == 1; }},
+    {"start", &read_start},
     {"reload",
      [](auto& r, auto& n, auto& p, auto& s) { s.reload = static_cast<ReloadMode>(r.choice(n, p, reloads)); }},
     {"role", [](auto& r, auto& n, auto& p, auto& s) { s.role = role(r, n, p); }},
+    {"promote_late_calls",
+     [](auto& r, auto& n, auto& p, auto& s) { s.process.promotes_late_calls = r.flag(n, p); }},
     {"domain", [](auto& r, auto& n, auto& p, auto& s) { s.domain = r.word(n, p).substr(0, 64); }},
     {"command", [](auto& r, auto& n, auto& p, auto& s) { s.process.command = r.words(n, p); }},
     {"program", &read_program},
@@ -333,6 +350,7 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
   if (!reader.reason()) complete_program(reader, *parsed, settings);
   if (!reader.reason()) check_account_keys(reader, *parsed, settings);
   if (reader.reason()) return failed_step(*std::move(reader.reason()));
+  if (settings.process.is_debugged) prepare_debugging(settings);
   if (!settings.exclusive) return settings;
   if (parsed->find("isolation") == nullptr) settings.process.own_process = true;
   if (parsed->find("reload") == nullptr) settings.reload = ReloadMode::stop_first;

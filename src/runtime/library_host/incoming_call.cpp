@@ -15,6 +15,7 @@ IncomingCall::IncomingCall(std::int64_t id, HostChannel& channel, CallRunner& ru
 void IncomingCall::start(const MethodEntry& method, CallRequest request) {
   wants_items = method.stream;
   trace_ = {request.options.trace, request.options.span};
+  caller_ = request.caller;
   CallRecord* record =
       runner_.start_uncached(method, std::move(request), *this);  // without a cache: the node has its own
   if (!has_ended_) record_ = record;

@@ -27,6 +27,7 @@ class IncomingCall final : public CallReceiver, private detail::ProgressListener
 
   [[nodiscard]] std::int64_t id() const noexcept { return id_; }
   [[nodiscard]] const LogTrace& trace() const noexcept { return trace_; }
+  [[nodiscard]] const CallerPtr& caller() const noexcept { return caller_; }
 
  private:
   void call_ended(Result<Value> result) override;
@@ -40,6 +41,7 @@ class IncomingCall final : public CallReceiver, private detail::ProgressListener
   Done done_;
   CallRecord* record_ = nullptr;
   LogTrace trace_;
+  CallerPtr caller_;
   Array items_;              // not sent yet
   std::size_t credit_ = 64;  // items that the node has granted
   Value progress_;

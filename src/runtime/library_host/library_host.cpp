@@ -23,6 +23,15 @@ std::string text_in(const Value& params, const char* name) {
   return value.is_string() ? value.as_string() : std::string();
 }
 
+CallerPtr caller_of(const Value& description) {
+  auto caller = std::make_shared<Caller>();
+  caller->subject = text_in(description, "user");
+  caller->role = role_of(text_in(description, "role"));
+  caller->expires = WallTime::max();
+  caller->entry_node = text_in(description, "node");
+  return caller;
+}
+
 }  // namespace
 
 struct LibraryHost::Parts {
@@ -57,6 +66,25 @@ struct LibraryHost::Parts {
   std::optional<LiveService> live;
   std::map<std::string, std::int64_t, std::less<>> sent_metrics;  // values last sent to the node
   std::map<std::string, std::int64_t> sent_timer_failures;
+
+  void publish() {
+    ServiceEntry entry;
+    entry.name = live->name();
+    entry.status = ServiceStatus::running;
+    entry.generation = live->generation();
+    methods.publish(std::move(entry));
+  }
+
+  /// `roles`: the member of `invoke`.
+  void use_roles(const Value& roles) {
+    MethodOverrides overrides;
+    if (roles.is_object())
+      for (const auto& [method, role] : roles.as_object()) overrides[method].role = role_of(role.as_string());
+    if (overrides == live->settings().methods) return;
+    ServiceSettings settings = live->settings();
+    settings.methods = std::move(overrides);
+    live->apply(std::move(settings), [this](const std::optional<FailureReason>&) { publish(); });
+  }
 
   void add_changed_timer_failures(Value& gauges, std::map<std::string, std::int64_t> failures) {
     if (failures == sent_timer_failures) return;
@@ -124,7 +152,7 @@ void LibraryHost::fail_start(const std::string& message) {
 
 void LibraryHost::start_service(const Value& hello_response) {
   parts_ = std::make_unique<Parts>(loop_, log_, *channel_, instance_->name(), hello_response,
-                                   [this](const LogTrace& trace) { return find_call(trace); });
+                                   [this](const CallRecord& call) { return find_parent(call); });
   log_.set_level(parse_log_level(text_in(hello_response, "log_level")).value_or(LogLevel::info));
   log_.forward_to([this](Value params, const LogTrace& trace) {
     if (const std::int64_t call = find_call(trace); call != 0) params.set("parent", call);
@@ -141,11 +169,7 @@ void LibraryHost::start_service(const Value& hello_response) {
   if (!hello_response["state"].is_null()) live.instance().object().take_over(hello_response["state"]);
   live.initialize([this](std::optional<FailureReason> failure) {
     if (failure) return fail_start(failure->message);
-    ServiceEntry entry;
-    entry.name = parts_->live->name();
-    entry.status = ServiceStatus::running;
-    entry.generation = parts_->live->generation();
-    parts_->methods.publish(std::move(entry));
+    parts_->publish();
     channel_->send_notification("ready", Value::object());
     schedule_metrics();
   });
@@ -164,7 +188,9 @@ void LibraryHost::on_response(std::int64_t id, Result<Value> result) {
 bool LibraryHost::has_service() const { return parts_ != nullptr && parts_->live && instance_ == nullptr; }
 
 void LibraryHost::on_request(std::int64_t id, std::string_view method, Value params) {
-  if (method == "ping") return channel_->send_response(id, Value::object());
+  if (method == "ping")
+    return channel_->send_response(id,
+                                   has_service() ? parts_->live->background().to_value() : Value::object());
   if (!has_service())
     return channel_->send_response(
         id, fail(Errc::unavailable, "the service has not started yet; try again later"));
@@ -196,22 +222,8 @@ void LibraryHost::on_notification(std::string_view method, Value params, std::si
 
 void LibraryHost::on_closed(const std::string&, bool) { ::_exit(0); }  // the node has disconnected
 
-const CallerPtr& LibraryHost::caller_of(const Value& description) {
-  const std::string user = text_in(description, "user"), node = text_in(description, "node");
-  const Role role = role_of(text_in(description, "role"));
-  if (caller_ == nullptr || caller_->subject != user || caller_->role != role ||
-      caller_->entry_node != node) {
-    Caller caller;
-    caller.subject = user;
-    caller.role = role;
-    caller.expires = WallTime::max();
-    caller.entry_node = node;
-    caller_ = std::make_shared<const Caller>(std::move(caller));
-  }
-  return caller_;
-}
-
 void LibraryHost::invoke(std::int64_t id, Value params) {
+  parts_->use_roles(params["roles"]);
   const std::string name = text_in(params, "method");
   const MethodEntry* method = parts_->live->generation()->find(name);
   if (method == nullptr)
@@ -238,6 +250,17 @@ void LibraryHost::invoke(std::int64_t id, Value params) {
   auto call = std::make_unique<IncomingCall>(id, *channel_, parts_->runner, std::move(ended));
   IncomingCall& begun = *(calls_[id] = std::move(call));
   begun.start(*method, std::move(request));
+}
+
+/// Each request has its own Caller object, which its nested calls inherit. The trace would not do: a method that calls
+/// this service both for its user and with as_service causes two requests with one trace, but different rights.
+std::int64_t LibraryHost::find_parent(const CallRecord& call) const {
+  for (const CallRecord* outer = &call; outer != nullptr; outer = outer->parent) {
+    if (outer->caller == nullptr) continue;
+    for (const auto& [id, request] : calls_)
+      if (request->caller() == outer->caller) return id;
+  }
+  return 0;
 }
 
 std::int64_t LibraryHost::find_call(const LogTrace& trace) const {

@@ -51,7 +51,7 @@ class LibraryHost final : private HostListener {
   void shut_down(std::int64_t id);
   void stop_when_sent();
   void schedule_metrics();
-  [[nodiscard]] const CallerPtr& caller_of(const Value& caller);
+  [[nodiscard]] std::int64_t find_parent(const CallRecord& call) const;
   [[nodiscard]] std::int64_t find_call(const LogTrace& trace) const;
 
   SystemClock clock_;
@@ -61,7 +61,6 @@ class LibraryHost final : private HostListener {
   std::unique_ptr<ServiceInstance> instance_;
   std::unique_ptr<Parts> parts_;
   std::unordered_map<std::int64_t, std::unique_ptr<IncomingCall>> calls_;
-  CallerPtr caller_;  // cached: consecutive calls often have the same caller
   std::int64_t hello_id_ = 0;
   int exit_code_ = 0;
   BlockingPool pool_;  // destroyed first, because its jobs post to the loop

@@ -32,11 +32,9 @@ class NodeCalls::Call final : public OutstandingCall, public std::enable_shared_
         request.deadline_ns - runner.executor().clock().coarse_now().time_since_epoch().count();
     params_.set("timeout_ms", std::max<std::int64_t>(1, left / 1'000'000));
     if (!request.call.target.empty()) params_.set("target", request.call.target);
-    // The calling request is found by its trace, because a stream has no parent record. The node rejects
-    // calls for a user that do not name the request in which they are made.
+    // The node rejects calls for a user that do not name the request in which they are made.
     const bool from_service = !record.context.service.empty();
-    const std::int64_t parent =
-        all.find_call_({{record.context.trace[0], record.context.trace[1]}, record.span});
+    const std::int64_t parent = all.find_call_(record);
     if (!from_service || parent != 0) params_.set("parent", parent);
     if (from_service) params_.set("as_service", true);
     if (request.call.options.idempotent) params_.set("idempotent", true);

@@ -17,8 +17,8 @@ namespace p2p {
 
 class NodeCalls final : public RemoteRouter {
  public:
-  /// The id of the node's request with this trace, or 0.
-  using FindCall = std::function<std::int64_t(const LogTrace& trace)>;
+  /// The id of the node's request in which this call is made, or 0.
+  using FindCall = std::function<std::int64_t(const CallRecord& call)>;
 
   NodeCalls(HostChannel& channel, std::string service, FindCall call_with)
       : channel_(channel), service_(std::move(service)), find_call_(std::move(call_with)) {}

@@ -226,6 +226,7 @@ class P2P_API BaseService {
   template <class C>
   Task<> repeat(C* self, std::string name, Duration interval, Task<> (C::*method)()) {
     const Context& context = co_await this_call();
+    const detail::Timer timer{name, interval.ns};
     std::int64_t failures = 0;
     while (!context.cancelled()) {
       bool held = false;
@@ -234,6 +235,7 @@ class P2P_API BaseService {
         co_await sleep(50_ms);
         continue;
       }
+      runtime().note_timer(timer, true);
       std::optional<std::string> failure;
       try {
         co_await (self->*method)();
@@ -242,6 +244,7 @@ class P2P_API BaseService {
       } catch (...) {
         failure = "an exception that is not a std::exception";
       }
+      runtime().note_timer(timer, false);
       runtime().end_timer_run();
       if (!context.cancelled() && (failure || failures > 0)) {
         failures = failure ? failures + 1 : 0;

@@ -38,7 +38,7 @@ std::uint64_t layout_print() noexcept {
   print.add(place_of(&Runtime::start_call));
   print.add(place_of(&Runtime::wait));
   print.add(place_of(&Runtime::wall_time));
-  print.add(place_of(&Runtime::reserved_4));
+  print.add(place_of(&Runtime::note_timer));
   print.add(place_of(&StreamPeer::forget));
   return print.state;
 }

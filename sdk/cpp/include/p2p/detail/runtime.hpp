@@ -147,6 +147,12 @@ struct Cell {
 /// With a timer's name appended, the gauge that tells the node how often that timer has failed in a row.
 inline constexpr std::string_view timer_failures_gauge = "p2p_timer_failures:";
 
+/// A timer of BaseService::every. Its address identifies it.
+struct Timer {
+  std::string_view name;
+  std::int64_t interval_ns = 0;
+};
+
 class Runtime {
  public:
   // Calls. `start_call` returns the coroutine to resume: the called method, or the caller when the call has
@@ -203,7 +209,8 @@ class Runtime {
   /// timer then asks again later. Otherwise it runs, and calls `end_timer_run`. Nodes up to 1.2.0 ignore both.
   virtual void begin_timer_run(bool& held) { (void)held; }
   virtual void end_timer_run() {}
-  virtual void reserved_4() {}
+  /// Called when a run begins and when it ends, so that the node notices one that hangs. Nodes up to 1.4.0 ignore it.
+  virtual void note_timer(const Timer& /*timer*/, bool /*is_running*/) {}
 
   /// Returns the loop that the call with this context runs on, for `post_to`. A threadsafe method runs on the
   /// loop where its call arrived.

@@ -1,0 +1,30 @@
+// CallSite: which call a service has made, and where. The error of a failed call is created in the socket's reader, whose stack
+// says nothing about either.
+import type { RpcError } from './errors';
+
+const FRAMES = 3; // reaches through the functions of `cluster`; each costs about half a microsecond in every call
+
+export class CallSite {
+  declare readonly stack: string;
+
+  /** Records the callers of `entry`. They are converted to text only if the call fails. */
+  constructor(
+    private readonly method: string,
+    private readonly target: string | undefined,
+    entry: (...args: never[]) => unknown,
+  ) {
+    const limit = Error.stackTraceLimit;
+    Error.stackTraceLimit = FRAMES;
+    Error.captureStackTrace(this, entry);
+    Error.stackTraceLimit = limit;
+  }
+
+  /** The message stays as it is, because programs compare it, and a method passes it on to its own caller. */
+  add_to(error: RpcError, own_node: string): void {
+    const node = String(error.data?.node_id ?? (this.target === 'local' ? undefined : this.target) ?? own_node);
+    for (const [name, value] of Object.entries({ method: this.method, node }))
+      Object.defineProperty(error, name, { value, writable: true, configurable: true });
+    const frames = String(this.stack).split('\n').slice(1);
+    error.stack = [`${error.name}: ${error.message}`, `    in the call of ${this.method} on ${node}`, ...frames].join('\n');
+  }
+}

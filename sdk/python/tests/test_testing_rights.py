@@ -1,0 +1,57 @@
+"""The test kit gives the calls of a service the identities that a node gives them."""
+
+import contextlib
+import pathlib
+import tempfile
+import unittest
+
+import fake_node  # noqa: F401 (puts the SDK on the path)
+from service_framework import RpcError
+from service_framework.testing import ServiceHarness
+
+SOURCE = """
+import asyncio
+from service_framework import BaseService, context, service_method
+
+class Run(BaseService):
+    SERVICE_NAME = "desk"
+    restarted_by = None
+
+    @service_method
+    async def restart(self):
+        self.restarted_by = context().caller.user
+
+    async def later(self, proxy):
+        await asyncio.sleep(60)
+        await asyncio.gather(proxy.stock.count(), proxy.desk.restart(), return_exceptions=True)
+
+    @service_method(role="viewer")
+    async def ask(self, end: str, how: str):
+        self.work = asyncio.create_task(self.later(getattr(self.proxy, how)() if how else self.proxy))
+        await asyncio.sleep(50 if end == "hang" else 0)
+        assert end != "fail"
+"""
+OWN = "service:desk@test-node"
+
+
+class Rights(unittest.TestCase):
+    def test_only_promotion_and_as_service_give_late_work_the_services_identity(self):
+        strict = "\ufeffpromote_late_calls = false  # note\r\n[config]\r\n"
+        for settings, end, how, users in (
+                ("", "return", "", [OWN, OWN]), ("", "fail", "", ["eve"]), ("", "hang", "", ["eve"]),
+                (strict, "return", "", ["eve"]),
+                ("", "return", "for_call", ["eve"]), ("", "hang", "for_call", []), (strict, "hang", "as_service", [OWN, OWN])):
+            with self.subTest(settings=settings, end=end, how=how), tempfile.TemporaryDirectory() as folder:
+                pathlib.Path(folder, "main.py").write_text(SOURCE)
+                pathlib.Path(folder, "service.toml").write_bytes(settings.encode())
+                with ServiceHarness(folder, config={}, replace={"stock.count": 1}) as desk:
+                    desk.call_as("eve", "viewer")
+                    with contextlib.nullcontext() if end == "return" else self.assertRaises(RpcError):
+                        desk.call("ask", end=end, how=how)
+                    desk.advance(100)
+                    self.assertEqual([caller.user for caller in desk.callers], users)
+                    self.assertEqual(desk.service.restarted_by, OWN if OWN in users else None)
+
+
+if __name__ == "__main__":
+    unittest.main()
