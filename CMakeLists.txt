@@ -15,13 +15,17 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 find_program(CCACHE ccache)
 if(CCACHE)   # it caches what uses a precompiled header only when told that __TIME__ and the like do not matter there
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  set(cached CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})   # DEPEND saves a run of the preprocessor
 endif()
+set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${cached})   # huge pages speed the compiler up
+option(P2P_QUICK "as the release, but mostly without optimisation: for the demo and the tests" OFF)
 if(P2P_RELEASE)   # assertions and debug information name files as src/..., wherever they were compiled
   add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
   # Debian's hardening flags, as dpkg-buildflags gives them with hardening=+all. clang makes PIE programs by default.
   add_compile_options(-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wformat -Werror=format-security)
   add_link_options(LINKER:-z,relro,-z,now)
+endif()
+if(P2P_RELEASE AND NOT P2P_QUICK)
   add_compile_options(-ffunction-sections)   # so that the linker can drop, merge and order single functions
 endif()
 if(P2P_PORTABLE)   # after the flags, which also apply to the libraries that it compiles
@@ -54,6 +58,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 # libp2psdk.so (Value, Error, Task) lies below base; every folder may include <p2p/...>.
 add_subdirectory(sdk/cpp)
 target_link_libraries(p2p_options INTERFACE p2psdk)
+target_compile_options(p2psdk PRIVATE ${P2P_HOT_FLAGS})
 
 string(JSON last LENGTH "${P2P_FLOORPLAN}" folders)
 math(EXPR last "${last} - 1")
@@ -68,7 +73,7 @@ file(CREATE_LINK ${PROJECT_SOURCE_DIR}/sdk/node ${CMAKE_BINARY_DIR}/sdk/node SYM
 if(P2P_PORTABLE)   # only the programs; packaging/portable/build takes the other files from the release tree
   return()
 endif()
-if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # a sanitizer would be what is measured
+if(NOT P2P_QUICK AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # these would be what is measured
   add_subdirectory(bench)
 endif()
 foreach(part tests/api tests/host tests/cli tests/guide tests/compile_fail tests/sdk_budget tests/instructions

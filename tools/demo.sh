@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The tour that ./run demo starts after the build. A web server is updated on two workers under continuous requests.
+# The tour that ./run demo starts after the build. One service calls another, and a web server is updated under continuous requests.
 # Then one copy of a Python service breaks, calls keep succeeding, and `status` names the copy. Every step is checked,
 # and the exit status is 1 if one fails, or if a single request is lost.
 #
@@ -196,7 +196,7 @@ wait_until_closed() {
 # shellcheck disable=SC2016  # step expands $SITE
 update_a_program() {
   local old_copies
-  say "" "# 2. Deploy an existing program, Python's web server, to both workers. \$SITE is a temporary folder." \
+  say "" "# 3. Deploy an existing program, Python's web server, to both workers. \$SITE is a temporary folder." \
     "#    The warning is expected: a service gets its own account only on machines with the package."
   write_site
   step '^\[program\]' 'cat "$SITE/service.toml"'
@@ -205,7 +205,7 @@ update_a_program() {
   step 'upstream p2p-site' 'p2p_admin endpoints site -o nginx'
   mapfile -t old_copies < <(listed_copies)
 
-  say "" "# 3. Update it under continuous requests. The coordinator keeps that list in a file for your proxy." \
+  say "" "# 4. Update it under continuous requests. The coordinator keeps that list in a file for your proxy." \
     "#    Here a loop reads the file in place of nginx, and sends requests with curl, which retries nothing."
   touch "$PLACE/sending"
   send_requests >"$PLACE/answers" &
@@ -220,32 +220,52 @@ update_a_program() {
 }
 
 break_a_service() {
-  say "" "# 4. Set a secret, which nothing reads yet, and then deploy a Python service that uses it to both workers."
+  say "" "# 5. Set a secret, which nothing reads yet, and then deploy a Python service that uses it to both workers."
   step '^done' "echo demo-key | p2p_admin var set NOTARY_KEY --node '*' --for notary"
   step 'runs on 2 nodes' 'p2p_admin deploy services/examples/notary --role worker --batch 2 --healthy-for 1s'
   wait_for 'on 2 nodes' p2p_admin methods notary.sign
 
-  say "" "# 5. Call it by name. The coordinator prefers the faster worker, whose copy calls the coordinator for the time."
+  say "" "# 6. Call it by name. The coordinator prefers the faster worker, whose copy calls the coordinator for the time."
   step '"signed_by":"worker-[12]","time_from":"coordinator-' 'p2p_admin call notary.sign text=hello'
   count_calls
 
   BROKEN=$BUSIER
-  say "" "# 6. Break the copy on $BROKEN, which got most of the calls. Its method and its health check now fail."
+  say "" "# 7. Break the copy on $BROKEN, which got most of the calls. Its method and its health check now fail."
   step '"broken":true' "p2p_admin call notary.set_broken broken=true --node $BROKEN"
   step 'simulated outage' "! p2p_admin call notary.sign text=hello --node $BROKEN"
 
-  say "" "# 7. Calls by name keep succeeding: the coordinator retries on the other copy, and then avoids the broken one."
+  say "" "# 8. Calls by name keep succeeding: the coordinator retries on the other copy, and then avoids the broken one."
   count_calls
 
-  say "" "# 8. status names the broken copy."
+  say "" "# 9. status names the broken copy."
   local problem="^problem: notary: 1 of 2 copies unhealthy \($BROKEN"
   wait_for "$problem" p2p_admin status
   step "$problem" 'p2p_admin status'
 }
 
+# shellcheck disable=SC2016  # step expands $SERVICES
+call_between_services() {
+  local SERVICES=$PLACE/worker-1
+  say "# 1. A service is a folder. This one is on worker-1, and calls the service system on another node."
+  mkdir -m 700 "$SERVICES/welcome"
+  install -m 600 /dev/stdin "$SERVICES/welcome/main.py" <<'END'
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    @service_method(public=True)
+    async def greet(self, name: str) -> dict:
+        peer = await self.proxy.system["worker-2"].ping()
+        return {"text": f"Hello, {name}", "from": self.node_id, "peer": peer["node_id"]}
+END
+  step 'self.proxy' 'cat "$SERVICES/welcome/main.py"'
+  wait_for 'Hello' p2p_admin call welcome.greet name=you
+  step '"from":"worker-1","peer":"worker-2"' 'p2p_admin call welcome.greet name=you'
+}
+
 tour() {
-  say "# 1. A coordinator and two workers are running on this machine."
   wait_for '3 alive' p2p_admin nodes
+  call_between_services
+  say "" "# 2. The nodes have found each other by gossip. Here a coordinator and two workers run on one machine."
   step '3 alive' 'p2p_admin nodes'
   update_a_program
   break_a_service

@@ -1,4 +1,7 @@
 # How many instructions the main paths take: a test of the release tree alone, since its flags are those that ship.
+if(P2P_QUICK)
+  return()
+endif()
 add_executable(p2p_instructions paths.cpp ${PROJECT_SOURCE_DIR}/bench/local_call_services.cpp)
 target_include_directories(p2p_instructions PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(p2p_instructions PRIVATE p2p_framework p2p_cache p2p_auth)

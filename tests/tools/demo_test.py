@@ -30,6 +30,7 @@ class Demo(unittest.TestCase):
 
     def test_both_versions_of_the_program_answer_and_no_request_or_call_fails(self):
         output = self.tour(status=0)
+        self.assertIn('"from":"worker-1","peer":"worker-2"', output.partition("# 2.")[0])
         self.assertRegex(output, r"\n0 of \d+ requests failed: [1-9]\d* got version 1, and [1-9]\d* got version 2")
         self.assertEqual(output.count("200 of 200 calls succeeded"), 2)
 

@@ -1,12 +1,9 @@
 #include "node/version.hpp"
 
-// CMake defines this for this file only, so that a new commit recompiles nothing else.
-#ifndef P2P_COMMIT
-#define P2P_COMMIT ""
-#endif
-
 namespace p2p {
 
+// CMake defines these for this file only, so that a new commit recompiles nothing else.
 std::string_view product_commit() noexcept { return P2P_COMMIT; }
+std::string_view product_build() noexcept { return P2P_BUILD; }
 
 }  // namespace p2p

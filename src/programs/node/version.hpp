@@ -9,5 +9,7 @@ inline constexpr std::string_view product_version = "1.4.0";
 
 /// The commit from which this program was built, or an empty string if the build does not know it.
 [[nodiscard]] std::string_view product_commit() noexcept;
+/// "quick" or "debug"; empty for the release build.
+[[nodiscard]] std::string_view product_build() noexcept;
 
 }  // namespace p2p

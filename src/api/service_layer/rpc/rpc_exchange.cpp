@@ -155,7 +155,7 @@ void RpcExchange::respond(int status, ResponseFormat body_format) {
   append_trace_header(trace_, api_.response_headers);
   if (call_started_ != Instant{})
     fmt::format_to(std::back_inserter(api_.response_headers), "Server-Timing: exec;dur={:.3f}\r\n",
-                   milliseconds(api_.clock.now() - call_started_));
+                   p2p::milliseconds(api_.clock.now() - call_started_));
   const bool logged = api_.log.enabled(LogLevel::debug);
   record_response(api_, route_, empty ? 204 : status, trace_,
                   logged ? "POST " + request_path_ : std::string(), started_);

@@ -56,10 +56,12 @@ TEST(ProgramOutput, reports_an_output_that_cannot_be_written) {
 }
 
 TEST(ProgramOutput, prints_its_version_in_three_formats) {
-  const std::string commit(product_commit());
-  const std::string line = "p2p_admin 1.4.0" + (commit.empty() ? "" : " (commit " + commit + ')') + '\n';
-  for (const char* word : {"version", "--version"}) EXPECT_EQ(run({word}).out, line) << word;
-  const std::string member = commit.empty() ? "" : R"(,"commit":")" + commit + '"';
+  const std::string commit(product_commit()), build(product_build());
+  std::string line = "p2p_admin 1.4.0" + (commit.empty() ? "" : " (commit " + commit + ')');
+  if (!build.empty()) line += " (" + build + " build; ./run build makes the faster release)";
+  for (const char* word : {"version", "--version"}) EXPECT_EQ(run({word}).out, line + '\n') << word;
+  std::string member = commit.empty() ? "" : R"(,"commit":")" + commit + '"';
+  if (!build.empty()) member += R"(,"build":")" + build + '"';
   EXPECT_EQ(run({"version", "-o", "json"}).out,
             R"({"name":"p2p_admin","version":"1.4.0","api":1)" + member + "}\n");
 }

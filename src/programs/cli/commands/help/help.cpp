@@ -14,11 +14,19 @@ Result<int> show_version(const Invocation&, CliContext& cli) {
   const std::string version(product_version);
   const std::string commit(product_commit());
   Value document{{"name", "p2p_admin"}, {"version", version}, {"api", 1}};
-  if (!commit.empty()) document.set("commit", commit);
+  std::string line = "p2p_admin " + version;
+  if (!commit.empty()) {
+    document.set("commit", commit);
+    line += " (commit " + commit + ')';
+  }
+  if (const std::string build(product_build()); !build.empty()) {
+    document.set("build", build);
+    line += " (" + build + " build; ./run build makes the faster release)";
+  }
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, document);
   else
-    cli.terminal.out("p2p_admin " + version + (commit.empty() ? "" : " (commit " + commit + ')') + '\n');
+    cli.terminal.out(line + '\n');
   return 0;
 }
 
