@@ -76,6 +76,7 @@ endif()
 if(NOT P2P_QUICK AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # these would be what is measured
   add_subdirectory(bench)
 endif()
+set(P2P_RUN_TEST ${PROJECT_SOURCE_DIR}/tests/run.py)
 foreach(part tests/api tests/host tests/cli tests/guide tests/compile_fail tests/sdk_budget tests/instructions
     tests/allocations tests/scenarios tests/simulation tests/gossip tests/interop tests/load tests/namespaces tests/network
     tests/openapi tests/package tests/browser tests/mcp tests/releases tests/machines tests/portable tests/example_feature

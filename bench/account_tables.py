@@ -13,10 +13,9 @@ from typing import Any
 from harness import BUILD, CORES, HERE, cpu_ns, goal, status_kib
 
 os.environ.setdefault("P2P_TREE", str(BUILD))
-sys.path.append(str(HERE.parent / "tests/machines"))
-import images  # noqa: E402
-from lending import lend  # noqa: E402
-from machines import Machine, Machines, wait_for  # noqa: E402
+from testbed.systemd import images
+from testbed.systemd.lending import lend
+from testbed.systemd.machines import Machine, Machines, wait_for
 
 LANGUAGES = {"cpp": "pinged/main.cpp", "python": "pinged_py/main.py"}
 ISOLATIONS = {"plain": "process", "control": "process", "account": "account"}

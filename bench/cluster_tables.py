@@ -4,7 +4,6 @@ turns, all on 127.0.0.1 and with a key. Each says in its log when it knows a dea
 Packets are seen by a socket on `lo`, for which one must be root; they are counted for who sent them, with their IP headers."""
 import contextlib
 import os
-import pathlib
 import shutil
 import socket
 import statistics
@@ -13,12 +12,11 @@ import sys
 import threading
 import time
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / "tests" / folder) for folder in ("api", "interop")]
 from harness import BUILD, cpu_ns, goal
 os.environ.setdefault("P2P_ADMIN", str(BUILD / "p2p_admin"))   # `node` reads it when it is imported
-from agent import SERF, Agent
-from node import Folders, Node
-from wire import free_ports
+from testbed.gossip.agent import SERF, Agent
+from testbed.local.node import Folders, Node
+from testbed.wire import free_ports
 
 ETH_P_ALL, PACKET_OUTGOING = 3, 4
 SETTLE, IDLE = 25.0, 60.0   # seconds; the extra push/pulls after a join are over by then

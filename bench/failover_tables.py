@@ -6,13 +6,11 @@ import contextlib
 import os
 import pathlib
 import shutil
-import sys
 import time
 from typing import Any
 from unittest import mock
 
-from harness import BUILD, HERE, goal, wait_until
-sys.path.append(str(HERE.parent / "tests/network"))
+from harness import BUILD, goal, wait_until
 os.environ.setdefault("P2P_ADMIN", str(BUILD / "p2p_admin"))   # `machines` reads it when it is imported
 
 FAILED, SHORT, WRITER = "failed calls in a drain", "away with --failover 10s, s", "the same if it was the writer, s"
@@ -57,8 +55,8 @@ def measure(cluster: Any) -> dict[str, float]:
 
 
 def failover_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
-    import machines
-    from failover_kit import FailoverCase
+    from testbed.network import machines
+    from testbed.network.failover_kit import FailoverCase
     if machines.WHY_NOT or not shutil.which("etcd", path=machines.PATH):
         print(f"\nfailover: skipped, {machines.WHY_NOT or 'needs etcd'}")
         return []

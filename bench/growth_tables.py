@@ -10,7 +10,7 @@ import time
 
 from cluster_tables import SERF, SETTLE, Agents, Ours, wait_whole
 from harness import BUILD, cpu_ns, goal
-from node import die_with, environment
+from testbed.local.node import die_with, environment
 
 JOINS, PAUSE = 5, 2.0   # seconds; long enough that a member handles each join by itself
 BUSY_PER_MEMBER, BUSY_SECONDS = 2, 45

@@ -17,6 +17,7 @@ import time
 import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "tests"))   # for the package testbed
 BUILD = pathlib.Path(os.environ.get("P2P_BUILD", HERE.parent / "build/release")).resolve()
 # Another tree, such as that of an earlier commit: its nodes are measured in the same turns.
 BESIDE = pathlib.Path(os.environ["P2P_BUILD_BESIDE"]).resolve() if os.environ.get("P2P_BUILD_BESIDE") else None

@@ -14,7 +14,6 @@ import sys
 from typing import Any, Callable, NamedTuple
 
 from harness import BUILD, CORES, HERE, children, cpu_ns, goal, install_contender, process, wait_until
-sys.path.append(str(HERE.parent / "tests/network"))
 os.environ.setdefault("P2P_ADMIN", str(BUILD / "p2p_admin"))   # `machines` reads it when it is imported
 
 SECONDS = 2
@@ -79,7 +78,7 @@ def compare(contenders: dict[str, Contender], in_flight: int, rounds: int) -> di
 
 
 def nats_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
-    import machines   # not at the top: it creates a namespace to see whether it may
+    from testbed.network import machines   # not at the top: it creates a namespace to see whether it may
     if machines.WHY_NOT:
         print(f"\ncalls beside NATS: not measured: {machines.WHY_NOT}")
         return []

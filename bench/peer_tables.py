@@ -7,15 +7,13 @@ run where the kernel puts them."""
 import contextlib
 import json
 import os
-import pathlib
 import statistics
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/api"))
 from harness import BUILD, CORES, HERE, cpu_ns, free_port, goal, http_request, load, process, wait_for_port, wait_until
 os.environ.setdefault("P2P_ADMIN", str(BUILD / "p2p_admin"))   # `node` reads it when it is imported
-from node import Folders, Node
+from testbed.local.node import Folders, Node
 
 MANY = 100   # calls on their way at once
 

@@ -5,18 +5,16 @@ or ACLs, and finds the program already on each machine. p2p_admin distributes it
 """
 import os
 import re
-import sys
 from typing import NamedTuple
 
 from harness import BUILD, HERE
 
 os.environ.setdefault("P2P_TREE", str(BUILD))
-sys.path.append(str(HERE.parent / "tests/machines"))
-from machines import Machine, Machines, wait_for  # noqa: E402
-from conda import conda_program  # noqa: E402
-from programs import WEB_PROGRAM  # noqa: E402
-from proxied import location, start_nginx, write_program  # noqa: E402
-from upgrades import package, version_of  # noqa: E402
+from testbed.systemd.machines import Machine, Machines, wait_for
+from testbed.conda import conda_program
+from testbed.local.programs import WEB_PROGRAM
+from testbed.systemd.proxied import location, start_nginx, write_program
+from testbed.systemd.upgrades import package, version_of
 
 NOMAD = HERE / "contenders/nomad"
 

@@ -15,9 +15,9 @@ from typing import Any
 from harness import chosen_rows, goal, status_kib
 from program_sides import Nomad, Ours, Waits
 
-import images
-from machines import Machine, Machines, wait_for
-from proxied import Requests
+from testbed.systemd import images
+from testbed.systemd.machines import Machine, Machines, wait_for
+from testbed.systemd.proxied import Requests
 
 URL = "http://127.0.0.1/shop/"
 FIRST, UPDATE, REPLACED = "first deployment, s", "rolling update, s", "rolling update until the old copies have ended, s"

@@ -12,12 +12,10 @@ import pathlib
 import shutil
 import statistics
 import subprocess
-import sys
 import time
 from typing import Any, Iterator, NamedTuple
 
 from harness import BUILD, CORES, HERE, cpu_ns, goal, process, wait_until
-sys.path.append(str(HERE.parent / "tests/network"))
 os.environ.setdefault("P2P_ADMIN", str(BUILD / "p2p_admin"))   # `machines` reads it when it is imported
 
 SECONDS = 1
@@ -115,7 +113,7 @@ def compare(title: str, net: Any, rounds: int) -> dict[str, Figures]:
 
 
 def store_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
-    import machines   # not at the top: it creates a namespace to see whether it may
+    from testbed.network import machines   # not at the top: it creates a namespace to see whether it may
     if why_not := machines.WHY_NOT or (not shutil.which("etcd") and "etcd is needed"):
         print(f"\nthe store: not measured: {why_not}")
         return []

@@ -1,7 +1,9 @@
 """What a change consists of. check_tidy.py and choose_tests.py compare the working tree with the same commit."""
-import pathlib
+import os
 import subprocess
 from typing import NamedTuple
+
+RECENT_COMMITS = 40   # more than one push has; clang-tidy reads all that they have changed
 
 
 class Base(NamedTuple):
@@ -21,14 +23,14 @@ def commit_of(name: str) -> str:
 
 
 def default_base() -> Base:
-    """The first that exists: where the branch left origin/main, the commit in .ci/base, the parent of the last commit."""
+    """The first that exists: the commit in P2P_CI_BASE, where the branch left origin/main, the start of the recent commits."""
+    if named := commit_of(os.environ.get("P2P_CI_BASE", "")):
+        return Base(named, True)
     fork = git("merge-base", "HEAD", "origin/main")
     if fork and git("diff", "--name-only", fork, "--"):   # in a fresh clone it is HEAD itself
         return Base(fork, True)
-    recorded = pathlib.Path(git("rev-parse", "--show-toplevel"), ".ci/base")
-    if recorded.exists() and (commit := commit_of(recorded.read_text().strip())):
-        return Base(commit, True)
-    return Base(commit_of("HEAD~1"), False)
+    earlier = git("rev-list", "--first-parent", "--skip=1", f"--max-count={RECENT_COMMITS}", "HEAD").split()
+    return Base(earlier[-1] if earlier else "", False)
 
 
 def changed_files(base: str) -> list[str]:

@@ -4,8 +4,7 @@
     tools/check_tidy.py TREE [BASE]
     tools/check_tidy.py build/ci HEAD~3
 
-TREE is configured without batches. The default of BASE is the first of these that exists: where the branch left
-origin/main, the commit in .ci/base, the parent of the last commit.
+TREE is configured without batches. tools/changes.py gives the default of BASE.
 
 Most of clang-tidy's time goes to the headers of libraries, so the changed files of a target are checked as one
 translation unit. Changed includes do not count. The newest changes go first,
@@ -28,7 +27,7 @@ import time
 from changes import commit_of, default_base, git
 
 TIDY = "clang-tidy-19"
-TIME_LIMIT = 60 * 60  # seconds for all files; in CI it gets only the time that the tests leave
+TIME_LIMIT = 25 * 60  # seconds for all files; in CI it gets only the time that the tests leave
 BATCH = 32  # files, as in the build
 CPP = ["*.cpp", "*.hpp"]
 

@@ -7,7 +7,7 @@
     tools/choose_tests.py TREE plan SECONDS             the whole choice, if SECONDS are left after the required tests
     tools/choose_tests.py TREE check                    exits with 1 if areas.toml lacks a slow test, or is out of date
 
-Run it in the root of the repository. TREE is the configured release tree, and DONE are the suites of earlier rounds.
+Run it in the root of the repository. TREE is the configured quick or release tree, and DONE are the suites of earlier rounds.
 A suite is a test of ctest, or a part of ./run, which is written `part:NAME`.
 """
 import fnmatch
@@ -26,7 +26,7 @@ from typing import NamedTuple
 from changes import changed_files, default_base
 
 AREAS = "tests/schedule/areas.toml"
-CHOSEN_LABELS = {"slow", "machines", "cost"}
+CHOSEN_LABELS = {"slow", "machines"}
 SET_UP_LABELS = {"package", "portable", "releases", "limits", "windows", "provider"}   # they need what their part sets up
 PARALLEL = 4   # tests at a time on two cores
 UNLISTED_SECONDS = 100   # for a test that schedule.cmake does not list
@@ -61,7 +61,7 @@ def tests_of(tree: str, sources: dict[str, str]) -> dict[str, Suite]:
     for test in listed:
         values = {each["name"]: each["value"] for each in test.get("properties", [])}
         if "FIXTURES_SETUP" not in values:   # ctest adds those to the tests that need them
-            files = [os.path.relpath(word) for word in test.get("command", []) if word]
+            files = [os.path.relpath(word) for word in test.get("command", []) if word and not word.endswith("/run.py")]
             tests[test["name"]] = Suite(values.get("COST", UNLISTED_SECONDS), values.get("PROCESSORS", 1),
                                         set(values.get("LABELS", [])), files + sources.get(test["name"], "").split())
     return tests
@@ -102,11 +102,12 @@ class Choice:
         self.catalogue = catalogue
         edited = {name: test for name, test in catalogue.tests.items() if matching(changed, test.sources)}
         self.edited_parts = sorted({label for test in edited.values() for label in test.labels & SET_UP_LABELS})
-        self.required = catalogue.always + [name for name, test in edited.items()
-                                            if test.labels & (CHOSEN_LABELS | {"rare"}) and name not in catalogue.always]
+        self.required = catalogue.always
         touched = [area for area in catalogue.areas if matching(changed, area.paths)]
         touched.sort(key=lambda area: -len(matching(changed, area.paths)))
-        ranked = catalogue.in_turns(touched)
+        by_area = catalogue.in_turns(touched)
+        own = [name for name, test in edited.items() if test.labels & (CHOSEN_LABELS | {"rare"})]
+        ranked = [name for name in by_area if name in own] + own + by_area
         unmapped = set(changed).difference(*(matching(changed, area.paths) for area in touched))
         if unmapped or not is_complete or any(area.is_wide for area in touched):
             ranked += catalogue.in_turns(catalogue.areas)
@@ -144,7 +145,7 @@ def print_report(choice: Choice, done: list[str]) -> None:
 
 def print_plan(choice: Choice, seconds: float) -> None:
     estimate = choice.catalogue.seconds
-    print_list(f"Always run, or edited (about {estimate(choice.required) / 60:.0f} min):", choice.required)
+    print_list(f"Always run (about {estimate(choice.required) / 60:.0f} min):", choice.required)
     done: list[str] = []
     while chosen := choice.next_round(seconds, done):
         print_list(f"Then, if {seconds / 60:.0f} min are left:", chosen)
@@ -159,7 +160,7 @@ def choice_for(tree: str) -> Choice:
     if base.is_known:
         print(f"{len(changed)} files changed since {base.commit[:12]}", file=sys.stderr)
     else:
-        print("The base of this change is unknown, so it may concern every suite; fetch the commit in .ci/base", file=sys.stderr)
+        print("P2P_CI_BASE names no commit, so the suites of the recent commits go first, and all others follow", file=sys.stderr)
     return Choice(Catalogue(tree), changed, base.is_known)
 
 

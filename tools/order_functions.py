@@ -15,8 +15,8 @@ import time
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT / "tests/network"))
-from machines import PROGRAM, QUICK, Machines
+sys.path.insert(0, str(ROOT / "tests"))
+from testbed.network.machines import PROGRAM, QUICK, Machines
 
 LIST = ROOT / "src/programs/cli/function_order.txt"
 IDLE_SECONDS = 70   # nodes record their history once a minute

@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
-"""Runs the tests of a build tree, and once more, alone, those that failed.
+"""Runs the tests of a build tree, and notes which were skipped.
 
-    tools/run_tests.py [--flaky FILE] TREE [CTEST ARGUMENTS...]
-    tools/run_tests.py build/release --parallel 3 -L unit
+    tools/run_tests.py [--skips FILE] [--retry FILE] TREE [CTEST ARGUMENTS...]
+    tools/run_tests.py build/quick --parallel 3 -L unit
 
-A test that passes the second time counts as passed and stands, with the reason of its first failure, in the list of
-flaky tests: it is printed at the end, or appended to FILE, for a run of several trees. A test that fails twice fails
-the run. Nothing is repeated after more than ten failures, or after one that a busy machine cannot explain: that of a
+--skips appends a line to FILE for each test that has skipped something, for tools/skipped_tests.py.
+
+With --retry, failed tests are run once more, alone. One that passes then counts as passed, and is appended to FILE as flaky, with
+the reason of its first failure.
+Nothing is repeated after more than ten failures, or after one that a busy machine cannot explain: that of a
 unit test or a simulation, any in a tree with a sanitizer, a sanitizer's report, or a crashed node.
 
 The exit code is ctest's, or 0 when every failure was a flaky one.
 """
+import argparse
 import json
 import os
 import pathlib
@@ -22,11 +25,13 @@ import tempfile
 import xml.etree.ElementTree as ElementTree
 from typing import NamedTuple
 
+from skipped_tests import reasons_in
+
 MOST_REPEATED = 10
 LONGEST_REASON = 160
 LONGEST_OUTPUT = 1 << 30   # by default ctest keeps 300 KiB, which could leave out a report
 NEVER_REPEATED_LABELS = "^(unit|simulation)$"
-# A sanitizer's report, or the line of tests/api/crashes.py.
+# A sanitizer's report, or the line of tests/testbed/crashes.py.
 FATAL_LINE = re.compile(r"(?:WARNING|ERROR|FATAL|SUMMARY): \w+Sanitizer.*|(?<=\d: )runtime error: .*|NODE CRASHED: .*")
 
 # What says why a test failed, the most telling first: an exception of Python, a failure of GoogleTest with its place,
@@ -66,6 +71,18 @@ def failed_tests(report: pathlib.Path) -> dict[str, Failure]:
     return failed
 
 
+def skip_lines(report: pathlib.Path) -> str:
+    cases = ElementTree.parse(report).getroot().iter("testcase") if report.exists() else ()
+    return "".join(f"{case.get('name')}\t{reason}\n" for case in cases
+                   for reason in reasons_in(case.findtext("system-out") or "", case.get("status") in ("run", "fail")))
+
+
+def append(file: pathlib.Path | None, text: str) -> None:
+    if file:
+        with file.open("a", encoding="utf-8") as out:
+            out.write(text)
+
+
 def never_repeated(tree: str, configuration: list[str]) -> set[str]:
     """The tests whose first failure counts, whatever they print."""
     cache = pathlib.Path(tree, "CMakeCache.txt")
@@ -87,7 +104,7 @@ def sanitizer_settings() -> dict[str, str]:
 
 def run_ctest(tree: str, report: pathlib.Path, arguments: list[str]) -> tuple[int, dict[str, Failure]]:
     command = ["ctest", "--test-dir", tree, "--output-on-failure", "--no-tests=error", "--output-junit", str(report),
-               "--test-output-size-failed", str(LONGEST_OUTPUT), *arguments]
+               "--test-output-size-failed", str(LONGEST_OUTPUT), "--test-output-size-passed", str(LONGEST_OUTPUT), *arguments]
     # Tests see no terminal, wherever this is started: the demo would go on until Ctrl-C.
     code = subprocess.run(command, env=os.environ | sanitizer_settings(), stdin=subprocess.DEVNULL, check=False).returncode
     return code, failed_tests(report) if code != 0 and report.exists() else {}
@@ -99,16 +116,19 @@ def chosen_configuration(arguments: list[str]) -> list[str]:
 
 
 def main(arguments: list[str]) -> int:
-    flaky_list = None
-    if arguments[:1] == ["--flaky"]:
-        flaky_list, arguments = pathlib.Path(arguments[1]), arguments[2:]
-    if not arguments or arguments[0].startswith("-"):
-        print(__doc__)
-        return 2
-    tree, *selection = arguments
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--skips", type=pathlib.Path)
+    parser.add_argument("--retry", type=pathlib.Path)
+    parser.add_argument("tree")
+    parser.add_argument("selection", nargs=argparse.REMAINDER)
+    asked = parser.parse_args(arguments)
+    tree, selection = asked.tree, asked.selection
     strict = never_repeated(tree, chosen_configuration(selection))   # first, because it overwrites ctest's log
     with tempfile.TemporaryDirectory(prefix="run_tests.") as place:
         code, failed = run_ctest(tree, pathlib.Path(place, "first.xml"), selection)
+        append(asked.skips, skip_lines(pathlib.Path(place, "first.xml")))
+        if not asked.retry:
+            return code
         final = [name for name, failure in failed.items() if failure.is_fatal or name in strict]
         for name in final:
             print(f"never retried: {name} ({failed[name].reason})")
@@ -117,14 +137,11 @@ def main(arguments: list[str]) -> int:
         print(f"\n{len(failed)} failed; each is run once more, alone", flush=True)
         code, failed_again = run_ctest(tree, pathlib.Path(place, "second.xml"),
                                        [*chosen_configuration(selection), "--rerun-failed", "--parallel", "1"])
+        append(asked.skips, skip_lines(pathlib.Path(place, "second.xml")))
     if code != 0 and not failed_again:
         return code
     flaky = "".join(f"flaky: {name} ({failure.reason})\n" for name, failure in failed.items() if name not in failed_again)
-    if flaky_list:
-        with flaky_list.open("a", encoding="utf-8") as out:
-            out.write(flaky)
-    else:
-        print(flaky, end="")
+    append(asked.retry, flaky)
     return code
 
 

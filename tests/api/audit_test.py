@@ -7,10 +7,10 @@ import pwd
 import resource
 import stat
 
-import node as harness
-from node import NodeCase
 from probe import PROBE
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import NodeCase
+from testbed.wire import until
 
 
 class Audit(NodeCase):

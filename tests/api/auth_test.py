@@ -10,232 +10,14 @@ import subprocess
 import time
 import unittest
 
-import node as harness
-from node import Folders, NodeCase
+from other_user import NOBODY, as_user
 from probe import PROBE
-from tokens import SECRET, decode, encode, hs256
-from wire import LOOP, exchange, read_line, until
+from testbed.local import node as harness
+from testbed.local.node import Folders, NodeCase
+from testbed.local.route_roles import RANK, ROUTES
+from testbed.local.tokens import SECRET, decode, encode, hs256
+from testbed.wire import LOOP, exchange, read_line, until
 
-NOBODY = 65534
-
-
-# Every route: verb, path, who may use it ("open", or the least role; methods of the probe below). A route that is not
-# here fails test_every_route_of_the_policy_is_tested.
-ROUTES = [
-    ("GET", "/", "open"),
-    ("GET", "/ui", "open"),
-    ("GET", "/ui/", "open"),
-    ("GET", "/ui/index.html", "open"),
-    ("GET", "/ui/callback.html", "open"),
-    ("GET", "/ui/services/probe", "open"),
-    ("GET", "/ui/services/probe/index.html", "open"),
-    ("GET", "/peer/pages/probe/index.html", "node"),
-    ("GET", "/docs", "open"),
-    ("GET", "/auth/session", "viewer"),
-    ("GET", "/health", "open"),
-    ("GET", "/livez", "open"),
-    ("GET", "/readyz", "open"),
-    ("GET", "/errors/timeout", "open"),
-    ("GET", "/metrics", "open"),
-    ("GET", "/cluster/status", "viewer"),
-    ("GET", "/cluster/nodes", "viewer"),
-    ("GET", "/cluster/nodes/{self}", "viewer"),
-    ("GET", "/local/services", "viewer"),
-    ("GET", "/local/services/system", "viewer"),
-    ("GET", "/services", "viewer"),
-    ("GET", "/methods", "viewer"),
-    ("GET", "/methods/system/ping", "viewer"),
-    ("GET", "/methods/system/ping/explain", "viewer"),
-    ("GET", "/debug/registry", "operator"),
-    ("GET", "/logs", "operator"),
-    ("GET", "/audit", "admin"),
-    ("GET", "/cluster/logs", "operator"),
-    ("GET", "/cluster/audit", "admin"),
-    ("GET", "/cluster/traces", "viewer"),
-    ("GET", "/cluster/problems", "viewer"),
-    ("GET", "/cluster/activity", "viewer"),
-    ("GET", "/cluster/services", "viewer"),
-    ("GET", "/cluster/services/system", "viewer"),
-    ("GET", "/cluster/facts", "viewer"),
-    ("GET", "/cluster/facts/keys", "viewer"),
-    ("POST", "/cluster/facts/refresh", "operator"),
-    ("POST", "/peer/facts/report", "node"),
-    ("POST", "/peer/facts/copy", "node"),
-    ("POST", "/peer/jobs/output", "node"),
-    ("POST", "/cluster/config", "admin"),
-    ("GET", "/peer/config", "node"),
-    ("POST", "/peer/config/change", "node"),
-    ("POST", "/peer/config/preview", "node"),
-    ("POST", "/peer/config/probe", "node"),
-    ("POST", "/peer/jobs/permission", "node"),
-    ("POST", "/peer/jobs/restart-check", "node"),
-    ("POST", "/peer/facts/query", "node"),
-    ("POST", "/peer/facts/refresh", "node"),
-    ("GET", "/cluster/nodes/{self}/history", "viewer"),
-    ("POST", "/peer/history", "node"),
-    ("GET", "/endpoints", "viewer"),
-    ("POST", "/peer/endpoints", "node"),
-    ("GET", "/cluster/journal?unit=nothing", "admin"),
-    ("POST", "/admin/labels", "admin"),
-    ("POST", "/peer/labels", "node"),
-    ("GET", "/admin/rules", "admin"),
-    ("POST", "/admin/rules", "admin"),
-    ("DELETE", "/admin/rules/0", "admin"),
-    ("GET", "/auth/rules", "viewer"),
-    ("POST", "/auth/can", "viewer"),
-    ("POST", "/admin/services/probe/reload?node=nobody", "operator"),
-    ("POST", "/admin/services/probe/restart?node=nobody", "operator"),
-    ("POST", "/admin/services/probe/enable?node=nobody", "operator"),
-    ("POST", "/admin/services/probe/disable?node=nobody", "operator"),
-    ("GET", "/packages/" + 64 * "0", "operator"),
-    ("PUT", "/packages/" + 64 * "0", "admin"),
-    ("POST", "/packages/" + 64 * "0" + "/share", "admin"),
-    ("GET", "/peer/packages/" + 64 * "0" + "/0", "node"),
-    ("GET", "/channels", "admin"),
-    ("GET", "/channels/nobody/shell", "admin"),
-    ("POST", "/jobs", "admin"),
-    ("GET", "/jobs", "admin"),
-    ("GET", "/jobs/nothing", "admin"),
-    ("GET", "/jobs/nothing/output", "admin"),
-    ("GET", "/jobs/nothing/packages", "admin"),
-    ("POST", "/jobs/nothing/retry", "admin"),
-    ("DELETE", "/jobs/nothing", "admin"),
-    ("GET", "/cluster/store-lag", "admin"),
-    ("GET", "/stores", "admin"),
-    ("GET", "/stores/probe", "admin"),
-    ("GET", "/stores/probe/values", "admin"),
-    ("DELETE", "/stores/probe", "admin"),
-    ("POST", "/peer/stores/ticket", "node"),
-    ("POST", "/peer/stores/requests", "node"),
-    ("POST", "/peer/stores/copy", "node"),
-    ("POST", "/peer/stores/heads", "node"),
-    ("POST", "/peer/stores/rows", "node"),
-    ("POST", "/peer/stores/merge", "node"),
-    ("GET", "/deployments", "operator"),
-    ("POST", "/deployments", "admin"),
-    ("GET", "/deployments/nothing", "operator"),
-    ("POST", "/deployments/nothing/rollback", "admin"),
-    ("DELETE", "/deployments/nothing", "admin"),
-    ("GET", "/runbooks", "admin"),
-    ("POST", "/runbooks", "admin"),
-    ("GET", "/runbooks/nothing", "admin"),
-    ("DELETE", "/runbooks/nothing", "admin"),
-    ("POST", "/runbooks/nothing/pause", "admin"),
-    ("POST", "/runbooks/nothing/resume", "admin"),
-    ("GET", "/notify", "admin"),
-    ("POST", "/notify/receivers", "admin"),
-    ("DELETE", "/notify/receivers/nothing", "admin"),
-    ("POST", "/notify/receivers/nothing/test", "admin"),
-    ("POST", "/notify/mute", "admin"),
-    ("POST", "/notify/unmute", "admin"),
-    ("POST", "/peer/reservations", "node"),
-    ("POST", "/peer/reservations/relayed", "node"),
-    ("GET", "/peer/runbooks", "node"),
-    ("POST", "/peer/runbooks", "node"),
-    ("GET", "/peer/schedules", "node"),
-    ("POST", "/peer/schedules", "node"),
-    ("GET", "/peer/notify", "node"),
-    ("POST", "/peer/notify", "node"),
-    ("POST", "/peer/notify/queue", "node"),
-    ("GET", "/vars", "admin"),
-    ("POST", "/vars", "admin"),
-    ("GET", "/vars/changes/0", "admin"),
-    ("DELETE", "/vars/changes/0", "admin"),
-    ("GET", "/peer/vars", "node"),
-    ("POST", "/peer/vars", "node"),
-    ("POST", "/peer/vars/own", "node"),
-    ("POST", "/peer/vars/report", "node"),
-    ("GET", "/peer/deployments", "node"),
-    ("POST", "/peer/leases", "node"),
-    ("POST", "/peer/leases/batch", "node"),
-    ("POST", "/peer/leases/relayed", "node"),
-    ("POST", "/peer/service-jobs", "node"),
-    ("POST", "/peer/service-jobs/relayed", "node"),
-    ("POST", "/peer/stores/relayed", "node"),
-    ("POST", "/peer/deployments/relayed", "node"),
-    ("POST", "/peer/deployments", "node"),
-    ("GET", "/config", "admin"),
-    ("GET", "/peer/catalog/{catalog}", "node"),
-    ("POST", "/peer/catalog", "node"),
-    ("POST", "/peer/inventory", "node"),
-    ("POST", "/peer/audit", "node"),
-    ("POST", "/peer/audit/acknowledge", "node"),
-    ("POST", "/peer/audit/faults", "node"),
-    ("POST", "/admin/nodes/{self}/audit/acknowledge", "admin"),
-    ("POST", "/admin/nodes/{self}/drain", "operator"),
-    ("POST", "/admin/nodes/{self}/resume", "operator"),
-    ("DELETE", "/admin/nodes/nobody", "admin"),
-    ("POST", "/peer/channels", "node"),
-    ("POST", "/peer/pieces", "node"),
-    ("POST", "/peer/drain", "node"),
-    ("POST", "/peer/service", "node"),
-    ("POST", "/peer/service/preview", "node"),
-    ("GET", "/peer", "node"),
-    ("POST", "/admin/broadcast", "operator"),
-    ("POST", "/admin/cache/invalidate", "operator"),
-    ("GET", "/admin/broadcast/bc-0", "operator"),
-    ("DELETE", "/admin/broadcast/bc-0", "operator"),
-    ("GET", "/traces", "viewer"),
-    ("GET", "/traces/0af7651916cd43dd8448eb211c80319c", "viewer"),
-    ("GET", "/peer/traces/0af7651916cd43dd8448eb211c80319c", "node"),
-    ("POST", "/auth/join", "open"),
-    ("POST", "/auth/claim", "open"),
-    ("GET", "/auth/sso", "open"),
-    ("POST", "/auth/sso/start", "open"),
-    ("POST", "/auth/sso/finish", "open"),
-    ("GET", "/admin/sso", "admin"),
-    ("POST", "/admin/sso", "admin"),
-    ("DELETE", "/admin/sso", "admin"),
-    ("GET", "/peer/sso", "node"),
-    ("POST", "/peer/sso", "node"),
-    ("GET", "/admin/join-tokens", "admin"),
-    ("POST", "/admin/join-tokens", "admin"),
-    ("DELETE", "/admin/join-tokens/0", "admin"),
-    ("GET", "/admin/users", "admin"),
-    ("POST", "/admin/users", "admin"),
-    ("POST", "/admin/users/eve", "admin"),
-    ("DELETE", "/admin/users/eve", "admin"),
-    ("POST", "/admin/tokens/revoke", "admin"),
-    ("POST", "/admin/keys/rotate", "admin"),
-    ("POST", "/admin/nodes/nobody/remove", "admin"),
-    ("POST", "/admin/removal-plan", "admin"),
-    ("GET", "/cluster/reachability", "viewer"),
-    ("GET", "/peer/reachability", "node"),
-    ("GET", "/peer/access", "node"),
-    ("POST", "/peer/access", "node"),
-    ("POST", "/peer/certificate", "node"),
-    ("POST", "/peer/coordinators", "node"),
-    ("POST", "/peer/store", "node"),
-    ("POST", "/peer/store/members", "node"),
-    ("GET", "/peer/coordinators", "node"),
-    ("GET", "/peer/ca-key", "node"),
-    ("POST", "/peer/packages", "node"),
-    ("POST", "/peer/audit/records", "node"),
-    ("POST", "/admin/coordinators/handover", "admin"),
-    ("GET", "/cluster/hubs", "viewer"),
-    ("POST", "/admin/hubs/nobody", "admin"),
-    ("POST", "/admin/hubs/nobody/remove", "admin"),
-    ("GET", "/peer/hub", "node"),
-    ("GET", "/admin/ca", "admin"),
-    ("POST", "/admin/ca/rotate", "admin"),
-    ("POST", "/admin/ca/finish", "admin"),
-    ("POST", "/auth/ca", "viewer"),
-    ("GET", "/cluster/coordinators", "viewer"),
-    ("POST", "/admin/coordinators/dismiss", "admin"),
-    ("POST", "/admin/coordinators/recover", "admin"),
-    ("POST", "/rpc/probe/echo", "viewer"),
-    ("POST", "/rpc/probe.echo", "viewer"),
-    ("POST", "/local/call/probe/echo", "viewer"),
-    ("POST", "/rpc/probe/operate", "operator"),
-    ("POST", "/rpc/probe.operate", "operator"),
-    ("POST", "/local/call/probe/operate", "operator"),
-    ("POST", "/rpc/probe/rule", "admin"),
-    ("POST", "/rpc/probe.rule", "admin"),
-    ("POST", "/local/call/probe/rule", "admin"),
-    ("POST", "/rpc/system/execute_command", "admin"),
-    ("POST", "/mcp", "viewer"),
-    ("GET", "/openapi.json", "viewer"),
-]
 BODIES = {
     "/admin/removal-plan": {"nodes": ["nobody"]},
     "/admin/nodes/{self}/audit/acknowledge": {"reason": "a test"},
@@ -284,7 +66,6 @@ DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/ad
                        "/admin/hubs/nobody", "/admin/hubs/nobody/remove", "/admin/coordinators/dismiss",
                        "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can",
                        "/auth/sso/start", "/auth/sso/finish", "/admin/sso"), 503)
-RANK = {"open": 0, "viewer": 1, "operator": 2, "admin": 3}
 
 
 class Matrix(NodeCase):
@@ -564,26 +345,6 @@ class LocalTrust(NodeCase):
             "the record",
         )
         self.assertEqual(found[0]["object"], "POST /auth/token")
-
-
-def as_user(uid, ask):
-    """The status and the body of the answer that a child with this uid gets."""
-    reading, writing = os.pipe()
-    child = os.fork()
-    if child == 0:
-        try:
-            os.setgroups([])
-            os.setresgid(uid, uid, uid)
-            os.setresuid(uid, uid, uid)
-            answer = ask()
-            os.write(writing, b"%d\n%s" % (answer.status, answer.body))
-        finally:
-            os._exit(0)
-    os.close(writing)
-    with os.fdopen(reading, "rb") as answers:
-        status, _, body = answers.read().partition(b"\n")
-    os.waitpid(child, 0)
-    return int(status or 0), body
 
 
 def world_can_run(program):

@@ -8,8 +8,8 @@ import time
 import unittest
 
 import nodejs
-from node import Node, run_program
-from wire import LOOP, until
+from testbed.local.node import Node, run_program
+from testbed.wire import LOOP, until
 
 # Both move their clock on by an hour, so that the test need not wait for the timer.
 PYTHON = """

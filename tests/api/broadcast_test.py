@@ -5,10 +5,10 @@ import http.client
 import json
 import signal
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
 from relay import built
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.wire import LOOP, until
 
 
 class Broadcast(ClusterCase):

@@ -8,9 +8,9 @@ import subprocess
 import tempfile
 import unittest
 
-import node as harness
-from node import Folders, Node, die_with
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, die_with
+from testbed.wire import until
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 # It talks to the node alone, and stays open until the test ends it.

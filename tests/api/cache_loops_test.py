@@ -3,8 +3,8 @@
 import concurrent.futures
 import unittest
 
-from counted import COUNTED
-from node import NodeCase
+from testbed.local.counted import COUNTED
+from testbed.local.node import NodeCase
 
 
 class Bounded(NodeCase):

@@ -9,10 +9,10 @@ import subprocess
 import threading
 import unittest
 
-from node import PROGRAM
-from redis import Redis
 from redis_case import RedisCase
-from wire import LOOP, free_ports, until
+from testbed.local.node import PROGRAM
+from testbed.local.redis import Redis
+from testbed.wire import LOOP, free_ports, until
 
 
 class Refusals(RedisCase):

@@ -12,11 +12,11 @@ import threading
 import time
 import unittest
 
-from cluster_kit import ClusterCase
-from counted import COUNTED
-from node import SANITIZED
 from redis_case import HASTY, RedisCase
-from wire import LOOP, free_ports, until
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.counted import COUNTED
+from testbed.local.node import SANITIZED
+from testbed.wire import LOOP, free_ports, until
 
 
 class Shared(RedisCase):

@@ -4,10 +4,10 @@ several loops: cache_loops_test.py; with Redis: cache_redis_test.py."""
 import concurrent.futures
 import unittest
 
-from cluster_kit import QUICK, ClusterCase
-from counted import COUNTED, PYTHON
-from node import NodeCase, replace
-from wire import expect_status, until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.counted import COUNTED, PYTHON
+from testbed.local.node import NodeCase, replace
+from testbed.wire import expect_status, until
 
 OFF = {"REDIS_URL": ""}
 

@@ -6,10 +6,10 @@ import signal
 import socket
 import threading
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
 from relay import built
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.wire import LOOP, until
 
 
 class Calls(ClusterCase):

@@ -7,10 +7,10 @@ import signal
 import time
 import unittest
 
-import node as harness
-from node import Folders, Node, replace
-from tokens import SECRET, signed_for
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, replace
+from testbed.local.tokens import SECRET, signed_for
+from testbed.wire import LOOP, until
 
 SHARED = """#include <p2p/service.hpp>
 class Run : public p2p::BaseService {

@@ -6,10 +6,10 @@ import signal
 import socket
 import subprocess
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
-from node import run_program
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import run_program
+from testbed.wire import until
 
 PROMTOOL = shutil.which("promtool", path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin")
 

@@ -3,10 +3,10 @@
 import socket
 import unittest
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
-from node import run_program
-from wire import LOOP, free_ports, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import run_program
+from testbed.wire import LOOP, free_ports, until
 
 
 def has_ipv6():

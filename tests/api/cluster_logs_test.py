@@ -7,9 +7,9 @@ import signal
 import time
 import unittest
 
-from cluster_kit import QUICK, ClusterCase
-from logs_test import TALKER
-from wire import LOOP
+from talker import TALKER
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.wire import LOOP
 
 
 class ClusterRecords(ClusterCase):

@@ -3,10 +3,10 @@ import concurrent.futures
 import contextlib
 import signal
 
-import node as harness
-from cluster_kit import ClusterCase
-from node import Folders, Node
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.node import Folders, Node
+from testbed.wire import LOOP, until
 
 
 class Cluster(ClusterCase):

@@ -13,7 +13,7 @@ import json
 import re
 import threading
 
-from wire import LOOP
+from testbed.wire import LOOP
 
 try:
     from google.protobuf import json_format

@@ -4,8 +4,8 @@ import json
 import unittest
 from typing import Any
 
-from node import Node, main, run_program
-from wire import until
+from testbed.local.node import Node, main, run_program
+from testbed.wire import until
 
 
 class ConfigSet(unittest.TestCase):

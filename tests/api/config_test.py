@@ -8,11 +8,11 @@ import signal
 import subprocess
 import unittest
 
-import node as harness
-from node import Folders, Node, run_program
 from probe import PROBE
-from tokens import SECRET
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, run_program
+from testbed.local.tokens import SECRET
+from testbed.wire import until
 
 OTHER = "Zq3-nB8xV5kT1mW7yR2dL9cF4hJ6gSp0Ua_eYoIiPbXw"
 

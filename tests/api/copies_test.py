@@ -3,8 +3,8 @@
 import signal
 import unittest
 
-from node import Folders, Node, main, run_program
-from wire import until
+from testbed.local.node import Folders, Node, main, run_program
+from testbed.wire import until
 
 SHOP = """
 from service_framework import BaseService, service_method

@@ -8,18 +8,10 @@ import subprocess
 import time
 import unittest
 
-from cluster_kit import QUICK, ClusterCase
-from node import PROGRAM, Node, environment
-from wire import LOOP, expect_status, until
-
-SOURCE = """from service_framework import BaseService, service_method
-
-class Run(BaseService):
-    @service_method(description="The version", public=True, role="viewer")
-    async def version(self) -> str:
-        return "{word}"
-"""
-BROKEN = "import nothing_of_this_name\n"
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.deployed_service import BROKEN, SOURCE
+from testbed.local.node import PROGRAM, Node, environment
+from testbed.wire import LOOP, expect_status, until
 
 
 class Deploy(ClusterCase):

@@ -3,9 +3,9 @@ import json
 import shutil
 import unittest
 
-from cluster_kit import ClusterCase
-from redis import Redis
-from wire import until
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.redis import Redis
+from testbed.wire import until
 
 CPP = """#include <p2p/service.hpp>
 using namespace p2p;

@@ -4,9 +4,9 @@ import concurrent.futures
 import resource
 import signal
 
-import node as harness
-from cluster_kit import ClusterCase
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import ClusterCase
+from testbed.wire import until
 
 SLOW = """#include <filesystem>
 #include <p2p/service.hpp>

@@ -2,9 +2,9 @@
 
 import json
 
-import node as harness
 from probe import RpcCase
-from wire import until
+from testbed.local import node as harness
+from testbed.wire import until
 
 
 class ErrorTable(RpcCase):

@@ -3,15 +3,12 @@
 import http.client
 import json
 import pathlib
-import sys
 from typing import Any
 
-import node as harness
-from node import NodeCase
-from wire import LOOP
-
-sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "sdk/python"))
-from service_framework.testing import ServiceHarness  # noqa: E402
+from service_framework.testing import ServiceHarness
+from testbed.local import node as harness
+from testbed.local.node import NodeCase
+from testbed.wire import LOOP
 
 SERVICES = pathlib.Path(__file__).parents[2] / "services"
 EXAMPLES = SERVICES / "examples"

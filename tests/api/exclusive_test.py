@@ -4,9 +4,9 @@ import os
 import signal
 import unittest
 
-from exclusive_kit import Solo
-from node import Folders, Node, main, run_program
-from wire import expect_status, until
+from testbed.local.exclusive_kit import Solo
+from testbed.local.node import Folders, Node, main, run_program
+from testbed.wire import expect_status, until
 
 
 class Exclusive(unittest.TestCase):

@@ -4,8 +4,8 @@ import pathlib
 import shutil
 import unittest
 
-from hosts import python_service
-from node import Folders, Node, main, run_program, write
+from testbed.local.hosts import python_service
+from testbed.local.node import Folders, Node, main, run_program, write
 
 
 class FirstStart(unittest.TestCase):

@@ -4,18 +4,16 @@ import json
 import pathlib
 import re
 import subprocess
-import sys
 import unittest
 
-import node as harness
 import nodejs
-from node import Node, NodeCase
-from wire import until
+from service_framework.testing import Outcome, ServiceHarness
+from service_framework.testing_calls import ADMIN_METHODS
+from testbed.local import node as harness
+from testbed.local.node import Node, NodeCase
+from testbed.wire import until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "sdk/python"))
-from service_framework.testing import Outcome, ServiceHarness  # noqa: E402
-from service_framework.testing_calls import ADMIN_METHODS  # noqa: E402
 
 PROBE = """from service_framework import BaseService, Errc, RpcError, cluster, service_method
 class Run(BaseService):

@@ -6,10 +6,10 @@ import time
 import urllib.error
 import urllib.request
 
-import node as harness
-from node import SANITIZED, NodeCase
 from probe import PROBE
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import SANITIZED, NodeCase
+from testbed.wire import until
 
 
 class Framing(NodeCase):

@@ -3,11 +3,11 @@
 import signal
 import unittest
 
-import node as harness
-from grants_kit import SOURCE, Watcher, Work, refusal, source_named
-from notify_kit import Receiver
-from runbooks_test import WORD, apply, book, ended
-from wire import free_ports, until
+from runbooks_kit import WORD, apply, book, ended
+from testbed.local import node as harness
+from testbed.local.grants_kit import SOURCE, Watcher, Work, refusal, source_named
+from testbed.local.notify_kit import Receiver
+from testbed.wire import free_ports, until
 
 
 class Grants(unittest.TestCase):

@@ -4,11 +4,11 @@ import json
 import os
 import signal
 
-import node as harness
-from events_test import stream
+from event_stream import stream
 from health_kit import QUICK_CHECKS, SHOP, UNHEALTHY, HealthCase
-from hosts import python_service
-from wire import until
+from testbed.local import node as harness
+from testbed.local.hosts import python_service
+from testbed.wire import until
 
 
 class Checks(HealthCase):

@@ -4,10 +4,10 @@ import collections
 import concurrent.futures
 import json
 
-from cluster_kit import ClusterCase
-from hosts import python_service
-from node import run_program
-from wire import LOOP, until
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.hosts import python_service
+from testbed.local.node import run_program
+from testbed.wire import LOOP, until
 
 SHOP = """
     def has(self, flag):

@@ -1,9 +1,9 @@
 """Calls avoid a broken copy of a service, and health never refuses one."""
 
-import node as harness
 from health_kit import QUICK_CHECKS, UNHEALTHY, HealthCase
-from hosts import python_service
-from wire import until
+from testbed.local import node as harness
+from testbed.local.hosts import python_service
+from testbed.wire import until
 
 INTERCHANGEABLE = "interchangeable = true\n"
 CPP = """#include <unistd.h>

@@ -2,12 +2,12 @@
 
 import json
 
-import node as harness
-import stream_test
-from hosts import Calling, group, unharmed
-from node import SANITIZED, NodeCase
+import stream_kit
 from probe import PROBE, small
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.hosts import Calling, group, unharmed
+from testbed.local.node import SANITIZED, NodeCase
+from testbed.wire import LOOP, until
 
 APART = 'isolation = "process"\n'
 CRASH = """
@@ -97,25 +97,25 @@ class Difference(NodeCase):
         until(lambda: ended() == 1, "it ends")
 
 
-class Streams(stream_test.StreamCase):
+class Streams(stream_kit.StreamCase):
     # A sanitizer keeps freed memory back, and items of 16 MiB are freed here.
-    services = {"flow": apart(stream_test.FLOW, "limits.memory_mib = 4096\n"), "reader": apart(stream_test.READER)}
+    services = {"flow": apart(stream_kit.FLOW, "limits.memory_mib = 4096\n"), "reader": apart(stream_kit.READER)}
 
     def test_large_items_all_arrive(self):
-        with stream_test.Reading(self.node, "flow/large", {"to": 100, "kib": 512}) as reading:
+        with stream_kit.Reading(self.node, "flow/large", {"to": 100, "kib": 512}) as reading:
             lines = reading.lines()
         self.assertEqual((len(lines), lines[-1]["error"]), (101, None))
 
 
-class Whole(stream_test.Whole):
+class Whole(stream_kit.Whole):
     services = Streams.services
 
 
-class Failures(stream_test.Failures):
+class Failures(stream_kit.Failures):
     services = Streams.services
 
 
-class Progress(stream_test.Progress):
+class Progress(stream_kit.Progress):
     services = Streams.services
     each_word = False  # two that come in one turn of the node's loop are the later one
 

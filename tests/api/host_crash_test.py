@@ -5,12 +5,12 @@ import os
 import signal
 import time
 
-import node as harness
-from hosts import Calling, group, python_service, unharmed
-from node import NodeCase, replace
 from probe import small
-from stream_test import Reading
-from wire import until
+from stream_kit import Reading
+from testbed.local import node as harness
+from testbed.local.hosts import Calling, group, python_service, unharmed
+from testbed.local.node import NodeCase, replace
+from testbed.wire import until
 
 CRASHES = {  # what ends the process: what is said of it
     "segv": ("ctypes.string_at(0)", "was killed by signal 11 (SIGSEGV)"),

@@ -8,12 +8,12 @@ import signal
 import time
 import unittest
 
-import node as harness
-from hosts import Calling, group, python_service, unharmed
-from node import SANITIZED, Node, NodeCase
 from probe import small
-from tokens import SECRET
-from wire import until
+from testbed.local import node as harness
+from testbed.local.hosts import Calling, group, python_service, unharmed
+from testbed.local.node import SANITIZED, Node, NodeCase
+from testbed.local.tokens import SECRET
+from testbed.wire import until
 
 MEMBERS = """
     @method()

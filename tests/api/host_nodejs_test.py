@@ -5,11 +5,11 @@ import pathlib
 import shutil
 import subprocess
 
-import node as harness
 import nodejs
-import npm_packages
-from node import PROGRAM, NodeCase, environment, replace, run_program, write
-from wire import until
+from testbed import npm_packages
+from testbed.local import node as harness
+from testbed.local.node import PROGRAM, NodeCase, environment, replace, run_program, write
+from testbed.wire import until
 
 SDK_TOML = 'nodejs = "node"\n'
 RELEASED_HOST = (nodejs.SDK.parents[1] / "services/examples/node_clock/host.js").read_text()

@@ -5,9 +5,9 @@ import os
 import zipfile
 from unittest import mock
 
-import node as harness
-from node import Node
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import Node
+from testbed.wire import until
 
 SERVICE = """import tiny_thing
 from service_framework import BaseService, service_method

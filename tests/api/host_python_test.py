@@ -5,11 +5,11 @@ import json
 import subprocess
 import unittest
 
-import node as harness
-from hosts import python_service
-from node import Folders, Node, NodeCase
-from stream_test import EVENTS, LINES, Reading
-from wire import LOOP, until
+from stream_kit import EVENTS, LINES, Reading
+from testbed.local import node as harness
+from testbed.local.hosts import python_service
+from testbed.local.node import Folders, Node, NodeCase
+from testbed.wire import LOOP, until
 
 TEMPLATE = '''\
 from service_framework import BaseService, service_method

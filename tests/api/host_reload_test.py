@@ -7,11 +7,11 @@ import shutil
 import time
 import unittest
 
-import node as harness
-from hosts import Calling, group, python_service
-from node import NodeCase, replace, write
-from reload_storm_test import Caller
-from wire import until
+from steady_caller import Caller
+from testbed.local import node as harness
+from testbed.local.hosts import Calling, group, python_service
+from testbed.local.node import NodeCase, replace, write
+from testbed.wire import until
 
 CHANGES, SERVICES = 100, 10  # in all; so many change at once
 MARK = """

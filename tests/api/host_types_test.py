@@ -1,7 +1,7 @@
 """Parameters of a Python service: what a type accepts does not depend on where it stands."""
 
-from node import NodeCase, main, run_program
-from wire import LOOP
+from testbed.local.node import NodeCase, main, run_program
+from testbed.wire import LOOP
 
 SERVICE = '''
 import dataclasses

@@ -16,10 +16,10 @@ import threading
 import time
 import unittest
 
-import node as harness
-from node import Folders, Node, libc
 from probe import PROBE, small
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, libc
+from testbed.wire import LOOP, until
 
 MIB = 1 << 20
 

@@ -5,11 +5,11 @@ import pathlib
 import re
 import unittest
 
-import node as harness
-from auth_test import NOBODY, as_user
-from node import NodeCase, replace
-from relaying_service import AUTO, CODE, ask, relaying
-from wire import until
+from other_user import NOBODY, as_user
+from testbed.local import node as harness
+from testbed.local.node import NodeCase, replace
+from testbed.local.relaying_service import AUTO, CODE, ask, relaying
+from testbed.wire import until
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/isolated-calls.md"
 

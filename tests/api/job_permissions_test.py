@@ -6,8 +6,8 @@ import pathlib
 import signal
 import unittest
 
-from node import Folders, Node, main, run_program
-from wire import until
+from testbed.local.node import Folders, Node, main, run_program
+from testbed.wire import until
 
 SYSTEMCTL = pathlib.Path(__file__).resolve().parents[1] / "guide/programs"  # a stand-in
 

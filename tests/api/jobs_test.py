@@ -3,9 +3,9 @@
 import concurrent.futures
 import json
 
-from cluster_kit import QUICK, ClusterCase
-from node import main
-from wire import until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import main
+from testbed.wire import until
 
 ENDED = ("done", "failed", "cancelled", "interrupted")
 

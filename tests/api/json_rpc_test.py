@@ -3,9 +3,9 @@
 import json
 import threading
 
-import node as harness
 from probe import RpcCase
-from wire import until
+from testbed.local import node as harness
+from testbed.wire import until
 
 
 class StrictJsonRpc(RpcCase):

@@ -2,10 +2,10 @@
 
 import json
 
-import node as harness
-from cluster_kit import ClusterCase
-from vars_kit import SHOP, Vars
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.vars_kit import SHOP, Vars
+from testbed.wire import until
 
 # By the name of the file and the route: the member with the rows, and what a problem calls one.
 TABLES = {"notify": ("receivers", "receiver"), "vars": ("vars", "variable"), "runbooks": ("runbooks", "runbook")}

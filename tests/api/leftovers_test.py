@@ -7,9 +7,9 @@ import shutil
 import signal
 import unittest
 
-import node as harness
-from hosts import group, python_service
-from wire import until
+from testbed.local import node as harness
+from testbed.local.hosts import group, python_service
+from testbed.wire import until
 
 STARTER = python_service('''
     @method()

@@ -10,7 +10,7 @@ import pathlib
 import subprocess
 import tempfile
 
-from node import PROGRAM, kept_builds
+from testbed.local.node import PROGRAM, kept_builds
 
 FLAGS = ["-std=c++23", "-O1", "-g1", "-fPIC", "-shared", "-fvisibility=hidden", "-fno-plt", "-fuse-ld=lld-19"]
 HEADERS = PROGRAM.parent / "sdk/include"

@@ -1,9 +1,9 @@
 """What all lists have in common: pages, order, columns, text search, node filters, ETag."""
 
 
-import node as harness
-from node import NodeCase, replace
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import NodeCase, replace
+from testbed.wire import until
 
 MANY = """
 #include <p2p/service.hpp>

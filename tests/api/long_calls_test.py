@@ -5,9 +5,9 @@ import http.client
 import unittest
 from collections.abc import Iterator
 
-from hosts import python_service
-from node import Folders, Node, main, run_program, write
-from wire import LOOP, until
+from testbed.local.hosts import python_service
+from testbed.local.node import Folders, Node, main, run_program, write
+from testbed.wire import LOOP, until
 
 FEED = """
     async def initialize(self) -> None:

@@ -3,14 +3,11 @@
 import email.policy
 import logging
 import subprocess
-import sys
 
-import node as harness
-from notify_test import MAIL, NotifyCase
-from wire import LOOP, free_ports
-
-sys.path.append("/usr/lib/python3/dist-packages")  # for a Python that is not Debian's
-from aiosmtpd.controller import Controller  # noqa: E402
+from aiosmtpd.controller import Controller
+from notify_case import MAIL, NotifyCase
+from testbed.local import node as harness
+from testbed.wire import LOOP, free_ports
 
 logging.getLogger("mail.log").disabled = True  # a refused certificate is logged as an exception
 LINK = "https://shop.example.org/ui/#/jobs/1"

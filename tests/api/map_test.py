@@ -2,10 +2,10 @@
 
 import concurrent.futures
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
-from node import Node
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import Node
+from testbed.wire import until
 
 MILL = """#include <p2p/map.hpp>
 using namespace p2p;

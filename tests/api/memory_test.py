@@ -6,10 +6,10 @@ import http.client
 import json
 import unittest
 
-from cluster_kit import ClusterCase
-from hosts import python_service
-from node import SANITIZED, main
-from wire import LOOP, exchange, until
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.hosts import python_service
+from testbed.local.node import SANITIZED, main
+from testbed.wire import LOOP, exchange, until
 
 MEMBERS = """
     @method()

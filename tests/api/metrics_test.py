@@ -1,21 +1,19 @@
 """GET /metrics: valid for promtool in both formats, and it counts what happens."""
 
 import contextlib
-import os
 import pathlib
 import re
 import resource
-import shutil
 import socket
 import subprocess
 import unittest
 
-import node as harness
-from node import Node, NodeCase
 from probe import PROBE
-from wire import LOOP, until
+from promtool import PROMTOOL
+from testbed.local import node as harness
+from testbed.local.node import Node, NodeCase
+from testbed.wire import LOOP, until
 
-PROMTOOL = shutil.which("promtool", path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin")
 REFERENCE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/metrics.md"
 FAMILIES = """
 p2p_build_info p2p_uptime_seconds p2p_nodes p2p_services p2p_methods p2p_rpc_requests_total

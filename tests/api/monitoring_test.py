@@ -6,12 +6,12 @@ import re
 import subprocess
 import unittest
 
-import node as harness
-from metrics_test import PROMTOOL
-from node import run_program
 from probe import PROBE
+from promtool import PROMTOOL
 from redis_case import RedisCase
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import run_program
+from testbed.wire import until
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring"
 ALERTS = FOLDER / "prometheus-alerts.yml"

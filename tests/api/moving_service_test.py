@@ -3,9 +3,9 @@
 import concurrent.futures
 import threading
 
-from cluster_kit import QUICK, ClusterCase
-from node import Node, main, run_program, write
-from wire import LOOP, until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import Node, main, run_program, write
+from testbed.wire import LOOP, until
 
 SHOP = """from service_framework import BaseService, service_method
 

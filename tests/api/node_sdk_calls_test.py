@@ -5,8 +5,8 @@ import pathlib
 import shutil
 import unittest
 
-from node import NodeCase
-from wire import until
+from testbed.local.node import NodeCase
+from testbed.wire import until
 
 HOST = pathlib.Path(__file__).resolve().parents[2] / "sdk/node/dist/main.js"
 SOURCE = """

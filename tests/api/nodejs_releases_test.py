@@ -4,10 +4,10 @@ import pathlib
 import shutil
 import unittest
 
-import node as harness
-import npm_packages
-from conda import conda_program
-from node import PROGRAM, NodeCase, run_program, write
+from testbed import npm_packages
+from testbed.conda import conda_program
+from testbed.local import node as harness
+from testbed.local.node import PROGRAM, NodeCase, run_program, write
 
 # The last two are the first of their lines for which the SDK uses module.registerHooks.
 RELEASES = ("18.19", "22.17", "22.22.2", "24.8", "24.10", "22.22.3", "24.11.1")

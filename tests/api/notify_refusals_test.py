@@ -3,9 +3,9 @@
 import json
 import time
 
-import node as harness
-from notify_test import NotifyCase
-from wire import LOOP, until
+from notify_case import NotifyCase
+from testbed.local import node as harness
+from testbed.wire import LOOP, until
 
 
 class Refusals(NotifyCase):

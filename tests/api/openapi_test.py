@@ -2,9 +2,9 @@
 
 import unittest
 
-import node as harness
-from node import Folders, Node
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node
+from testbed.wire import LOOP, until
 
 GREETER = """#include <p2p/service.hpp>
 class Run : public p2p::BaseService {

@@ -4,11 +4,11 @@ import collections
 import resource
 import unittest
 
-import node as harness
-from hosts import Calling, python_service
-from node import SANITIZED, NodeCase
 from probe import small
-from wire import until
+from testbed.local import node as harness
+from testbed.local.hosts import Calling, python_service
+from testbed.local.node import SANITIZED, NodeCase
+from testbed.wire import until
 
 MIB = 1 << 20
 CPP = """

@@ -11,9 +11,9 @@ import subprocess
 import threading
 import time
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.wire import LOOP, until
 
 NGINX = """
 daemon off; master_process off; pid nginx.pid; events {}

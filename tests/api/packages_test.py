@@ -4,9 +4,9 @@ import io
 import tarfile
 import unittest
 
-from cluster_kit import QUICK, ClusterCase
-from node import Node, NodeCase
-from wire import LOOP, until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import Node, NodeCase
+from testbed.wire import LOOP, until
 
 PIECE = 1024 * 1024
 SERVICE = b"""from service_framework import BaseService, service_method

@@ -4,8 +4,8 @@ import gzip
 import pathlib
 import tempfile
 
-import node as harness
-from node import Node, NodeCase
+from testbed.local import node as harness
+from testbed.local.node import Node, NodeCase
 
 BUNDLE = pathlib.Path(__file__).parents[2] / "web"
 POLICY = (

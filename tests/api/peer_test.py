@@ -5,10 +5,10 @@ import json
 import threading
 import time
 
-import node as harness
-from cluster_kit import ClusterCase
-from tokens import SECRET, signed_for
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.tokens import SECRET, signed_for
+from testbed.wire import LOOP, until
 
 
 def order(subject="alice", role="operator", draining=True):

@@ -12,8 +12,8 @@ import tempfile
 import threading
 from pathlib import Path
 
-from node import PROGRAM, die_with
-from wire import LOOP, until
+from testbed.local.node import PROGRAM, die_with
+from testbed.wire import LOOP, until
 
 RUNNER = PROGRAM.with_name("p2p_runner")
 ENVIRONMENT = {"PATH": "/usr/bin:/bin:/usr/sbin", "P2P_TOKEN": "first"}

@@ -3,9 +3,9 @@
 import json
 import subprocess
 
-from cluster_kit import QUICK, ClusterCase
-from node import in_background, main, run_program
-from wire import until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import in_background, main, run_program
+from testbed.wire import until
 
 SECRET = "hunter2-7f3a9c41"
 

@@ -1,6 +1,6 @@
 """The service for tests of calls: its methods return, fail, wait or refuse on demand."""
 
-from node import NodeCase
+from testbed.local.node import NodeCase
 
 PROBE = r"""
 #include <cstdio>

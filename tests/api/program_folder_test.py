@@ -6,9 +6,9 @@ import pathlib
 import resource
 import shutil
 
-from node import NodeCase, main, replace, run_program, write
-from requester import request
-from wire import until
+from testbed.local.node import NodeCase, main, replace, run_program, write
+from testbed.local.requester import request
+from testbed.wire import until
 
 FILES = """[program]
 run = ["python3", "-m", "http.server", "-b", "${HOST}", "${PORT}"]

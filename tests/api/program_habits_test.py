@@ -3,8 +3,8 @@
 import json
 import unittest
 
-from node import Node, main, run_program, write
-from wire import LOOP, until
+from testbed.local.node import Node, main, run_program, write
+from testbed.wire import LOOP, until
 
 LEVELS = {
     "[2027-01-01 02:23:40 +0000] [7] [INFO] Booting worker": "INFO",

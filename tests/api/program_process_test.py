@@ -5,10 +5,10 @@ import signal
 import unittest
 from pathlib import Path
 
-import node as harness
 from played_node import is_alive
-from vars_kit import Vars
-from wire import until
+from testbed.local import node as harness
+from testbed.local.vars_kit import Vars
+from testbed.wire import until
 
 SECRET = "pa$$word ${PORT} 100%s\nsecond 'line'\n"
 SCRIPT = """#!/bin/sh

@@ -1,9 +1,9 @@
 """The commands of a program's requirements.txt are on its PATH, under the node's account."""
 
-from node import NodeCase, main, replace
-from program_wheel import files_with_wheel
-from requester import request
-from wire import until
+from testbed.local.node import NodeCase, main, replace
+from testbed.local.program_wheel import files_with_wheel
+from testbed.local.requester import request
+from testbed.wire import until
 
 
 class Requirements(NodeCase):

@@ -6,9 +6,9 @@ import socket
 import unittest
 from pathlib import Path
 
-import node as harness
 from played_node import PlayedNode, is_alive, parent_of
-from wire import LOOP, free_ports, until
+from testbed.local import node as harness
+from testbed.wire import LOOP, free_ports, until
 
 IDLE = "touch up; exec sleep 600"
 LOOPING = "touch up; while :; do sleep 0.02; done"

@@ -8,11 +8,11 @@ import time
 import unittest
 from pathlib import Path
 
-from node import Node, main, replace
-from programs import WEB_PROGRAM, program_files
-from requester import Requester, request
-from vars_kit import Vars
-from wire import LOOP, free_ports, until
+from testbed.local.node import Node, main, replace
+from testbed.local.programs import WEB_PROGRAM, program_files
+from testbed.local.requester import Requester, request
+from testbed.local.vars_kit import Vars
+from testbed.wire import LOOP, free_ports, until
 
 LINGER = 2
 ENV = {"REDIS_URL": ""}

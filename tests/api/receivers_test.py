@@ -12,11 +12,11 @@ import unittest
 import urllib.parse
 import urllib.request
 
-import node as harness
-from hosts import python_service
-from notify_kit import TOKEN
-from notify_test import MARKUP, NotifyCase
-from wire import LOOP, free_ports, until
+from notify_case import MARKUP, NotifyCase
+from testbed.local import node as harness
+from testbed.local.hosts import python_service
+from testbed.local.notify_kit import TOKEN
+from testbed.wire import LOOP, free_ports, until
 
 
 # Each returns the text and the link that its chat would show.

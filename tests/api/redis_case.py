@@ -1,9 +1,9 @@
 """A Redis for each test, and nodes that cache results in it."""
 
-from cluster_kit import QUICK, ClusterCase
-from counted import COUNTED
-from redis import Redis
-from wire import until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.counted import COUNTED
+from testbed.local.redis import Redis
+from testbed.wire import until
 
 HASTY = "50ms"  # what it is without a setting
 

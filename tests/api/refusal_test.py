@@ -8,9 +8,9 @@ import socket
 import subprocess
 import unittest
 
-import node as harness
-from node import Folders, Node, run_program
-from wire import LOOP, exchange, read_line
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, run_program
+from testbed.wire import LOOP, exchange, read_line
 
 
 class Refusals(unittest.TestCase):

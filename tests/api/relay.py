@@ -2,7 +2,7 @@
 
 import functools
 
-from node import Node
+from testbed.local.node import Node
 
 
 @functools.cache

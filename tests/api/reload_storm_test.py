@@ -4,13 +4,13 @@ import http.client
 import json
 import pathlib
 import statistics
-import threading
 
-import node as harness
 from libraries import build
-from node import SANITIZED, NodeCase, replace
 from probe import PROBE, small
-from wire import LOOP, exchange, until
+from steady_caller import Caller
+from testbed.local import node as harness
+from testbed.local.node import SANITIZED, NodeCase, replace
+from testbed.wire import LOOP, exchange, until
 
 RELOADS = 100
 VARIANTS = 4
@@ -170,28 +170,6 @@ EXPORT_SERVICE(Run)
 def source(mark, initialize="", export="EXPORT_SERVICE(Run)", field="std::int64_t number = 5;"):
     text = STORM.replace("MARK", mark).replace("INITIALIZE", initialize).replace("EXPORT", export)
     return text.replace("FIELD", field)
-
-
-class Caller(threading.Thread):
-    """Calls without a pause on one connection, and keeps what was wrong."""
-
-    def __init__(self, port, token, path, fits, params=None):
-        super().__init__(daemon=True)
-        self.port, self.token, self.path, self.fits, self.params = port, token, path, fits, params or {}
-        self.calls, self.wrong, self.stopping = 0, [], threading.Event()
-
-    def run(self):
-        connection = http.client.HTTPConnection(LOOP, self.port, timeout=30)
-        try:
-            while not self.stopping.is_set():
-                answer = exchange(connection, "POST", "/rpc/" + self.path, {"params": self.params}, self.token)
-                self.calls += 1
-                if not self.fits(answer):
-                    self.wrong.append(answer)
-        except Exception as error:  # a broken connection is a lost call
-            self.wrong.append(error)
-        finally:
-            connection.close()
 
 
 class StreamCaller(Caller):

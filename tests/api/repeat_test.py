@@ -7,9 +7,9 @@ import os
 import signal
 import threading
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
-from wire import free_ports, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.wire import free_ports, until
 
 # Each run of `write` leaves a line in a file, before anything can interrupt it.
 BOOKS = """#include <fcntl.h>

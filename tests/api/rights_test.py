@@ -14,9 +14,9 @@ import random
 import shutil
 import unittest
 
-import npm_packages
-from node import Folders, Node, replace, run_program
-from wire import LOOP, until
+from testbed import npm_packages
+from testbed.local.node import Folders, Node, replace, run_program
+from testbed.wire import LOOP, until
 
 HERE = pathlib.Path(__file__).resolve().with_name("rights")
 STRICT = "promote_late_calls = false\n"

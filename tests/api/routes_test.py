@@ -4,9 +4,9 @@ import gzip
 import json
 import threading
 
-import node as harness
-from node import NodeCase
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import NodeCase
+from testbed.wire import until
 
 COUNTER = """
 #include <p2p/service.hpp>

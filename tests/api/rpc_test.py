@@ -2,8 +2,8 @@
 
 import json
 
-import node as harness
 from probe import RpcCase
+from testbed.local import node as harness
 
 
 class Envelope(RpcCase):

@@ -2,28 +2,10 @@
 
 import json
 
-import node as harness
-from cluster_kit import ClusterCase
-from wire import until
-
-WORD = {"name": "word", "pattern": "[a-z]+", "default": "plain"}
-
-
-def book(name="note", job=None, **more):
-    return {"name": name, "job": job or {"command": "true"}, **more}
-
-
-def apply(node, *runbooks, **options):
-    answer = node.post("/runbooks", {"runbooks": runbooks, **options})
-    assert answer.status == 200, answer
-    return answer.json
-
-
-def ended(node, answer):
-    assert answer.status == 200, answer
-    path = "/jobs/" + answer.json["job_id"]
-    until(lambda: node.get(path).json["ended_at"], "the job ends", 60)
-    return node.get(path).json
+from runbooks_kit import WORD, apply, book, ended
+from testbed.local import node as harness
+from testbed.local.cluster_kit import ClusterCase
+from testbed.wire import until
 
 
 class OneNode(harness.NodeCase):

@@ -4,14 +4,12 @@ import datetime
 import json
 import random
 import shutil
-import sys
 
-sys.dont_write_bytecode = True
-from cluster_kit import ClusterCase
-from node import Node, main, run_program
-from notify_kit import Receiver
-from schedules_kit import Clock, Schedules, seconds
-from wire import until
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.node import Node, main, run_program
+from testbed.local.notify_kit import Receiver
+from testbed.local.schedules_kit import Clock, Schedules, seconds
+from testbed.wire import until
 
 FIELDS = [(0, 59, ""), (0, 23, ""), (1, 28, ""), (1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"),
           (0, 6, "sun mon tue wed thu fri sat")]
@@ -45,7 +43,6 @@ class Local(ClusterCase):
         return self.trace.read_text().split().count(word)
 
     def test_due_times_agree_with_croniter(self) -> None:
-        sys.path.append("/usr/lib/python3/dist-packages")  # for a Python that is not Debian's
         try:
             from croniter import croniter
         except ImportError:

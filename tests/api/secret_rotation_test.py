@@ -3,10 +3,10 @@
 import itertools
 import threading
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
-from node import run_program
-from wire import free_ports, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import run_program
+from testbed.wire import free_ports, until
 
 OLD, NEW = "tX3-vQ2mZ9tLw4RbN8sYc3HdJ6gFp1Ua5eTo0iBqVnM", "pK8_wE5nY1uMx7ScO2rZd4IfK9hGq3Vb6fUp0jCrWoN"
 # As docs/guide/configuration.md says: what a node signs with, all others accept already.

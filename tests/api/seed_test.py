@@ -7,11 +7,11 @@ import socket
 import subprocess
 import unittest
 
-import node as harness
-from node import Folders, Node, NodeCase
 from probe import PROBE, small
-from tokens import SECRET, decode
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, NodeCase
+from testbed.local.tokens import SECRET, decode
+from testbed.wire import until
 
 # The requirement's template, in C++.
 TEMPLATE = """

@@ -1,9 +1,9 @@
 """Events between services and about the cluster, and who can call `_node`."""
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
-from node import Folders, replace, run_program
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import Folders, replace, run_program
+from testbed.wire import until
 
 # Like the one in C++, it has names of its own that the module `cluster` has too.
 TALKER = """

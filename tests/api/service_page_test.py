@@ -2,11 +2,11 @@
 
 import shutil
 
-import node as harness
-from cluster_kit import ClusterCase
-from host_hostile_test import host
-from node import Folders, Node, replace
-from wire import LOOP, until
+from scripted_host import host
+from testbed.local import node as harness
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.node import Folders, Node, replace
+from testbed.wire import LOOP, until
 
 SERVICE = """
 from service_framework import BaseService, service_method

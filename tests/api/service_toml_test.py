@@ -9,12 +9,12 @@ import shutil
 import tempfile
 import unittest
 
-import node as harness
 from libraries import build
-from node import NodeCase, replace
 from probe import PROBE, small
-from reload_storm_test import Caller
-from wire import until
+from steady_caller import Caller
+from testbed.local import node as harness
+from testbed.local.node import NodeCase, replace
+from testbed.wire import until
 
 CONFIGURED = """
 #include <p2p/service.hpp>

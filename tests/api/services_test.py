@@ -7,11 +7,11 @@ import signal
 import time
 import unittest
 
-import node as harness
 from libraries import build
-from node import Folders, Node, NodeCase, replace, run_program, write
 from probe import PROBE, small
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, NodeCase, replace, run_program, write
+from testbed.wire import until
 
 
 class Folder(NodeCase):

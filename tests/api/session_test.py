@@ -5,10 +5,10 @@ import http.client
 import json
 import time
 
-import node as harness
-from node import Node, NodeCase
-from tokens import SECRET, decode, hs256
-from wire import LOOP, until
+from testbed.local import node as harness
+from testbed.local.node import Node, NodeCase
+from testbed.local.tokens import SECRET, decode, hs256
+from testbed.wire import LOOP, until
 
 CSRF = {"X-P2P-CSRF": "1"}
 

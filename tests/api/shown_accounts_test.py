@@ -5,8 +5,8 @@ import pathlib
 import re
 import unittest
 
-from node import Folders, Node, main, run_program
-from wire import until
+from testbed.local.node import Folders, Node, main, run_program
+from testbed.wire import until
 
 SHOP = """
 import os

@@ -5,10 +5,10 @@ import signal
 import socket
 import unittest
 
-import node as harness
-from node import Folders, Node, in_background
 from probe import PROBE, small
-from wire import LOOP, Answer, until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, in_background
+from testbed.wire import LOOP, Answer, until
 
 CLEANED = """
   Task<> cleanup() override {

@@ -2,7 +2,7 @@
 
 import json
 
-from node import LOOP, NodeCase, main, run_program
+from testbed.local.node import LOOP, NodeCase, main, run_program
 
 NOTES = """from service_framework import BaseService, cluster, service_method
 class Run(BaseService):

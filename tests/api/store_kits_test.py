@@ -3,15 +3,13 @@
 import json
 import pathlib
 import subprocess
-import sys
 
-import node as harness
 import nodejs
-from node import NodeCase
+from service_framework.testing import ServiceHarness
+from testbed.local import node as harness
+from testbed.local.node import NodeCase
 
 SDK = pathlib.Path(__file__).parents[2] / "sdk"
-sys.path.insert(0, str(SDK / "python"))
-from service_framework.testing import ServiceHarness  # noqa: E402
 
 PROBE = """from service_framework import BaseService, RpcError, cluster, service_method
 class Run(BaseService):

@@ -9,9 +9,9 @@ import subprocess
 import threading
 import unittest
 
-import node as harness
-from node import PR_SET_PDEATHSIG, Node, NodeCase, libc
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import PR_SET_PDEATHSIG, Node, NodeCase, libc
+from testbed.wire import until
 
 ADMIN = {
     "execute_command": {"command": "true"},

@@ -4,9 +4,9 @@ import http.client
 import pathlib
 import threading
 
-import node as harness
-from node import PROGRAM, NodeCase, in_background, replace
-from wire import LOOP, exchange, until
+from testbed.local import node as harness
+from testbed.local.node import PROGRAM, NodeCase, in_background, replace
+from testbed.wire import LOOP, exchange, until
 
 UNLOADS = PROGRAM.exists() and b"__tsan_init" not in PROGRAM.read_bytes()  # ThreadSanitizer never unloads a library
 

@@ -5,9 +5,9 @@ import http.client
 import socket
 import unittest
 
-import node as harness
-from node import Folders, Node, NodeCase, in_background, run_program
-from wire import LOOP, exchange, expect_status, until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, NodeCase, in_background, run_program
+from testbed.wire import LOOP, exchange, expect_status, until
 
 LOOPS = 3
 

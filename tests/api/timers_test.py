@@ -1,10 +1,10 @@
 """Timers and state of services across reloads: in Python, in C++ inside the node, and in isolated C++."""
 
-import node as harness
-from hosts import python_service
-from node import NodeCase
 from probe import small
-from wire import until
+from testbed.local import node as harness
+from testbed.local.hosts import python_service
+from testbed.local.node import NodeCase
+from testbed.wire import until
 
 # Each run takes its number from a call to its own service and appends it to a file, from which the next version counts on.
 PYTHON = """

@@ -3,11 +3,11 @@
 import json
 import time
 
-import node as harness
-from node import Node, NodeCase
 from probe import PROBE
-from tokens import SECRET, decode, encode, hs256
-from wire import until
+from testbed.local import node as harness
+from testbed.local.node import Node, NodeCase
+from testbed.local.tokens import SECRET, decode, encode, hs256
+from testbed.wire import until
 
 
 class TokenAttacks(NodeCase):

@@ -3,11 +3,11 @@
 import ssl
 import subprocess
 
-import node as harness
-from cluster_kit import QUICK, ClusterCase
 from collector import Collector
-from hosts import python_service
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.hosts import python_service
+from testbed.wire import until
 
 TRACE, PARENT = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 STATE = "rojo=00f067aa0ba902b7,congo=t61rcWkgMzE"

@@ -6,9 +6,9 @@ import socket
 import stat
 import unittest
 
-import node as harness
-from node import Folders, Node, NodeCase
-from wire import UnixConnection, exchange, free_ports
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node, NodeCase
+from testbed.wire import UnixConnection, exchange, free_ports
 
 NOBODY = 65534
 

@@ -3,10 +3,10 @@
 import json
 import time
 
-import node as harness
-from cluster_kit import ClusterCase
-from vars_kit import SHOP, VARS, Vars
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.vars_kit import SHOP, VARS, Vars
+from testbed.wire import until
 
 CPP_SHOP = """
 #include <csignal>

@@ -5,9 +5,9 @@ import resource
 import signal
 import unittest
 
-import node as harness
-from node import Folders, Node
-from wire import LOOP, Connection, until
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node
+from testbed.wire import LOOP, Connection, until
 
 SPIN = """#include <unistd.h>
 #include <p2p/service.hpp>

@@ -4,7 +4,7 @@ import os
 import pwd
 import unittest
 
-from node import Folders, Node, run_program
+from testbed.local.node import Folders, Node, run_program
 
 
 class WrittenSettings(unittest.TestCase):

@@ -1,16 +1,12 @@
 """Users, groups and rules in the cluster's file."""
 
-import pathlib
 import re
 import shlex
-import sys
 import unittest
 from unittest.mock import patch
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "sso"))
-from apply_kit import DIFFERS, REMAINS, ApplyCase
-from sso_kit import UNAUTHORIZED, Provider, Team, device_on, users_of
+from testbed.network.apply_kit import DIFFERS, REMAINS, ApplyCase
+from testbed.sso.sso_kit import UNAUTHORIZED, Provider, Team, device_on, users_of
 
 
 class Access(Team, ApplyCase):

@@ -2,13 +2,11 @@
 
 import json
 import re
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from apply_kit import DIFFERS, FILE, INVALID, REMAINS, ApplyCase, file_bytes
-from deploy_test import SOURCE
-from wire import until
+from testbed.local.deployed_service import SOURCE
+from testbed.network.apply_kit import DIFFERS, FILE, INVALID, REMAINS, ApplyCase, file_bytes
+from testbed.wire import until
 
 PASSWORD, HOOK = "correct-horse-battery", "https://127.0.0.1:9/hook/staple-7f3a"
 EXAMPLE = """

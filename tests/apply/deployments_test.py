@@ -3,9 +3,9 @@
 import json
 import unittest
 
-from apply_kit import REMAINS, ApplyCase
-from recorded_changes import changes_recorded
-from wire import until
+from testbed.network.apply_kit import REMAINS, ApplyCase
+from testbed.network.recorded_changes import changes_recorded
+from testbed.wire import until
 
 PROGRAM = '[program]\nrun = ["sh", "run.sh"]\n'
 RUNS = "exec sleep 3600\n"

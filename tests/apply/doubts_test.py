@@ -3,12 +3,10 @@
 import contextlib
 import json
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from apply_kit import FILE, REMAINS, ApplyCase, file_bytes
-from wire import until
+from testbed.network.apply_kit import FILE, REMAINS, ApplyCase, file_bytes
+from testbed.wire import until
 
 PROGRAM = '[program]\nrun = ["sleep", "3600"]\n'
 SERVER = '[program]\nrun = ["sh", "-c", "exec python3 -m http.server $PORT"]\nport = "auto"\n'

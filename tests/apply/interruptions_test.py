@@ -7,15 +7,13 @@ import pty
 import select
 import signal
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from apply_kit import FILE, Applying, file_bytes
-from deploy_test import SOURCE
-from node import libc
-from quorum import QuorumCase, users
-from wire import until
+from testbed.local.deployed_service import SOURCE
+from testbed.local.node import libc
+from testbed.network.apply_kit import FILE, Applying, file_bytes
+from testbed.network.quorum import QuorumCase, users
+from testbed.wire import until
 
 PAGE = 4096
 EVERYTHING = """

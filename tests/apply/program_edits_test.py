@@ -3,9 +3,9 @@
 import json
 import unittest
 
-from apply_kit import ApplyCase
-from recorded_changes import changes_recorded
-from wire import until
+from testbed.network.apply_kit import ApplyCase
+from testbed.network.recorded_changes import changes_recorded
+from testbed.wire import until
 
 FILE = '[deployments.site]\nfolder = "site"\nhealthy_for_ms = 0\nselect = { nodes = ["web1"] }\n'
 ON_WEB1 = ("--node", "web1", "--healthy-for", "0s")

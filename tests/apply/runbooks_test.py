@@ -1,13 +1,11 @@
 """Runbooks and receivers in the cluster's file."""
 
 import http.server
-import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-from apply_kit import REMAINS, ApplyCase
-from machines import network_of
+from testbed.network.apply_kit import REMAINS, ApplyCase
+from testbed.network.machines import network_of
 
 DISK = """[runbooks.disk]
 job = { command = "df -h /", select = { labels = ["env=prod"] } }

@@ -6,10 +6,10 @@ import pathlib
 import re
 import subprocess
 import tempfile
-import tomllib
 import unittest
 
-from apply_kit import ApplyCase
+import tomllib
+from testbed.network.apply_kit import ApplyCase
 
 try:
     from jsonschema import Draft7Validator

@@ -8,12 +8,10 @@ import itertools
 import json
 import os
 import random
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from apply_kit import DIFFERS, REMAINS, ApplyCase
-from deploy_test import SOURCE
+from testbed.local.deployed_service import SOURCE
+from testbed.network.apply_kit import DIFFERS, REMAINS, ApplyCase
 
 SEED, ROUNDS = int(os.environ.get("P2P_SEED", "1")), int(os.environ.get("P2P_ROUNDS", "10"))
 MACHINES = ApplyCase.NAMES

@@ -1,13 +1,10 @@
 """[[settings]] of `apply` and `export`, judged by what the machines store and use."""
 
 import json
-import pathlib
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from apply_kit import DIFFERS, REMAINS, ApplyCase
-from machines import until
+from testbed.network.apply_kit import DIFFERS, REMAINS, ApplyCase
+from testbed.network.machines import until
 
 
 def entry(nodes, config, more=""):

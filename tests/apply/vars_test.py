@@ -2,12 +2,10 @@
 
 import json
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from apply_kit import DIFFERS, REMAINS, ApplyCase, cluster
-from wire import until
+from testbed.network.apply_kit import DIFFERS, REMAINS, ApplyCase, cluster
+from testbed.wire import until
 
 SECRET = "hunter2-Zq81-never-shown"
 SHOP = {"service.toml": 'vars = { host = "HOST" }\n', "main.py": """

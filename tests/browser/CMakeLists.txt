@@ -1,7 +1,7 @@
 # The page of a node in a real browser, and whether its bundle is that of the sources.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 foreach(name dashboard jobs job_pages notifications problems programs bundle sso sso_firefox)
-  add_test(NAME browser.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  add_test(NAME browser.${name} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(browser.${name} PROPERTIES LABELS api TIMEOUT 900
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run

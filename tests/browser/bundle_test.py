@@ -4,12 +4,11 @@ import gzip
 import pathlib
 import shutil
 import subprocess
-import sys
 import unittest
 
+from testbed import npm_packages
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/api"))
-import npm_packages  # noqa: E402
 
 WEB = ROOT / "web"
 MOST_BYTES = 240 * 1024   # of all files together, as they are sent

@@ -2,7 +2,9 @@
 
 import os
 
-from dashboard_test import SYSTEMCTL, BrowserCase, main, until
+from browser_kit import SYSTEMCTL, BrowserCase
+from testbed.local.node import main
+from testbed.wire import until
 
 
 class JobPages(BrowserCase):

@@ -2,8 +2,9 @@
 
 import os
 
-from dashboard_test import SERVICE, SYSTEMCTL, BrowserCase, main, until
-from node import run_program
+from browser_kit import SERVICE, SYSTEMCTL, BrowserCase
+from testbed.local.node import main, run_program
+from testbed.wire import until
 
 
 class Jobs(BrowserCase):

@@ -1,6 +1,8 @@
 """Receivers and mutes in the dashboard; notifications.mjs has the steps."""
 
-from dashboard_test import BrowserCase, main, until
+from browser_kit import BrowserCase
+from testbed.local.node import main
+from testbed.wire import until
 
 
 class Notifications(BrowserCase):

@@ -7,14 +7,13 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import threading
 
+from testbed import npm_packages
+from testbed.local.node import Folders, Node
+from testbed.wire import until
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "api"))
-import npm_packages  # noqa: E402
-from node import Folders, Node  # noqa: E402
-from wire import until  # noqa: E402
 
 CHROMIUM = os.environ.get("CHROMIUM", "/usr/bin/chromium")
 

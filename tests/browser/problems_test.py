@@ -2,10 +2,11 @@
 
 import json
 
-from dashboard_test import BrowserCase, main, until
-from node import run_program
-from notify_kit import Receiver
-from schedules_kit import Clock
+from browser_kit import BrowserCase
+from testbed.local.node import main, run_program
+from testbed.local.notify_kit import Receiver
+from testbed.local.schedules_kit import Clock
+from testbed.wire import until
 
 # A lost connection stays lost until the copy is loaded again.
 CHECKOUT = """

@@ -1,8 +1,9 @@
 """A program in the dashboard of another node; programs.mjs has the steps."""
 
-from dashboard_test import BrowserCase, main, until
-from node import run_program, write
-from programs import WEB, program_files
+from browser_kit import BrowserCase
+from testbed.local.node import main, run_program, write
+from testbed.local.programs import WEB, program_files
+from testbed.wire import until
 
 
 class Programs(BrowserCase):

@@ -1,11 +1,10 @@
 """Single sign-on in Firefox, which puppeteer drives through WebDriver BiDi; firefox/sso.mjs has the steps."""
 
 import shutil
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from sso_test import HERE, SsoCase, npm_packages  # noqa: E402
+from sso_case import HERE, SsoCase
+from testbed import npm_packages
 
 FIREFOX = shutil.which("firefox-esr") or shutil.which("firefox")
 

@@ -5,7 +5,8 @@ import re
 import tempfile
 
 from fleet import Fleet
-from session import main, run
+from session import run
+from testbed.local.node import main
 
 
 class Init(Fleet):

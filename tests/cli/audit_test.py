@@ -7,8 +7,9 @@ import select
 import signal
 
 from fleet import Fleet
-from session import main, start
-from wire import until
+from session import start
+from testbed.local.node import main
+from testbed.wire import until
 
 
 class Audit(Fleet):

@@ -7,7 +7,8 @@ import subprocess
 import tarfile
 import unittest
 
-from session import PROGRAM, CliCase, Folders, Node, environment, main, run, start
+from session import PROGRAM, CliCase, environment, run, start
+from testbed.local.node import Folders, Node, main
 
 
 def files_in(folder):

@@ -5,8 +5,9 @@ import re
 import signal
 
 from fleet import Fleet
-from session import ESCAPE, main, start
-from wire import LOOP, until
+from session import ESCAPE, start
+from testbed.local.node import main
+from testbed.wire import LOOP, until
 
 
 class Calls(Fleet):

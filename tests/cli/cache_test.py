@@ -1,7 +1,8 @@
 """`cache invalidate`, and how `call` and `broadcast` show cached results."""
 
-from session import CliCase, main
-from counted import COUNTED  # noqa: I001
+from session import CliCase
+from testbed.local.counted import COUNTED  # noqa: I001
+from testbed.local.node import main
 
 
 class Cache(CliCase):

@@ -5,7 +5,8 @@ import os
 import re
 import time
 
-from session import CliCase, StubNode, main, run, start
+from session import CliCase, StubNode, run, start
+from testbed.local.node import main
 
 ECHO = """
 #include <p2p/service.hpp>

@@ -3,8 +3,9 @@
 import unittest
 
 from fleet import Fleet
-from session import Folders, Node, main, run
-from wire import LOOP
+from session import run
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP
 
 
 class Tours(Fleet):

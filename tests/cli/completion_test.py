@@ -3,8 +3,9 @@
 import shutil
 import subprocess
 
-from session import PROGRAM, CliCase, environment, main
-from wire import until
+from session import PROGRAM, CliCase, environment
+from testbed.local.node import main
+from testbed.wire import until
 
 DRIVER = r"""
 source <("$1" completions bash)

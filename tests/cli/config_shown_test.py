@@ -2,8 +2,9 @@
 
 import csv
 
-from session import CliCase, main
-from wire import free_ports
+from session import CliCase
+from testbed.local.node import main
+from testbed.wire import free_ports
 
 FIXED = ("node.id", "node.port", "node.state_dir", "node.address", "auth.secret_file")
 

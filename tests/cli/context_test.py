@@ -4,7 +4,8 @@ import os
 import pwd
 import stat
 
-from session import CliCase, StubNode, main
+from session import CliCase, StubNode
+from testbed.local.node import main
 
 
 class Contexts(CliCase):

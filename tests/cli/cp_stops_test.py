@@ -8,8 +8,9 @@ import tempfile
 import termios
 
 from fleet import Fleet
-from session import main, start
-from wire import until
+from session import start
+from testbed.local.node import main
+from testbed.wire import until
 
 AT_ONCE = 10  # seconds; a channel has 30 to open
 

@@ -17,8 +17,9 @@ import urllib.parse
 
 from fleet import Fleet
 from random_trees import ACL, describe, make_tree
-from session import main, start
-from wire import LOOP, until
+from session import start
+from testbed.local.node import main
+from testbed.wire import LOOP, until
 
 
 def tree(root):

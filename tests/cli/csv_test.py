@@ -3,7 +3,8 @@
 import csv
 import io
 
-from session import CliCase, main, start
+from session import CliCase, start
+from testbed.local.node import main
 
 
 class Csv(CliCase):

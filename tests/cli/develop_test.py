@@ -8,10 +8,10 @@ import signal
 import subprocess
 import unittest
 
-from session import PROGRAM, Folders, environment, main
-from node import COMPILER, SANITIZED, Node, run_program
-from tokens import SECRET
-from wire import until
+from session import PROGRAM, environment
+from testbed.local.node import COMPILER, SANITIZED, Folders, Node, main, run_program
+from testbed.local.tokens import SECRET
+from testbed.wire import until
 
 FILES = ["main.cpp", "service.toml", "test.sh", "tests/main_test.cpp", "README.md", "ui/index.html", "ui/page.js"]
 LANGUAGES = ["cpp", "python"] + (["node"] if shutil.which("node") else [])

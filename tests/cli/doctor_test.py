@@ -7,8 +7,7 @@ import re
 import socket
 import unittest
 
-from session import Folders, main
-from node import LOOP, Node, run_program
+from testbed.local.node import LOOP, Folders, Node, main, run_program
 
 BROKEN = "#include <p2p/service.hpp>\nclass Run : public p2p::BaseService { int f() { return nothing; } };\nEXPORT_SERVICE(Run)\n"
 

@@ -6,7 +6,8 @@ import socket
 import time
 import unittest
 
-from session import Folders, StubNode, main, problem, run
+from session import StubNode, problem, run
+from testbed.local.node import Folders, main
 
 # The exit code of each error, written a second time on purpose, so that a change must be made twice.
 EXIT = {

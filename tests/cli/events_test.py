@@ -3,14 +3,10 @@
 import contextlib
 import json
 import signal
-import sys
 
-from session import CliCase, main, run, start
-from wire import LOOP, until
-
-sys.path.insert(0, str(__import__("pathlib").Path(__file__).parents[1] / "api"))
-from node import Folders, Node  # noqa: E402
-
+from session import CliCase, run, start
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP, until
 
 SPIN = """
 #include <p2p/service.hpp>

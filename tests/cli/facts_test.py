@@ -8,9 +8,9 @@ import shutil
 import subprocess
 
 from session import StubNode, main, problem, run  # first: it finds the modules of tests/api
-from cluster_kit import QUICK, ClusterCase
-from node import Node
-from wire import LOOP, until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import Node
+from testbed.wire import LOOP, until
 
 
 class Facts(ClusterCase):

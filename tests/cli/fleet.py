@@ -3,8 +3,9 @@
 import unittest
 
 from screen import Screen
-from session import Folders, Node, run
-from wire import LOOP, expect_status, until
+from session import run
+from testbed.local.node import Folders, Node
+from testbed.wire import LOOP, expect_status, until
 
 
 class Fleet(unittest.TestCase):

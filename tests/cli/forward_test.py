@@ -9,8 +9,9 @@ import socketserver
 import threading
 
 from fleet import Fleet
-from session import main, start
-from wire import LOOP, until
+from session import start
+from testbed.local.node import main
+from testbed.wire import LOOP, until
 
 
 class Digest(socketserver.StreamRequestHandler):

@@ -3,7 +3,8 @@
 import csv
 import io
 
-from session import CliCase, main, start
+from session import CliCase, start
+from testbed.local.node import main
 
 LOCAL = "acts only on the machine where it is typed"
 ONLY_READS = {"ls", "show", "get", "status", "watch", "log", "attach", "export", "verify"}   # verbs

@@ -5,7 +5,8 @@ import re
 import shlex
 import unittest
 
-from session import Folders, main, run
+from session import run
+from testbed.local.node import Folders, main
 
 SOURCES = pathlib.Path(__file__).parents[2] / "src"
 # Comments and characters are matched so that their quotes begin no literal. Adjacent literals are one text.

@@ -7,8 +7,8 @@ import time
 import zlib
 
 from session import main, run  # first: it finds the modules of tests/api
-from cluster_kit import QUICK, ClusterCase
-from wire import LOOP, until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.wire import LOOP, until
 
 WEEK, RECORD = 7 * 24 * 60, 76
 

@@ -7,8 +7,9 @@ import pathlib
 import signal
 
 from fleet import Fleet
-from session import Node, StubNode, main, start
-from wire import until
+from session import StubNode, start
+from testbed.local.node import Node, main
+from testbed.wire import until
 
 PROGRAMS = pathlib.Path(__file__).parents[1] / "guide/programs"
 RELOAD = ("unit", "reload", "nginx", "--role", "worker", "--batch", "1")

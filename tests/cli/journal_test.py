@@ -3,8 +3,9 @@
 import pathlib
 import unittest
 
-from session import Folders, Node, StubNode, main, problem, run, start
-from wire import LOOP, until
+from session import StubNode, problem, run, start
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP, until
 
 # That of systemd 239. With --follow it writes entries as fast as they are read.
 JOURNALCTL = r"""#!/bin/sh

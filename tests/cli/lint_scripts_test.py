@@ -7,7 +7,8 @@ import sys
 import sysconfig
 import unittest
 
-from session import Folders, main, run
+from session import run
+from testbed.local.node import Folders, main
 
 PYTHON = """
 from service_framework import BaseService, service_method

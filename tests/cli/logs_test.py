@@ -7,8 +7,9 @@ import threading
 import time
 
 from fleet import Fleet
-from session import ESCAPE, CliCase, StubNode, main, problem, run, start
-from wire import LOOP, until
+from session import ESCAPE, CliCase, StubNode, problem, run, start
+from testbed.local.node import main
+from testbed.wire import LOOP, until
 
 TALKER = """
 #include <p2p/service.hpp>

@@ -5,9 +5,9 @@ import pathlib
 import re
 import unittest
 
-from session import ESCAPE, CliCase, main, run
-from node import Node, replace
-from wire import until
+from session import ESCAPE, CliCase, run
+from testbed.local.node import Node, main, replace
+from testbed.wire import until
 
 HELLO = """
 #include <p2p/service.hpp>

@@ -8,8 +8,9 @@ import struct
 import subprocess
 import unittest
 
-from session import Folders, Node, main, run
-from wire import LOOP
+from session import run
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP
 
 PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, PIDFD_OPEN = 22, 38, 434
 

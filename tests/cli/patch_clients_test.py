@@ -9,12 +9,11 @@ import sys
 import unittest
 from typing import Any
 
-from session import Folders, Node, main, run
-from wire import LOOP, until
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
 import p2p_client as p2p
+from session import run
+from testbed import RUN
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP, until
 
 SBIN = pathlib.Path("/usr/local/sbin")
 PATCHED = "echo '  removed noise 1 -> 2'; echo 'installed tz - -> 2'; echo 'held vim 1 -> 2 (on hold, by apt)'; echo done"
@@ -110,5 +109,5 @@ class Patch(unittest.TestCase):
 
 if __name__ == "__main__":
     if "OWN_MOUNTS" not in os.environ and subprocess.run(["unshare", "--mount", "true"], check=False).returncode == 0:
-        os.execvpe("unshare", ["unshare", "--mount", sys.executable, "-B", *sys.argv], os.environ | {"OWN_MOUNTS": "1"})
+        os.execvpe("unshare", ["unshare", "--mount", *RUN, *sys.argv], os.environ | {"OWN_MOUNTS": "1"})
     main()

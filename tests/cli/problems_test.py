@@ -5,9 +5,9 @@ import resource
 import signal
 
 from session import main, run  # first: it finds the modules of tests/api
-from cluster_kit import QUICK, ClusterCase
-from hosts import python_service
-from wire import LOOP, expect_status, until
+from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.hosts import python_service
+from testbed.wire import LOOP, expect_status, until
 
 HELLO = """
     @service_method(description="Says hello", public=True, role="viewer")

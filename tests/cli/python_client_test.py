@@ -17,14 +17,13 @@ import time
 import unittest
 from unittest import mock
 
-sys.dont_write_bytecode = True
-CLIENT = pathlib.Path(__file__).resolve().parents[2] / "sdk/client"
-sys.path[:0] = [str(CLIENT), str(CLIENT.parents[1] / "tests/api")]
 import p2p_client as p2p
-import tokens
-from node import Folders, Node, in_background, main
 from random_trees import describe, make_tree
-from wire import LOOP, until
+from testbed.local import tokens
+from testbed.local.node import Folders, Node, in_background, main
+from testbed.wire import LOOP, until
+
+CLIENT = pathlib.Path(__file__).resolve().parents[2] / "sdk/client"
 
 SERVICE = '''
 import asyncio

@@ -2,18 +2,13 @@
 
 import asyncio
 import contextlib
-import pathlib
-import sys
 import unittest
 import warnings
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "sdk/client"), str(ROOT / "tests/api")]
 import p2p_client as p2p
-from deploy_test import BROKEN, SOURCE
-from node import Folders, Node, main
-from wire import LOOP, until
+from testbed.local.deployed_service import BROKEN, SOURCE
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP, until
 
 AT_ONCE = {"batch": "100%", "healthy_for": 0, "timeout": 120}
 BOTH = ["ctl", "web-1"]

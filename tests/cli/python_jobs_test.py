@@ -8,19 +8,17 @@ import os
 import pathlib
 import random
 import signal
-import sys
 import tempfile
 import unittest
 import warnings
 from collections.abc import Iterator
 from unittest import mock
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "sdk/client"), str(ROOT / "tests/api")]
 import p2p_client as p2p
-from node import Folders, Node, main
-from wire import LOOP, until
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP, until
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 class Jobs(unittest.TestCase):

@@ -8,18 +8,14 @@ import pathlib
 import random
 import socket
 import subprocess
-import sys
 import tempfile
 import unittest
 from unittest import mock
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "sdk/client"), str(ROOT / "tests/api")]
 import p2p_client as p2p
-from node import PROGRAM, Folders, Node, main
 from p2p_client.ignore_rules import glob_pattern
-from wire import LOOP
+from testbed.local.node import PROGRAM, Folders, Node, main
+from testbed.wire import LOOP
 
 NAMES = ["a", "b", "a.b", "a-b", "A", "-", "ä", "\udcff", "x1", "a ", "#a", "!a", "[a]", "a\nb", "a.log", ".env", ".deployed"]
 GLOBS = ["a", "b", "*", "**", "**", "?", "??", "a*", "*.log", "[a-b]", "[!a]*", "x[[:digit:]]", "ä", r"a\ ", r"\#a", r"\[a]"]

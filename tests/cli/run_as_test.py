@@ -10,8 +10,9 @@ import unittest
 from pathlib import Path
 
 from fleet import Fleet
-from session import main, start
-from wire import until
+from session import start
+from testbed.local.node import main
+from testbed.wire import until
 
 
 def is_running(pid):

@@ -4,8 +4,9 @@ import json
 import signal
 
 from fleet import Fleet
-from session import ESCAPE, StubNode, main, problem, run, start
-from wire import until
+from session import ESCAPE, StubNode, problem, run, start
+from testbed.local.node import main
+from testbed.wire import until
 
 
 class Runs(Fleet):

@@ -2,8 +2,9 @@
 
 import csv
 
-from session import CliCase, StubNode, main, problem
-from wire import until
+from session import CliCase, StubNode, problem
+from testbed.local.node import main
+from testbed.wire import until
 
 URL = "http://127.0.0.1:{}/secret-hook"
 

@@ -3,17 +3,16 @@
 import asyncio
 import os
 import pathlib
-import sys
-import tomllib
 import warnings
 from typing import Any
 
-from session import CliCase, Done, Node, StubNode, main, problem
-from wire import until
+import p2p_client as p2p
+import tomllib
+from session import CliCase, Done, StubNode, problem
+from testbed.local.node import Node, main
+from testbed.wire import until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "sdk/client"))
-import p2p_client as p2p  # noqa: E402
 
 LEAP_DAY = ("--cron", "30 2 29 2 *", "--zone", "Europe/Berlin")
 

@@ -1,14 +1,11 @@
 """Schedules and patterns mean what their authors think, or get a warning."""
 
 import datetime
-import pathlib
-import sys
 import unittest
 
-from session import CliCase, main
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
-import p2p_client as p2p  # noqa: E402
+import p2p_client as p2p
+from session import CliCase
+from testbed.local.node import main
 
 
 class ScheduleWords(CliCase):
@@ -56,7 +53,6 @@ class ScheduleWords(CliCase):
         self.assertIn("too large together", self.cli("runbook", "set", "a", *large, "--", "true").err)
 
     def test_counted_weekdays_and_last_days_agree_with_croniter(self):
-        sys.path.append("/usr/lib/python3/dist-packages")  # for a Python that is not Debian's
         try:
             from croniter import croniter
         except ImportError:

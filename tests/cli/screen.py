@@ -10,7 +10,7 @@ import termios
 import time
 
 from session import start
-from wire import until
+from testbed.wire import until
 
 
 class Screen:

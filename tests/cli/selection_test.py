@@ -7,8 +7,9 @@ import unittest
 import urllib.parse
 
 from screen import Screen
-from session import Folders, Node, StubNode, main, run
-from wire import LOOP, until
+from session import StubNode, run
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP, until
 
 PROGRAMS = pathlib.Path(__file__).parents[1] / "guide/programs"
 

@@ -12,15 +12,11 @@ import contextlib
 import http.server
 import json
 import os
-import pathlib
 import subprocess
-import sys
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "api"))
-
-from node import PROGRAM, Folders, Node, NodeCase, die_with, environment, main  # noqa: E402,F401
-from wire import expect_status  # noqa: E402,F401
+from testbed.local.node import PROGRAM, NodeCase, die_with, environment
+from testbed.wire import expect_status
 
 ESCAPE = "\x1b"
 

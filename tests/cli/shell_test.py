@@ -18,8 +18,9 @@ import unittest
 
 from fleet import Fleet
 from screen import Screen
-from session import main, run
-from wire import LOOP, until
+from session import run
+from testbed.local.node import main
+from testbed.wire import LOOP, until
 
 
 def state_of(pid):

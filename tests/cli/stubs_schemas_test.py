@@ -11,7 +11,8 @@ import subprocess
 import sys
 import unittest
 
-from session import Folders, StubNode, main, run
+from session import StubNode, run
+from testbed.local.node import Folders, main
 from type_checkers import PYTHON_PATH, check_python, check_typescript, reveal_errors
 
 SEED = int(os.environ.get("STUBS_SEED", "1"))

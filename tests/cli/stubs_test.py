@@ -7,9 +7,10 @@ import subprocess
 import sys
 import unittest
 
-from session import CliCase, Folders, Node, environment, main, run
+from session import CliCase, environment, run
+from testbed.local.node import Folders, Node, main
+from testbed.wire import LOOP, until
 from type_checkers import PYTHON_PATH, check_python, check_typescript, reveal_errors
-from wire import LOOP, until
 
 SAMPLES = pathlib.Path(__file__).parent / "stubs"
 SHOP = (SAMPLES / "shop.py").read_text()

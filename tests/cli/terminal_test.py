@@ -9,8 +9,9 @@ import threading
 import unittest
 
 from screen import Screen
-from session import ESCAPE, CliCase, StubNode, main, run, start
-from wire import until
+from session import ESCAPE, CliCase, StubNode, run, start
+from testbed.local.node import main
+from testbed.wire import until
 
 SLEEPER = """
 #include <p2p/service.hpp>

@@ -3,7 +3,8 @@
 import unittest
 from urllib.parse import parse_qs, urlsplit
 
-from session import Folders, StubNode, main, problem, run
+from session import StubNode, problem, run
+from testbed.local.node import Folders, main
 
 ID = "4bf92f3577b34da6a3ce929d0e0e4736"
 

@@ -5,8 +5,9 @@ import pathlib
 import signal
 import unittest
 
-from session import Folders, main, run, start
-from wire import until
+from session import run, start
+from testbed.local.node import Folders, main
+from testbed.wire import until
 
 
 class Trials(unittest.TestCase):

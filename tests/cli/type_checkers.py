@@ -9,7 +9,7 @@ import subprocess
 import unittest
 
 from session import PROGRAM
-import npm_packages
+from testbed import npm_packages
 
 SDK = pathlib.Path(__file__).resolve().parents[2] / "sdk"
 PYTHON_PATH = f"{SDK / 'python'}:{SDK / 'client'}"

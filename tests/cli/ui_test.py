@@ -8,8 +8,8 @@ import time
 import urllib.parse
 
 from session import main, run, start  # first: it finds the modules of tests/api
-from cluster_kit import ClusterCase
-from wire import LOOP, exchange, until
+from testbed.local.cluster_kit import ClusterCase
+from testbed.wire import LOOP, exchange, until
 
 
 class Ui(ClusterCase):

@@ -4,7 +4,8 @@ import os
 import pathlib
 
 from fleet import Fleet
-from session import CliCase, Node, StubNode, main, start
+from session import CliCase, StubNode, start
+from testbed.local.node import Node, main
 
 PROGRAMS = pathlib.Path(__file__).parents[1] / "guide/programs"
 

@@ -3,17 +3,14 @@
 import asyncio
 import contextlib
 import json
-import pathlib
 import signal
-import sys
 import termios
 from typing import Any
 
+import p2p_client as p2p
 from screen import Screen
-from session import CliCase, StubNode, main, problem, start
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
-import p2p_client as p2p  # noqa: E402
+from session import CliCase, StubNode, problem, start
+from testbed.local.node import main
 
 SHOP = """
 from service_framework import BaseService, service_method

@@ -4,15 +4,14 @@ import json
 import pathlib
 import shutil
 import subprocess
-import sys
 from typing import Any
 
-from session import CliCase, main
-from wire import until
+from service_framework.testing_source import config_from_vars
+from session import CliCase
+from testbed.local.node import main
+from testbed.wire import until
 
 SDK = pathlib.Path(__file__).resolve().parents[2] / "sdk"
-sys.path.insert(0, str(SDK / "python"))
-from service_framework.testing_source import config_from_vars  # noqa: E402
 
 ALL = ("--node", "*", "--healthy-for", "0")
 SHOP = """

@@ -5,8 +5,8 @@ import http.client
 import json
 
 from fleet import Fleet
-from session import main
-from wire import LOOP, until
+from testbed.local.node import main
+from testbed.wire import LOOP, until
 
 NOTHING, LACKED = "kernel=none", "local.rack!=7"
 

@@ -6,8 +6,8 @@ import resource
 import unittest
 from typing import Any
 
-import node as harness
-from wire import Answer, until
+from testbed.local import node as harness
+from testbed.wire import Answer, until
 
 HERE = pathlib.Path(__file__).resolve().parent
 SECRET = "zq7-password"

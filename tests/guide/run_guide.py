@@ -57,15 +57,13 @@ import subprocess
 import sys
 import tempfile
 import time
-import tomllib
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "api"))
-from crashes import crash_report  # noqa: E402
+import tomllib
+from testbed.crashes import crash_report
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROGRAM = pathlib.Path(os.environ.get("P2P_ADMIN", ROOT / "build/release/p2p_admin")).resolve()
-QUICK_COMPILER = ROOT / "tests/api/quick_compiler.py"
+PROGRAM = pathlib.Path(os.environ.get("P2P_ADMIN", ROOT / "p2p_admin")).resolve()
+QUICK_COMPILER = ROOT / "tests/testbed/local/quick_compiler.py"
 STAND_INS = ROOT / "tests/guide/programs"  # for what a machine of the guides has: systemd
 MANY = 5  # blocks in C++: a page with fewer is compiled as for its readers
 COMMAND_SECONDS, READY_SECONDS, SETTLE_SECONDS, NOTICED_SECONDS = 120, 90, 180, 10

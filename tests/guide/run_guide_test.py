@@ -1,12 +1,8 @@
 """How run_guide.py reads a page, without a node: a runner that accepts everything would prove nothing."""
 
 import pathlib
-import sys
 import tempfile
 import unittest
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
 
 import run_guide
 from run_guide import Guide, Wrong, blocks_of, fits, steps_of

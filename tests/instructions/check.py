@@ -23,11 +23,10 @@ import sys
 import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(HERE.parents[1] / "bench"))
 from harness import BUILD, Node, http_request
 from http_tables import minted
+
+HERE = pathlib.Path(__file__).resolve().parent
 
 FIGURES = HERE / "figures.json"
 MARGIN, MARGIN_OF_REQUESTS = 0.02, 0.05

@@ -4,8 +4,8 @@ find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 if(NOT BUILD_TESTING OR CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   return()
 endif()
-add_test(NAME interop.serf COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/interop_test.py)
+add_test(NAME interop.serf COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/interop_test.py)
 set_tests_properties(interop.serf PROPERTIES LABELS "cluster;rare" TIMEOUT 600
   ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
   SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
-p2p_long_test(interop.serf.long 1800 ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/interop_test.py --long)
+p2p_long_test(interop.serf.long 1800 ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/interop_test.py --long)

@@ -7,7 +7,6 @@ Times that are printed are measured; those asserted are the cluster's promises a
 import base64
 import contextlib
 import os
-import pathlib
 import re
 import signal
 import sys
@@ -15,13 +14,10 @@ import threading
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "api"), str(HERE.parent / "gossip")]
-sys.dont_write_bytecode = True
-from agent import SERF, Agent
-from gossip_node import GOSSIP_NODE, GossipNode
-from node import PROGRAM, Folders, Node
-from wire import LOOP, free_ports, until
+from testbed.gossip.agent import SERF, Agent
+from testbed.gossip.gossip_node import GOSSIP_NODE, GossipNode
+from testbed.local.node import PROGRAM, Folders, Node
+from testbed.wire import LOOP, free_ports, until
 
 LONG = "--long" in sys.argv
 EACH = 10 if LONG else 3

@@ -5,7 +5,7 @@ import shutil
 import unittest
 
 from own_kernel import OwnKernel
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 SERVICE = '''
 import asyncio, os, subprocess, sys, threading, time

@@ -9,13 +9,12 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
+from testbed.systemd import images
+from testbed.systemd.machines import ENVIRONMENT, MASKED, Machines, Ran, expect_status, in_cgroup, until
+
 HERE = Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "machines"))
-import images  # noqa: E402
-from machines import ENVIRONMENT, MASKED, Machines, Ran, expect_status, in_cgroup, until  # noqa: E402
 
 FILES = {"etc/hostname": "ctl\n", "etc/hosts": "127.0.0.1 localhost ctl\n", "etc/resolv.conf": "",
          "etc/systemd/system/commands.service": "[Service]\nExecStart=python3 /opt/command_server.py\n",

@@ -18,10 +18,8 @@ import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "api"))
-from node import Folders, Node, replace
-from wire import LOOP, exchange, until
+from testbed.local.node import Folders, Node, replace
+from testbed.wire import LOOP, exchange, until
 
 LEDGER = """
 #include <algorithm>

@@ -6,11 +6,11 @@ find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 set(common LABELS machines ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR}")
 
 # A test of its own, so that the first download does not count towards the time limit of another.
-add_test(NAME machines.images COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/images.py)
+add_test(NAME machines.images COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${PROJECT_SOURCE_DIR}/tests/testbed/systemd/images.py)
 set_tests_properties(machines.images PROPERTIES ${common} TIMEOUT 1800 SKIP_RETURN_CODE 77 FIXTURES_SETUP machine_images)
 
 function(p2p_machines_test name)   # p2p_machines_test(<name> FILE [CLASS])
-  add_test(NAME machines.${name} COMMAND ${Python3_EXECUTABLE} -B ${ARGN})
+  add_test(NAME machines.${name} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${ARGN})
   set_tests_properties(machines.${name} PROPERTIES ${common} TIMEOUT 600 FIXTURES_REQUIRED machine_images
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endfunction()
@@ -29,9 +29,9 @@ endforeach()
 set_tests_properties(machines.availability machines.availability_fixed machines.upgrade PROPERTIES TIMEOUT 900)
 set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500)   # the longest, with two releases of Ansible
 p2p_long_test(machines.programs.long 3600 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}
-  ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py --long)
+  ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py --long)
 p2p_long_test(machines.program_endings.long 1200 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}
-  ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/program_endings_test.py --long)
+  ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/program_endings_test.py --long)
 # Its first run also builds release 1.3.0.
 p2p_long_test(machines.operations.long 9000 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}
-  ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/operations/operations_test.py)
+  ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/operations/operations_test.py)

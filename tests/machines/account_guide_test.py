@@ -4,8 +4,8 @@ import json
 import re
 import unittest
 
-from images import ROOT
-from machines import MachinesTest
+from testbed.systemd.images import ROOT
+from testbed.systemd.machines import MachinesTest
 
 PAGES = (ROOT / "docs/guide/accounts.md").read_text() + (ROOT / "docs/reference/service-toml.md").read_text()
 BLOCKS = re.findall(r"(?s)```text\n(.*?)```", PAGES)

@@ -2,8 +2,8 @@
 
 import unittest
 
-from accounts import ACCOUNT, NODE, PROBE, SHARED, AccountCase, wheel
-from machines import wait_for
+from testbed.systemd.accounts import ACCOUNT, NODE, PROBE, SHARED, AccountCase, wheel
+from testbed.systemd.machines import wait_for
 
 AUTO = 'isolation = "auto"\n'
 SERVICES = "/etc/p2p_admin/services"

@@ -3,8 +3,8 @@
 import re
 import unittest
 
-from accounts import SHARED, AccountCase
-from machines import wait_for
+from testbed.systemd.accounts import SHARED, AccountCase
+from testbed.systemd.machines import wait_for
 
 
 class Moving(AccountCase):

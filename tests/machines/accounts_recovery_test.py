@@ -3,8 +3,8 @@
 import json
 import unittest
 
-from accounts import NODE, SHARED, AccountCase
-from machines import wait_for
+from testbed.systemd.accounts import NODE, SHARED, AccountCase
+from testbed.systemd.machines import wait_for
 
 
 class Recovery(AccountCase):

@@ -4,10 +4,10 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-import images
-from accounts import ACCOUNT, NODE, SHARED, AccountCase, ExecutableFiles
-from lending import lend
-from machines import wait_for
+from testbed.systemd import images
+from testbed.systemd.accounts import ACCOUNT, NODE, SHARED, AccountCase, ExecutableFiles
+from testbed.systemd.lending import lend
+from testbed.systemd.machines import wait_for
 
 CPP = """#include <pwd.h>
 #include <unistd.h>

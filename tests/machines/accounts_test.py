@@ -5,8 +5,8 @@ import os
 import shlex
 import unittest
 
-from accounts import ACCOUNT, NODE, SHARED, AccountCase
-from machines import wait_for
+from testbed.systemd.accounts import ACCOUNT, NODE, SHARED, AccountCase
+from testbed.systemd.machines import wait_for
 
 STATE = "/var/lib/p2p_admin"
 ROOT_SOCKET, LAUNCHER = "/run/p2p-admin-root.sock", "/run/p2p-admin-launch.sock"

@@ -16,10 +16,11 @@ import time
 import unittest
 from pathlib import Path
 
-import images
-from machines import HERE, MachinesTest, wait_for
+from testbed import TESTS
+from testbed.systemd import images
+from testbed.systemd.machines import MachinesTest, wait_for
 
-PLAYBOOKS = HERE / "ansible"
+PLAYBOOKS = TESTS / "machines/ansible"
 SECRET = "s3cret-of-the-vault"
 SHOP_UNIT = """[Service]
 ExecStartPre=/bin/sh -c 'echo start >>/srv/starts'

@@ -11,10 +11,10 @@ import unittest
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import images
-from machines import Machine, MachinesTest, wait_for
-from repositories import Package, publish_debs
-from upgrades import package, version_of
+from testbed.systemd import images
+from testbed.systemd.machines import Machine, MachinesTest, wait_for
+from testbed.systemd.repositories import Package, publish_debs
+from testbed.systemd.upgrades import package, version_of
 
 HELLO = re.findall(r"(?s)file services/hello/main.py -->\n```python\n(.*?)```", (images.ROOT / "README.md").read_text())[0]
 SERVICE = """

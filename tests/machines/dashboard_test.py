@@ -10,17 +10,13 @@ import re
 import shutil
 import struct
 import subprocess
-import sys
 import time
 import unittest
 import zlib
 
-import images
-from machines import MachinesTest, wait_for
-
-os.environ.setdefault("P2P_ADMIN", str(images.TREE / "p2p_admin"))   # npm's packages are installed beside it
-sys.path.append(str(images.ROOT / "tests/api"))
-import npm_packages  # noqa: E402
+from testbed import npm_packages
+from testbed.systemd import images
+from testbed.systemd.machines import MachinesTest, wait_for
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 WEEK = 7 * 24 * 60

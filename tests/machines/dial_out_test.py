@@ -2,7 +2,7 @@
 
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 
 class DialOut(MachinesTest):

@@ -3,8 +3,8 @@
 import re
 import unittest
 
-import images
-from machines import MachinesTest, wait_for
+from testbed.systemd import images
+from testbed.systemd.machines import MachinesTest, wait_for
 
 GUIDE = (images.ROOT / "docs/guide/endpoints.md").read_text()
 BLOCKS = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", GUIDE))

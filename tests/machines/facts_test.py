@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 # The fix for shop is in a security suite, and a later version elsewhere. The installed version of till already has its fix.
 REPOSITORY = r"""set -e; mkdir -p /srv/apt; cd /srv/apt; rm -f /etc/apt/sources.list.d/*

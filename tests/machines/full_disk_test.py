@@ -2,7 +2,7 @@
 
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 STATE = "/var/lib/p2p_admin"
 

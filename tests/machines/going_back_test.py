@@ -4,8 +4,8 @@ import json
 import re
 import unittest
 
-from machines import wait_for
-from upgrades import QUICK, UpgradeCase, package, version_of
+from testbed.systemd.machines import wait_for
+from testbed.systemd.upgrades import QUICK, UpgradeCase, package, version_of
 
 SHOP = """
 from service_framework import BaseService, service_method

@@ -5,8 +5,8 @@ import re
 import subprocess
 import unittest
 
-from images import ROOT
-from machines import MachinesTest, wait_for
+from testbed.systemd.images import ROOT
+from testbed.systemd.machines import MachinesTest, wait_for
 
 COMMANDS = re.findall(r"(?m)^\$ (.*)", (ROOT / "docs/guide/heal-nginx.md").read_text())
 SERVES, BROKEN = "curl -sfI 127.0.0.1", "/etc/nginx/conf.d/broken.conf"

@@ -2,7 +2,7 @@
 
 import unittest
 
-from machines import MachinesTest
+from testbed.systemd.machines import MachinesTest
 
 
 class RootSocket(MachinesTest):

@@ -7,7 +7,7 @@ import shlex
 import subprocess
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 # Its argument is a Python expression for a list of (priority, message).
 WRITER = r"""#!/usr/bin/python3

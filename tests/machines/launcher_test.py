@@ -2,8 +2,8 @@
 
 import unittest
 
-from machines import MachinesTest, wait_for
-from own_account import DATA, SOCKET, check_notes, write_notes
+from testbed.systemd.machines import MachinesTest, wait_for
+from testbed.systemd.own_account import DATA, SOCKET, check_notes, write_notes
 
 DEPLOY = "p2p_admin deploy /root/notes --role coordinator --healthy-for 1s 2>&1"
 PURGE = "/usr/lib/p2p_admin/p2p_launch purge 8001 notes"

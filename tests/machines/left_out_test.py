@@ -3,8 +3,8 @@
 import re
 import unittest
 
-from machines import MachinesTest, wait_for
-from repositories import Package, publish_debs, publish_rpms, use_dnf
+from testbed.systemd.machines import MachinesTest, wait_for
+from testbed.systemd.repositories import Package, publish_debs, publish_rpms, use_dnf
 
 
 class LeftOut(MachinesTest):

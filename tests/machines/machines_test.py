@@ -6,11 +6,13 @@ import sys
 import unittest
 from pathlib import Path
 
-from images import ROOT
-from machines import BOOT_ID, HERE, MachinesTest, wait_for
+from testbed import TESTS
+from testbed.systemd.images import ROOT
+from testbed.systemd.machines import BOOT_ID, MachinesTest, wait_for
 
 KILLED = """
-import sys, machines
+import sys
+from testbed.systemd import machines
 site = machines.Machines()
 site.add("left", install=False)
 print(site.folder, site.cgroup, flush=True)
@@ -55,7 +57,7 @@ class Harness(MachinesTest):
         self.assertEqual(host.boot_id(), before)
 
     def test_nothing_is_left_of_the_machines_of_a_test_that_is_killed(self):
-        with subprocess.Popen([sys.executable, "-B", "-c", KILLED], env={**os.environ, "PYTHONPATH": HERE}, text=True,
+        with subprocess.Popen([sys.executable, "-B", "-c", KILLED], env={**os.environ, "PYTHONPATH": TESTS}, text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE) as test:
             paths = [Path(word) for word in test.stdout.readline().split()]
             self.assertEqual([path.exists() for path in paths], [True, True])

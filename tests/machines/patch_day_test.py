@@ -2,9 +2,9 @@
 
 import unittest
 
-from machines import MachinesTest, wait_for
-from repositories import Package, publish_debs
-from upgrades import package, version_of
+from testbed.systemd.machines import MachinesTest, wait_for
+from testbed.systemd.repositories import Package, publish_debs
+from testbed.systemd.upgrades import package, version_of
 
 LOCK = ("systemd-run --collect --unit holder -p Type=notify -p NotifyAccess=all python3 -c \"import fcntl, os; "
         "f = open('/var/lib/dpkg/lock-frontend', 'w'); fcntl.lockf(f, fcntl.LOCK_EX); "

@@ -2,8 +2,8 @@
 
 import unittest
 
-from machines import MachinesTest
-from repositories import Package, publish_debs, publish_rpms, use_dnf
+from testbed.systemd.machines import MachinesTest
+from testbed.systemd.repositories import Package, publish_debs, publish_rpms, use_dnf
 
 LOCK = "/var/lib/dnf/system-repo.lock"
 # As dnf 5.4 does, it waits without a limit. On request, another process takes the lock just before.

@@ -3,8 +3,8 @@
 import re
 import unittest
 
-from machines import MachinesTest, wait_for
-from repositories import Package, publish_debs, publish_rpms, use_dnf
+from testbed.systemd.machines import MachinesTest, wait_for
+from testbed.systemd.repositories import Package, publish_debs, publish_rpms, use_dnf
 
 STUCK = "(needs a removal, or a package that is held or missing)"
 LONG = "library-with-a-name-that-is-much-too-long-for-one-row-of-the-table-of-a-transaction"

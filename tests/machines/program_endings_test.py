@@ -3,10 +3,10 @@
 import sys
 import unittest
 
-from adoption_test import AUTO, ProgramCase
-from machines import wait_for
-from proxied import UPSTREAMS, Requests, start_nginx
-from upgrades import package
+from program_case import AUTO, ProgramCase
+from testbed.systemd.machines import wait_for
+from testbed.systemd.proxied import UPSTREAMS, Requests, start_nginx
+from testbed.systemd.upgrades import package
 
 LONG = "--long" in sys.argv
 ENDED = ["started 1", "stopping 1", "stopped 1"]

@@ -3,8 +3,8 @@
 import json
 import unittest
 
-from machines import MachinesTest
-from program_wheel import files_with_wheel
+from testbed.local.program_wheel import files_with_wheel
+from testbed.systemd.machines import MachinesTest
 
 
 class ProgramFiles(MachinesTest):

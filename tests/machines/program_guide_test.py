@@ -5,21 +5,14 @@ import re
 import subprocess
 import unittest
 
-from images import ROOT
-from machines import MachinesTest, wait_for
-from proxied import Requests
+from testbed.systemd.machines import MachinesTest, wait_for
+from testbed.systemd.program_guide import EXAMPLES, PAGE, PROGRAMS, blocks
+from testbed.systemd.proxied import Requests
 
-EXAMPLES = ROOT / "services/examples"
-PAGE = (ROOT / "docs/guide/programs.md").read_text()
-PROGRAMS = ["shop_redis", "shop", "shop_worker"]
 # The only change to the commands: they do not watch each batch for some seconds.
 SHELL = """set -o pipefail; exec 2>&1; cd /root
 p2p_admin() { case $1 in deploy | var) set -- "$@" --healthy-for 0s ;; esac; command p2p_admin "$@"; }
 """
-
-
-def blocks(language, text):
-    return re.findall(rf"(?s)```{language}\n(.*?)```", text)
 
 
 class Guide(MachinesTest):

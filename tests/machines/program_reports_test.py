@@ -3,8 +3,8 @@
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from adoption_test import AUTO, FIXED, ProgramCase
-from machines import wait_for
+from program_case import AUTO, FIXED, ProgramCase
+from testbed.systemd.machines import wait_for
 
 
 class Reports(ProgramCase):

@@ -24,9 +24,9 @@ import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from machines import NETWORK, MachinesTest, wait_for
-from programs import WEB
-from proxied import UPSTREAMS, Requests, start_nginx, write_program
+from testbed.local.programs import WEB
+from testbed.systemd.machines import NETWORK, MachinesTest, wait_for
+from testbed.systemd.proxied import UPSTREAMS, Requests, start_nginx, write_program
 
 NEEDS, ALLOWED = (90, 120) if "--long" in sys.argv else (4, 20)
 ONE, BOTH = "--node 'web-*' --copies 1 --replace-after 5s", "--node 'web-*' --batch 2"

@@ -4,8 +4,8 @@ import json
 import re
 import unittest
 
-import images
-from machines import MachinesTest, until, wait_for
+from testbed.systemd import images
+from testbed.systemd.machines import MachinesTest, until, wait_for
 
 RECIPE = (images.ROOT / "docs/guide/monitoring.md").read_text().split("### Configure Prometheus")[1].split("\n### ")[0]
 REFRESH = "systemctl start p2p-admin-prometheus || { journalctl -n 9 -u p2p-admin-prometheus; false; }"

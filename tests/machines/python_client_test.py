@@ -2,8 +2,8 @@
 
 import unittest
 
-from machines import MachinesTest
-from upgrades import package, version_of
+from testbed.systemd.machines import MachinesTest
+from testbed.systemd.upgrades import package, version_of
 
 CLIENT = """
 from p2p_client import Cluster, Forbidden

@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 
 class Quorum(MachinesTest):

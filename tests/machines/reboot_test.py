@@ -4,7 +4,7 @@ import json
 import subprocess
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 
 class Reboots(MachinesTest):

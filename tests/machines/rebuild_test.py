@@ -5,8 +5,8 @@ import re
 import subprocess
 import unittest
 
-from machines import MachinesTest, wait_for
-from program_guide_test import EXAMPLES, PAGE, PROGRAMS, blocks
+from testbed.systemd.machines import MachinesTest, wait_for
+from testbed.systemd.program_guide import EXAMPLES, PAGE, PROGRAMS, blocks
 
 
 class Rebuild(MachinesTest):

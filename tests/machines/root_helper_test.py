@@ -3,7 +3,7 @@
 import shlex
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 SOCKET = "/run/p2p-admin-root.sock"
 # Starts a task as a node does, and prints what the helper returned. The task waits until stdin ends.

@@ -5,7 +5,7 @@ import re
 import subprocess
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 NGINX = "[Service]\nExecStart=/bin/sleep infinity\n"
 

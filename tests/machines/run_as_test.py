@@ -3,7 +3,7 @@
 import subprocess
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 SLOW_PACKAGE = """
 mkdir -p /root/slow/DEBIAN && cd /root/slow/DEBIAN

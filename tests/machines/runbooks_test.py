@@ -5,7 +5,7 @@ import unittest
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 RECEIVER = """
 import http.server

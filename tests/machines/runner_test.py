@@ -2,8 +2,8 @@
 
 import unittest
 
-from accounts import ACCOUNT, NODE, PROBE, AccountCase
-from machines import wait_for
+from testbed.systemd.accounts import ACCOUNT, NODE, PROBE, AccountCase
+from testbed.systemd.machines import wait_for
 
 SECONDS_UNTIL_GONE = """
 import os, select, signal, sys, time

@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from machines import MachinesTest
+from testbed.systemd.machines import MachinesTest
 
 CONFIG = "/etc/p2p_admin/config.toml"
 AS_NOBODY = "setpriv --reuid=nobody --regid=nogroup --clear-groups env HOME=/nonexistent"

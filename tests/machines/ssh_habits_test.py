@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from machines import MachinesTest, wait_for
+from testbed.systemd.machines import MachinesTest, wait_for
 
 PACKAGE = "--package /var/cache/p2p-admin.deb"
 INTERACTIVE = """StrictHostKeyChecking accept-new

@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from machines import MachinesTest
+from testbed.systemd.machines import MachinesTest
 
 PACKAGE = "/var/cache/p2p-admin.deb"
 

@@ -2,21 +2,12 @@
 
 import unittest
 
-import images
-from machines import wait_for
-from upgrades import UpgradeCase, package, version_of
+from testbed.systemd import images
+from testbed.systemd.counter_service import COUNTER
+from testbed.systemd.machines import wait_for
+from testbed.systemd.upgrades import UpgradeCase, package, version_of
 
 STATE = "/var/lib/p2p_admin"
-COUNTER = """
-from service_framework import BaseService, cluster, service_method
-
-class Run(BaseService):
-    @service_method(public=True, role="viewer")
-    async def add(self) -> int:
-        count = ((await cluster.store_get(self, "count")).value or 0) + 1
-        await cluster.store_put(self, "count", count)
-        return count
-"""
 
 
 class Finishing(UpgradeCase):

@@ -3,8 +3,8 @@
 import re
 import unittest
 
-from machines import wait_for
-from upgrades import QUICK, SERVICE, UpgradeCase, package, version_of
+from testbed.systemd.machines import wait_for
+from testbed.systemd.upgrades import QUICK, SERVICE, UpgradeCase, package, version_of
 
 DROP_IN = "lib/systemd/system/p2p-admin@.service.d/broken.conf"
 

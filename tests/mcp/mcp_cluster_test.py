@@ -2,15 +2,12 @@
 
 import json
 import os
-import pathlib
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "api"))
-from cluster_kit import ClusterCase  # noqa: E402
-from mcp_kit import LONG_LINE, NO_REDIS, Assistant  # noqa: E402
-from node import write  # noqa: E402
-from wire import until  # noqa: E402
+from mcp_kit import LONG_LINE, NO_REDIS, Assistant
+from testbed.local.cluster_kit import ClusterCase
+from testbed.local.node import write
+from testbed.wire import until
 
 
 class TwoNodes(ClusterCase):

@@ -6,7 +6,7 @@ import re
 import select
 import subprocess
 
-import npm_packages
+from testbed import npm_packages
 
 HERE = pathlib.Path(__file__).resolve().parent
 NO_REDIS = {"REDIS_URL": ""}

@@ -1,15 +1,12 @@
 """POST /mcp with the official client, and with requests that no official client sends."""
 
 import json
-import pathlib
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "api"))
-from mcp_kit import LONG_LINE, NO_REDIS, Assistant  # noqa: E402
-from node import PROGRAM, Node, environment  # noqa: E402
-from wire import free_ports, read_line, until  # noqa: E402
+from mcp_kit import LONG_LINE, NO_REDIS, Assistant
+from testbed.local.node import PROGRAM, Node, environment
+from testbed.wire import free_ports, read_line, until
 
 BENCH = """
 from service_framework import BaseService, progress, service_method

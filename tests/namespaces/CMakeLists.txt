@@ -15,12 +15,12 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   return()
 endif()
 foreach(name namespaces flood calls cache)
-  add_test(NAME cluster.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  add_test(NAME cluster.${name} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(cluster.${name} PROPERTIES LABELS "cluster;rare" TIMEOUT 600
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endforeach()
-p2p_long_test(cluster.namespaces.long 7200 ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/namespaces_test.py --long)
-p2p_long_test(cluster.calls.long 3600 ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/calls_test.py --long)
+p2p_long_test(cluster.namespaces.long 7200 ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/namespaces_test.py --long)
+p2p_long_test(cluster.calls.long 3600 ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/calls_test.py --long)
 # The first is full of waiting. The others are not: alone.
 set_tests_properties(cluster.flood cluster.calls PROPERTIES RUN_SERIAL TRUE)

@@ -4,15 +4,15 @@ Needs root and nft; without them it is skipped."""
 
 import unittest
 
-from world import why_not
-import node as harness
-from cluster_kit import QUICK
-from counted import COUNTED
-from node_world import NodeWorld
-from redis import Redis
-from wire import until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK
+from testbed.local.counted import COUNTED
+from testbed.local.redis import Redis
+from testbed.network.bridge import why_not
+from testbed.network.node_world import NodeWorld
+from testbed.wire import until
 
-WHY_NOT = why_not()
+WHY_NOT = why_not(with_rules=True)
 
 
 @unittest.skipIf(WHY_NOT, WHY_NOT)

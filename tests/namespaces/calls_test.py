@@ -14,15 +14,14 @@ import threading
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from world import why_not
-import node as harness
-from cluster_kit import QUICK
-from node_world import NodeWorld
-from wire import exchange, until
+from testbed.local import node as harness
+from testbed.local.cluster_kit import QUICK
+from testbed.network.bridge import why_not
+from testbed.network.node_world import NodeWorld
+from testbed.wire import exchange, until
 
 LONG = "--long" in sys.argv
-WHY_NOT = why_not()
+WHY_NOT = why_not(with_rules=True)
 EXPECTED = {"node_unreachable", "timeout", "draining", "unavailable", "overloaded", "node_not_found"}
 TIMEOUT_S, GRACE_S = 2, 3  # of each call; and how much later its end may come
 COORDINATOR, ASKING, CALLED, OTHER = range(4)

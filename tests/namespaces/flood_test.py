@@ -4,23 +4,18 @@ one.
 The packets to send again are taken from `lo`, for which one must be root; else the test is skipped."""
 
 import os
-import pathlib
 import random
 import re
 import select
 import socket
 import struct
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "api"), str(HERE.parent / "gossip")]
-import node as harness
-from gossip_node import GossipNode
-from node import Folders, Node
-from wire import LOOP, until
+from testbed.gossip.gossip_node import GossipNode
+from testbed.local import node as harness
+from testbed.local.node import Folders, Node
+from testbed.wire import LOOP, until
 
 A_SECOND, SECONDS, FLOODERS = 50_000, 10, 2
 AT_LEAST = 10_000  # datagrams a second that came in and were refused; less would be no flood

@@ -11,15 +11,15 @@ import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from world import World, why_not
-from gossip_node import GOSSIP_NODE
-from wire import until
+from testbed.gossip.gossip_node import GOSSIP_NODE
+from testbed.network.bridge import why_not
+from testbed.network.world import World
+from testbed.wire import until
 
 LONG = "--long" in sys.argv
 EVERYBODY = range(5)
 ONE_VIEW_S = 10  # all see the same so long after the first contact of two sides (docs/guide/cluster.md)
-WHY_NOT = why_not()
+WHY_NOT = why_not(with_rules=True)
 
 
 def pass_time(seconds):

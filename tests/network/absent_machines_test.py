@@ -3,13 +3,11 @@
 import re
 import shlex
 import signal
-import sys
 import unittest
 from typing import NamedTuple
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 OFF = r"\boff\b"
 STATUS = r"\b(left|dead)\b"   # a list of nodes shows the status, which says how the machine went off

@@ -1,20 +1,16 @@
 """Every route of a node on the network, with every kind of caller: nobody gets more than the table of roles says."""
 
 import json
-import pathlib
 import shutil
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from credentials import INTERNAL_NAME
+from testbed.local.route_roles import RANK  # the same table as on loopback
+from testbed.local.route_roles import ROUTES  # the same table as on loopback
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
-sys.path.append(str(pathlib.Path(__file__).parents[1] / "api"))
-from auth_test import RANK, ROUTES  # the same table as on loopback
-
-INTERNAL_NAME = "node.p2p-admin.internal"  # nodes ask for this server name; only then certificates of clients count
 CREDENTIALS = ("/auth/token", "/auth/join", "/auth/claim")
 # What a worker's certificate opens. Orders to nodes are the coordinator's, and so is a link's WebSocket-like upgrade.
 OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/access"), ("POST", "/peer/certificate"),

@@ -1,10 +1,8 @@
 """Machines whose addresses are not as simple as one for each: IPv6, two networks, address translation, changes."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, cluster
+from testbed.network.machines import Machines, NetworkCase, cluster
 
 
 class Addresses(NetworkCase):

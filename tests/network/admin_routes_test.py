@@ -2,13 +2,11 @@
 
 import os
 import re
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
-from quorum_jobs_test import request
-from wire import until
+from credentials import request
+from testbed.network.machines import Machines, NetworkCase
+from testbed.wire import until
 
 SYSTEMCTL = "#!/bin/sh\nprintf '%s\\n' LoadState=loaded Type=notify Result=success ActiveState=active SubState=running\n"
 PREVIEWS = {"/admin/broadcast", "/admin/rules", "/deployments", "/deployments/{service}/rollback", "/jobs", "/jobs/{id}/retry",

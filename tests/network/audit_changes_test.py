@@ -9,12 +9,10 @@ import pathlib
 import re
 import shlex
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster, done
-from wire import until
+from testbed.network.machines import NetworkCase, cluster, done
+from testbed.wire import until
 
 SOURCES = pathlib.Path(__file__).parents[2] / "src"
 SERVICE = '''from service_framework import BaseService, service_method

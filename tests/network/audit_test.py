@@ -4,12 +4,10 @@ import json
 import shlex
 import signal
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 PARTIAL = 7
 

@@ -3,13 +3,11 @@
 import json
 import os
 import pathlib
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 # A file such as sick-web1 breaks the service on that node.
 SOURCE = '''

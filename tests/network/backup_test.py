@@ -2,11 +2,9 @@
 
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import PATH, PROGRAM, NetworkCase, cluster
+from testbed.network.machines import PATH, PROGRAM, NetworkCase, cluster
 
 
 class Restoring(NetworkCase):

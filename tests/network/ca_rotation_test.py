@@ -4,12 +4,10 @@ import concurrent.futures
 import pathlib
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from quorum import QuorumCase, claim_of, greeter_on
-from wire import until
+from testbed.network.quorum import QuorumCase, claim_of, greeter_on
+from testbed.wire import until
 
 PYTHON_CLIENT = pathlib.Path(__file__).resolve().parents[2] / "sdk/client/p2p_client"
 

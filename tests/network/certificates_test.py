@@ -2,13 +2,11 @@
 
 import re
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from doctor_test import OTHER_DAY
-from machines import IP, Machines, NetworkCase, done
-from wire import until
+from other_day import OTHER_DAY
+from testbed.network.machines import IP, Machines, NetworkCase, done
+from testbed.wire import until
 
 
 def hosts_of(machine, node_id):

@@ -2,12 +2,10 @@
 
 import concurrent.futures
 import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 
 class Channels(NetworkCase):

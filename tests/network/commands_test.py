@@ -1,13 +1,11 @@
 """What works between nodes of one machine works between machines: calls, streams, logs, traces, drains, caches."""
 
 import json
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from counted import COUNTED
-from wire import until
+from testbed.local.counted import COUNTED
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 FLOW = """#include <p2p/service.hpp>
 using namespace p2p;

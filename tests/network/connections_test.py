@@ -1,13 +1,11 @@
 """What connections cost: commands resume their TLS session, and links through a hub need no open files."""
 
 import os
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from machines import IP, done
-from wire import until
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import IP, done
+from testbed.wire import until
 
 
 class Connections(HubCase):

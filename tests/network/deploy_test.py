@@ -1,44 +1,13 @@
 """A service is deployed to several machines: over node links, from the table that the coordinator signs."""
 
-import contextlib
 import os
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, cluster, done
-from wire import until
-
-SOURCE = """from service_framework import BaseService, service_method
-
-class Run(BaseService):
-    @service_method(description="The version", public=True, role="viewer")
-    async def version(self) -> str:
-        return "{word}"
-"""
-
-
-@contextlib.contextmanager
-def small_disk(machine):
-    """Gives the machine a home of 8 MB."""
-    owner = f"uid={machine.user},gid={machine.user}"
-    done("mount", "-t", "tmpfs", "-o", f"size=8m,mode=755,{owner}", "tmpfs", machine.home)
-    try:
-        (machine.home / "services").mkdir()
-        os.chown(machine.home / "services", machine.user, machine.user)
-        machine.log = machine.home.with_suffix(".log")
-        yield
-    finally:
-        machine.stop()
-        done("umount", "--lazy", machine.home)
-
-
-def fill_disk(machine):
-    filler = machine.home / "filler"
-    with contextlib.suppress(OSError):
-        filler.write_bytes(bytes(9_000_000))
-    return filler
+from small_disks import fill_disk, small_disk
+from testbed.local.deployed_service import SOURCE
+from testbed.network.machines import Machines, NetworkCase, cluster
+from testbed.wire import until
 
 
 class Deploying(NetworkCase):

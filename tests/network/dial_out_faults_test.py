@@ -8,11 +8,10 @@ import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from dial_out_test import service_folder
-from machines import IP, done
-from wire import until
+from dial_out_service import service_folder
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import IP, done
+from testbed.wire import until
 
 IS_LONG = bool(os.environ.get("P2P_LONG_TESTS"))
 

@@ -2,35 +2,12 @@
 
 import os
 import subprocess
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HUB_RULES, PROXY_PORT, ROUTER, TINYPROXY, HubCase, accepts, hub_cluster
-from wire import until
-
-SERVICE = """from collections.abc import AsyncIterator
-from service_framework import BaseService, service_method
-
-class Run(BaseService):
-    @service_method(description="The version", public=True, role="viewer")
-    async def version(self) -> str:
-        return "{word}"
-
-    @service_method(description="Counts", stream=True, public=True, role="viewer")
-    async def count(self, to: int) -> AsyncIterator[int]:
-        for number in range(to):
-            yield number
-"""
-
-
-def service_folder(machine, word):
-    folder = machine.home / "work/greeter"
-    (folder / "ui").mkdir(parents=True, exist_ok=True)
-    (folder / "main.py").write_text(SERVICE.format(word=word))
-    (folder / "ui/index.html").write_text(f"<p>page {word}</p>")
-    return folder
+from dial_out_service import service_folder
+from testbed.network.dial_out import HUB_RULES, PROXY_PORT, ROUTER, TINYPROXY, HubCase, accepts, hub_cluster
+from testbed.wire import until
 
 
 @unittest.skipUnless(TINYPROXY, "tinyproxy is not installed")

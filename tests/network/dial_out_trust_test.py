@@ -6,30 +6,13 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from doctor_test import OTHER_DAY
-from machines import done
-from wire import until
-
-
-def request(machine, address, path, *options):
-    """The status and the body."""
-    _, text = machine.tool("curl", "-sk", "-m", "20", "-w", "\n%{http_code}", "-H", "Content-Type: application/json", *options,
-                           f"https://{address}{path}")
-    body, status = text.rsplit("\n", 1)
-    return int(status), body
-
-
-def as_node(machine, address, path, *options):
-    """With that machine's certificate."""
-    name, port = "node.p2p-admin.internal", address.split(":")[1]
-    files = machine.state / f"tls/node-{machine.name}"
-    return request(machine, f"{name}:{port}", path, "--resolve", f"{name}:{port}:{address.split(':')[0]}",
-                   "--cert", f"{files}.pem", "--key", f"{files}.key", *options)
+from node_requests import as_node, request
+from other_day import OTHER_DAY
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import done
+from testbed.wire import until
 
 
 def memory_has(machine, text):

@@ -8,9 +8,8 @@ import subprocess
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import IP, Machines, NetworkCase, done
-from wire import until
+from testbed.network.machines import IP, Machines, NetworkCase, done
+from testbed.wire import until
 
 # Takes every block, or every inode, as soon as it is free.
 FILLER = """

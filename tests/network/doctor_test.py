@@ -3,16 +3,14 @@
 import json
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import IP, PATH, PROGRAM, Machines, why_not
-from wire import until
+from other_day import OTHER_DAY
+from testbed.network.machines import IP, PATH, PROGRAM, Machines, why_not
+from testbed.wire import until
 
 NFT = shutil.which("nft", path=PATH)
 WHY_NOT = why_not() if NFT else "nft is needed (Debian: apt install nftables)"
-OTHER_DAY = PROGRAM.parent / "p2p_other_day.so"  # tests/namespaces/other_day.cpp
 
 
 def firewall(machine, *closed):

@@ -2,16 +2,14 @@
 
 import json
 import re
-import sys
 import unittest
 from unittest.mock import ANY, patch
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from quorum import QuorumCase, claim_of
-from recorded_changes import changes_recorded
-from store_kit import ask, deploy
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.network.quorum import QuorumCase, claim_of
+from testbed.network.recorded_changes import changes_recorded
+from testbed.network.store_kit import ask, deploy
+from testbed.wire import until
 
 CACHED = {"main.py": '''from service_framework import BaseService, service_method
 

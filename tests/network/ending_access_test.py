@@ -3,23 +3,17 @@
 import pathlib
 import signal
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from machines import Machine, cluster
-from revocation_test import has_stopped_growing, lines
-from wire import expect_status, until
+from credentials import api_key
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import cluster
+from testbed.network.running_work import has_stopped_growing, lines
+from testbed.wire import expect_status, until
 
 
 def ticking(file: pathlib.Path) -> str:
     return f"for i in $(seq 900); do echo x >>{file}; sleep 0.1; done"
-
-
-def api_key(coordinator: Machine, user: str) -> dict[str, str]:
-    key = coordinator.run("user", "add", user, "--role", "admin", "--api-key", "-q").strip()
-    return {"P2P_COORD": coordinator.at, "P2P_API_TOKEN": key}
 
 
 class EndingAccess(HubCase):

@@ -6,16 +6,15 @@ import os
 import shutil
 import signal
 import socket
-import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-sys.dont_write_bytecode = True
-from machines import HERE, PROGRAM, NetworkCase, cluster, done, network_of
-from conda import conda_program
-from programs import accepts, nginx, program_files, prometheus, traefik
-from requester import Requester, request
-from wire import LOOP, until
+from testbed import ROOT
+from testbed.conda import conda_program
+from testbed.local.programs import accepts, nginx, program_files, prometheus, traefik
+from testbed.local.requester import Requester, request
+from testbed.network.machines import PROGRAM, NetworkCase, cluster, done, network_of
+from testbed.wire import LOOP, until
 
 SHOP = 'port = "auto"\ncheck = "/health"\nlinger = "2s"\nrelay = 18080'
 RELAYED = f"http://{LOOP}:18080/"
@@ -78,7 +77,7 @@ class Endpoints(NetworkCase):
 
     def start_with_an_empty_list(self):
         self.assertFalse(self.files.exists())
-        shutil.copytree(HERE.parents[1] / "packaging/relay", self.ctl.home / "relay")
+        shutil.copytree(ROOT / "packaging/relay", self.ctl.home / "relay")
         self.deploy("relay", {}, "--copies", "all")
         self.ctl.run("config", "set", 'endpoints.expect=["shop"]', "--node", "ctl")
         until(lambda: "p2p-shop" in (self.files / "nginx.conf").read_text(), self.ctl.text)

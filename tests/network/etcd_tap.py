@@ -9,8 +9,8 @@ import os
 import socketserver
 import threading
 
-from quorum_etcd_test import ETCD, install_etcd
-from wire import UnixConnection, exchange
+from own_etcd import ETCD, install_etcd
+from testbed.wire import UnixConnection, exchange
 
 
 def encoded(text):

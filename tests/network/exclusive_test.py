@@ -2,14 +2,12 @@
 
 import shutil
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster, done
-from exclusive_kit import Solo
-from wire import until
+from testbed.local.exclusive_kit import Solo
+from testbed.network.machines import NetworkCase, cluster, done
+from testbed.wire import until
 
 
 class Exclusive(NetworkCase):

@@ -5,14 +5,11 @@ import json
 import pathlib
 import random
 import shutil
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
 import p2p_client as p2p
-from machines import SETPRIV, Machines, NetworkCase, done, network_of
-from wire import until
+from testbed.network.machines import SETPRIV, Machines, NetworkCase, done, network_of
+from testbed.wire import until
 
 
 def begin(channel, line, **step):

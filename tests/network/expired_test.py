@@ -1,12 +1,10 @@
 """Certificates last 30 days. A cluster survives a coordinator that is away for long, and a machine that was off for longer."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from doctor_test import OTHER_DAY
-from machines import Machines, NetworkCase
-from wire import until
+from other_day import OTHER_DAY
+from testbed.network.machines import Machines, NetworkCase
+from testbed.wire import until
 
 
 @unittest.skipIf(not OTHER_DAY.exists(), "this tree has no p2p_other_day.so")

@@ -3,15 +3,13 @@ bench/failover_tables.py measures the times."""
 
 import contextlib
 import json
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from failover_kit import FailoverCase
-from programs import program_files
-from quorum import IS_LONG
-from wire import until
+from testbed.local.programs import program_files
+from testbed.network.failover_kit import FailoverCase
+from testbed.network.quorum import IS_LONG
+from testbed.wire import until
 
 
 class Failover(FailoverCase):

@@ -4,12 +4,10 @@ import json
 import re
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import HERE, IP, NetworkCase, cluster, until
-import npm_packages
+from testbed import TESTS, npm_packages
+from testbed.network.machines import IP, NetworkCase, cluster, until
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 
@@ -17,7 +15,7 @@ CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 class FirstVisit(NetworkCase):
     @unittest.skipUnless(CHROMIUM, "chromium is not installed")
     def test_only_a_wrong_token_is_recorded_as_denied(self):
-        tools = npm_packages.install(HERE.parent / "browser")
+        tools = npm_packages.install(TESTS / "browser")
         net = self.enterContext(cluster("ctl", spare=("laptop",)))
         ctl = net["ctl"]
         ctl.run("new", "service", "shop", "--lang", "python")
@@ -25,7 +23,7 @@ class FirstVisit(NetworkCase):
         until(lambda: "shared with the node: " in ctl.ran("services", "shop").stdout, ctl.text, 60)
         given = {"chromium": CHROMIUM, "tools": str(tools), "url": f"https://{ctl.at}/ui/",
                  "invitation": ctl.run("user", "add", "eve", "--role", "operator").strip()}
-        subprocess.run([IP, "netns", "exec", net["laptop"].space, "node", HERE / "first_visit.mjs", json.dumps(given)],
+        subprocess.run([IP, "netns", "exec", net["laptop"].space, "node", TESTS / "network/first_visit.mjs", json.dumps(given)],
                        check=True, timeout=400)
         denied = until(lambda: re.findall("denied: .*", ctl.run("audit")), ctl.text)
         self.assertEqual(len(denied), 1, denied)

@@ -1,29 +1,12 @@
 """Joins and changes of access on a full disk: they say so, say what was done, and leave no partial files."""
 
-import contextlib
-import errno
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, done
-from wire import until
+from small_disks import filled
+from testbed.network.machines import Machines, NetworkCase, done
+from testbed.wire import until
 
 DISK_FULL = "disk full (No space left on device)"
-
-
-@contextlib.contextmanager
-def filled(machine):
-    """The disk of its state directory has no room within the block."""
-    ballast = machine.state.parent / "ballast"
-    try:
-        ballast.write_bytes(bytes(16 << 20))
-    except OSError as error:
-        assert error.errno == errno.ENOSPC, error
-    try:
-        yield
-    finally:
-        ballast.unlink()
 
 
 class FullDisk(NetworkCase):

@@ -3,27 +3,17 @@
 import json
 import signal
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from service_store_test import ask, deploy, saved
-from wire import until
+from restores import superseded, values
+from testbed.network.machines import NetworkCase, cluster
+from testbed.network.store_kit import ask, deploy, saved
+from testbed.wire import until
 
 
 def table(machine, name):
     file = machine.state / f"{name}.json"
     return json.loads(json.loads(file.read_text())["table"]) if file.exists() else None
-
-
-def superseded(machine):
-    return {name: value for file in machine.state.glob("superseded/*.json")
-            for name, value in json.loads(file.read_text())["entries"].items()}
-
-
-def values(machine):
-    return {key: entry[1] for key, entry in saved(machine).items()}
 
 
 class GoingBack(NetworkCase):

@@ -2,16 +2,14 @@
 
 import json
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from access_test import INTERNAL_NAME
-from dial_out import HubCase, hub_cluster
-from grants_kit import SOURCE, Watcher, Work, refusal
-from quorum import QuorumCase, frozen
-from store_kit import POOL
-from wire import until
+from credentials import INTERNAL_NAME
+from testbed.local.grants_kit import SOURCE, Watcher, Work, refusal
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.quorum import QuorumCase, frozen
+from testbed.network.store_kit import POOL
+from testbed.wire import until
 
 
 def deploy(coordinator, name, *options):

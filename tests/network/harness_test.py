@@ -2,12 +2,10 @@
 
 import resource
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from node import Node
+from testbed.local.node import Node
+from testbed.network.machines import NetworkCase, cluster
 
 
 def setUpModule() -> None:

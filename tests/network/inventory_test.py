@@ -3,12 +3,10 @@
 import json
 import shutil
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster, done
-from wire import until
+from testbed.network.machines import NetworkCase, cluster, done
+from testbed.wire import until
 
 CONFLICT, PARTIAL, REFUSED = 1, 7, 78
 

@@ -3,13 +3,11 @@
 import json
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import HERE, IP, NetworkCase, cluster
-import npm_packages
+from testbed import TESTS, npm_packages
+from testbed.network.machines import IP, NetworkCase, cluster
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 
@@ -17,7 +15,7 @@ CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 class Invitation(NetworkCase):
     @unittest.skipUnless(CHROMIUM, "chromium is not installed")
     def test_a_browser_stays_logged_in_until_it_logs_out_or_its_user_is_removed(self):
-        tools = npm_packages.install(HERE.parent / "browser")
+        tools = npm_packages.install(TESTS / "browser")
         net = self.enterContext(cluster("web1", "web2", spare=("laptop",)))
         first, second, laptop = (net[name] for name in ("web1", "web2", "laptop"))
         page = first.home / "services/hello/ui"
@@ -31,7 +29,7 @@ class Invitation(NetworkCase):
                  "invitation": invited.stdout.strip(), "second": first.run("user", "add", "eve").split()[-1],
                  "join": first.run("token", "join").strip()}
         browser = self.enterContext(subprocess.Popen(
-            [IP, "netns", "exec", laptop.space, "timeout", "400", "node", HERE / "invitation.mjs", json.dumps(given)],
+            [IP, "netns", "exec", laptop.space, "timeout", "400", "node", TESTS / "network/invitation.mjs", json.dumps(given)],
             text=True, bufsize=1, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         self.addCleanup(browser.terminate)
         self.assertEqual(browser.stdout.readline(), "logged in\n")

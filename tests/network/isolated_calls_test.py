@@ -3,13 +3,11 @@
 import json
 import os
 import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import PROGRAM, Machines, NetworkCase
-from relaying_service import AUTO, ask, relaying
-from wire import until
+from testbed.local.relaying_service import AUTO, ask, relaying
+from testbed.network.machines import PROGRAM, Machines, NetworkCase
+from testbed.wire import until
 
 
 def call(machine, method, params, *options):

@@ -15,7 +15,7 @@ import subprocess
 import time
 import unittest
 
-from machines import IP, NFT, Machines, NetworkCase, done, until
+from testbed.network.machines import IP, NFT, Machines, NetworkCase, done, until
 
 SEED = int(os.environ.get("P2P_TEST_SEED", "1"))
 ROUNDS = int(os.environ.get("P2P_TEST_ROUNDS", "8"))

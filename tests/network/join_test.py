@@ -1,11 +1,9 @@
 """Several machines form one cluster with one command each."""
 
 import re
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
+from testbed.network.machines import Machines, NetworkCase
 
 
 class Joining(NetworkCase):

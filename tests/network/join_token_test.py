@@ -1,11 +1,9 @@
 """Join tokens that are used, expired, revoked, changed or of another cluster: the error says so, and nothing is lost."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
-from wire import until
+from testbed.network.machines import Machines, NetworkCase
+from testbed.wire import until
 
 CONFLICT, USAGE, UNREACHABLE, NOT_ALLOWED, REFUSED = 1, 2, 3, 4, 78
 

@@ -1,13 +1,11 @@
 """Labels: set by an administrator, carried by join tokens, and bound to one machine. Selecting by labels and by facts."""
 
 import json
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from restore_test import back_up, restore
-from wire import until
+from restores import back_up, restore
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 USAGE, NO_MATCH = 2, 8
 SERVICE = "from service_framework import BaseService\n\nclass Run(BaseService):\n    pass\n"

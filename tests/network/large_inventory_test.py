@@ -3,12 +3,10 @@
 import json
 import shutil
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from quorum import QuorumCase, join_as, table_of
-from wire import until
+from testbed.network.quorum import QuorumCase, join_as, table_of
+from testbed.wire import until
 
 
 def journal_of(machine):

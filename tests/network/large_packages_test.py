@@ -5,12 +5,10 @@ import os
 import pathlib
 import random
 import re
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster, done
-from wire import until
+from testbed.network.machines import NetworkCase, cluster, done
+from testbed.wire import until
 
 MIB = 1024 * 1024
 SIZE_MIB, FILES = 72, 10_050

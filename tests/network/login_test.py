@@ -7,13 +7,11 @@ import os
 import re
 import signal
 import stat
-import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, why_not
-from wire import until
+from testbed.network.machines import Machines, why_not
+from testbed.wire import until
 
 WHY_NOT = why_not()
 

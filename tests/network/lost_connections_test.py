@@ -7,24 +7,19 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-import standby_test
-from machines import IP, NetworkCase, cluster, done, network_of
-from wire import until
+from standby_kit import StandbyCase
+from testbed.network.machines import IP, cluster, done, network_of
+from testbed.wire import until
 
 CLIENT = pathlib.Path(__file__).resolve().parents[2] / "sdk/client/p2p_client"
 PROMISED_SECONDS = 35 + 5  # and some for a busy machine
 SIZE = 32 << 20
 
 
-class LostConnections(NetworkCase):
-    add_standby = standby_test.Standby.add_standby
-    wait_roster = standby_test.Standby.wait_roster
-
+class LostConnections(StandbyCase):
     def log_in(self, machine):
         machine.run(*self.hub.run("user", "add", machine.name, "--role", "admin").split()[1:])
         shutil.copytree(CLIENT, machine.home / "p2p_client")

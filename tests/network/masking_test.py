@@ -2,14 +2,12 @@
 
 import json
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
-from quorum import claim_of
-from quorum_jobs_test import request
-from wire import until
+from credentials import request
+from testbed.network.machines import Machines, NetworkCase
+from testbed.network.quorum import claim_of
+from testbed.wire import until
 
 MARK = "zq7-leak"  # every line of every secret contains it
 SERVICE = {"service.toml": 'vars = { key = "KEY" }\n', "main.py": '''

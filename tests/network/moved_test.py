@@ -1,11 +1,9 @@
 """A person's machine goes on when the coordinator is down or has moved, and a machine with a node after a logout."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import PROGRAM, NetworkCase, cluster
-from wire import until
+from testbed.network.machines import PROGRAM, NetworkCase, cluster
+from testbed.wire import until
 
 OTHER_DAY = PROGRAM.parent / "p2p_other_day.so"  # tests/namespaces/other_day.cpp
 INVENTORY = """#include <p2p/service.hpp>

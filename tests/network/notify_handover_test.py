@@ -1,14 +1,12 @@
 """An outage is announced while the writer changes more often than the receiver's --after."""
 
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import done, network_of
-from notify_kit import Receiver
-from quorum import QuorumCase
+from testbed.local.notify_kit import Receiver
+from testbed.network.machines import done, network_of
+from testbed.network.quorum import QuorumCase
 
 
 class Handover(QuorumCase):

@@ -1,19 +1,17 @@
 """Notifications on several machines: failovers, a lost majority, planned reboots and a full disk."""
 
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from deploy_test import fill_disk, small_disk
-from dial_out import HubCase, HubNetwork
-from machines import done
-from notify_kit import Receiver
-from quorum import QuorumCase
-from receivers import receiver_on
-from seeded.host import Host
-from seeded.ledger import Ledger
-from wire import until
+from small_disks import fill_disk, small_disk
+from testbed.local.notify_kit import Receiver
+from testbed.network.dial_out import HubCase, HubNetwork
+from testbed.network.machines import done
+from testbed.network.quorum import QuorumCase
+from testbed.network.receivers import receiver_on
+from testbed.seeded.host import Host
+from testbed.seeded.ledger import Ledger
+from testbed.wire import until
 
 
 def wait_beats(monitor: Receiver, count: int) -> None:

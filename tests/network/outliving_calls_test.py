@@ -1,13 +1,11 @@
 """A call that outlives its method acts for that method's user, so it ends with the user's access."""
 
 import shutil
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from ending_access_test import api_key
-from machines import WHY_NOT, cluster
-from wire import until
+from credentials import api_key
+from testbed.network.machines import WHY_NOT, cluster
+from testbed.wire import until
 
 SOURCE = """
 module.exports = class Run {

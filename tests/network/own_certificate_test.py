@@ -4,12 +4,10 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import IP, Machines, done, why_not
-from wire import until
+from testbed.network.machines import IP, Machines, done, why_not
+from testbed.wire import until
 
 TOOLS = [name for name in ("curl", "openssl") if not shutil.which(name)]
 WHY_NOT = f"{' and '.join(TOOLS)} needed" if TOOLS else why_not()

@@ -2,12 +2,10 @@
 
 import os
 import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 SOURCE = """import pathlib
 from service_framework import BaseService, service_method

@@ -2,13 +2,11 @@
 
 import pathlib
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machine, NetworkCase, cluster
-from wire import until
+from testbed.network.machines import Machine, NetworkCase, cluster
+from testbed.wire import until
 
 COUNT = 100
 # The smallest host: it starts much faster than the SDK's.

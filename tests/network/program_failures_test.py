@@ -2,14 +2,12 @@
 
 import json
 import shutil
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, cluster, done
-from node import NodeCase, run_program, write
-from programs import program_files
-from wire import LOOP, until
+from testbed.local.node import NodeCase, run_program, write
+from testbed.local.programs import program_files
+from testbed.network.machines import Machines, NetworkCase, cluster, done
+from testbed.wire import LOOP, until
 
 WORKERS = ("web1", "web2", "web3")
 AUTO = 'port = "auto"\nlinger = "0s"\n'

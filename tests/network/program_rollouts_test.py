@@ -4,15 +4,14 @@ The stories share one cluster and run side by side. With P2P_LONG_TESTS=1, a wor
 
 import contextlib
 import os
-import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-sys.dont_write_bytecode = True
-from machines import HERE, NetworkCase, cluster, network_of
-from programs import WEB, program_files
-from requester import Requester, request
-from wire import until
+from testbed import ROOT
+from testbed.local.programs import WEB, program_files
+from testbed.local.requester import Requester, request
+from testbed.network.machines import NetworkCase, cluster, network_of
+from testbed.wire import until
 
 STOP_SECONDS = 90 if os.environ.get("P2P_LONG_TESTS") else 2
 SECRET = 'vars = { PASSWORD = "PASSWORD" }\n'
@@ -27,7 +26,7 @@ class ProgramRollouts(NetworkCase):
     def test_planned_changes_lose_no_request_and_cut_no_work_short(self):
         self.net = self.enterContext(cluster("ctl", *WORKERS))
         self.ctl = self.net["ctl"]
-        self.ctl.run("deploy", HERE.parents[1] / "packaging/relay", "--node", "ctl", "--healthy-for", "0s")
+        self.ctl.run("deploy", ROOT / "packaging/relay", "--node", "ctl", "--healthy-for", "0s")
         with ThreadPoolExecutor() as pool:
             stories = [pool.submit(story) for story in (self.bad_versions, self.secret, self.fixed_port, self.exclusive)]
         for story in stories:

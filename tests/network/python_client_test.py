@@ -3,7 +3,6 @@
 import asyncio
 import concurrent.futures
 import contextlib
-import importlib.util
 import os
 import pathlib
 import random
@@ -14,11 +13,10 @@ import tempfile
 import unittest
 from unittest import mock
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
 import p2p_client as p2p
-from machines import NetworkCase, cluster, done, network_of
-from wire import until
+from testbed import TESTS
+from testbed.network.machines import NetworkCase, cluster, done, network_of
+from testbed.wire import until
 
 BINARY = random.Random(1).randbytes(5_000_000)
 DEBIANS_PYTHON = "/usr/bin/python3"  # for which ./run installs cryptography
@@ -142,6 +140,6 @@ class PythonClient(NetworkCase):
 
 
 if __name__ == "__main__":
-    if not importlib.util.find_spec("cryptography") and sys.executable != DEBIANS_PYTHON:
-        os.execv(DEBIANS_PYTHON, [DEBIANS_PYTHON, "-B", *sys.argv])
+    if sys.executable != DEBIANS_PYTHON:
+        os.execv(DEBIANS_PYTHON, [DEBIANS_PYTHON, TESTS / "run.py", *sys.argv])
     unittest.main(verbosity=2)

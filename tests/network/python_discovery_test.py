@@ -1,27 +1,18 @@
 """Python clients outlive the only coordinator that existed at their start. This process joins the network of "laptop"."""
 
 import asyncio
-import pathlib
 import signal
-import sys
 import unittest
 import warnings
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
 import p2p_client as p2p
-import standby_test
-from deploy_test import SOURCE
-from machines import NetworkCase, network_of
-from wire import until
+from standby_kit import StandbyCase
+from testbed.local.deployed_service import SOURCE
+from testbed.network.machines import network_of
+from testbed.wire import until
 
 
-class Discovery(NetworkCase):
-    start_cluster = standby_test.Standby.start_cluster
-    add_standby = standby_test.Standby.add_standby
-    wait_roster = standby_test.Standby.wait_roster
-    wait_until_writer_is_off = standby_test.Standby.wait_until_writer_is_off
-
+class Discovery(StandbyCase):
     def environ(self, home):
         return {"HOME": str(self.laptop.home / home), "P2P_COORD": self.hub.at, "P2P_API_TOKEN": self.key}
 

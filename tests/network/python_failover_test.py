@@ -4,31 +4,25 @@ import json
 import pathlib
 import shutil
 import signal
-import sys
 import time
 import unittest
 import warnings
 from unittest import mock
 
-sys.dont_write_bytecode = True
-SDK = pathlib.Path(__file__).resolve().parents[2] / "sdk"
-sys.path.insert(0, str(SDK / "client"))
 import p2p_client as p2p
-import standby_test
-from machines import NetworkCase, done, network_of
+from standby_kit import StandbyCase, claim_of, users
+from testbed.network.machines import done, network_of
+
+SDK = pathlib.Path(__file__).resolve().parents[2] / "sdk"
 
 
-class Failover(NetworkCase):
-    start_cluster = standby_test.Standby.start_cluster
-    add_standby = standby_test.Standby.add_standby
-    wait_roster = standby_test.Standby.wait_roster
-
+class Failover(StandbyCase):
     def setUp(self):
         self.start_cluster("web")
         self.add_standby(self.hub2, self.hub)
         self.enterContext(network_of(self.laptop))
         self.laptop.run("login", self.hub.at, "--claim",
-                        standby_test.claim_of(self.hub.run("user", "add", "ann", "--role", "admin")))
+                        claim_of(self.hub.run("user", "add", "ann", "--role", "admin")))
         self.laptop.run("nodes")
         self.login = {"HOME": str(self.laptop.home)}
         self.key = self.login | {"P2P_COORD": self.hub.at,
@@ -59,7 +53,7 @@ class Failover(NetworkCase):
             self.hub.node.send_signal(signal.SIGCONT)
         self.wait_roster(self.hub2, ("hub", "writer", "running"), ("hub2", "standby", "running"))
         client.request("POST", "/admin/users", {"name": "eve", "role": "viewer"})
-        self.assertIn("eve", standby_test.users(self.hub))
+        self.assertIn("eve", users(self.hub))
         self.assertEqual(client.call("system.ping", target="local")["node_id"], "hub2")
 
     def check_a_job_whose_writer_is_lost(self):

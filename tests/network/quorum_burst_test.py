@@ -2,14 +2,12 @@
 
 import concurrent.futures
 import contextlib
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import PROGRAM
-from quorum import QuorumCase, table_of, users
-from wire import UnixConnection, exchange, until
+from testbed.network.machines import PROGRAM
+from testbed.network.quorum import QuorumCase, table_of, users
+from testbed.wire import UnixConnection, exchange, until
 
 CLIENTS, CHANGES = 12, 36
 LONG_SYNC = 1.7   # seconds; longer than the time limit of a read from etcd

@@ -3,29 +3,18 @@
 import base64
 import contextlib
 import os
-import shutil
 import signal
 import socket
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NFT, PATH, Machine
-from quorum import QuorumCase, etcd_of, frozen, report, users
-from wire import UnixConnection, exchange, until
+from own_etcd import ETCD, install_etcd
+from testbed.network.machines import NFT, Machine
+from testbed.network.quorum import QuorumCase, etcd_of, frozen, report, users
+from testbed.wire import UnixConnection, exchange, until
 
-ETCD = shutil.which("etcd", path=PATH)
 WORKING = f'case $* in *--max-snapshots*) exit 2;; esac\nexec {ETCD} "$@" --quota-backend-bytes=3000000'  # 3.8 lacks that flag
 UNTIL_ETCD_STOPS_DIALLING = 8  # seconds; a new connection would show whether a member works, and so hide a fault
-
-
-def install_etcd(machine: Machine, script: str) -> None:
-    new = machine.home / "etcd.new"
-    new.write_text(f"#!/bin/sh\n{script}\n")
-    new.chmod(0o755)
-    new.rename(machine.home / "etcd")
-    machine.env["PATH"] = f"{machine.home}:{PATH}"
 
 
 def etcd_accepts(machine: Machine, path: str, **body: str) -> bool:

@@ -1,14 +1,12 @@
 """An exclusive service with three coordinators. The leases have their real length, so this mostly sleeps."""
 
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from quorum import QuorumCase
-from exclusive_kit import Solo
-from wire import until
+from testbed.local.exclusive_kit import Solo
+from testbed.network.quorum import QuorumCase
+from testbed.wire import until
 
 
 class Exclusive(QuorumCase):

@@ -4,13 +4,11 @@ import concurrent.futures
 import json
 import signal
 import subprocess
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from quorum import IS_LONG, QuorumCase, frozen, greeter_on, join_as, table_of, users
-from wire import until
+from testbed.network.quorum import IS_LONG, QuorumCase, frozen, greeter_on, join_as, table_of, users
+from testbed.wire import until
 
 
 class Failover(QuorumCase):

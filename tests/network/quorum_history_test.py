@@ -9,14 +9,12 @@ import os
 import random
 import re
 import signal
-import sys
 import threading
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from quorum import IS_LONG, QuorumCase, frozen, join_as, table_of
-from wire import until
+from testbed.network.quorum import IS_LONG, QuorumCase, frozen, join_as, table_of
+from testbed.wire import until
 
 SEED = int(os.environ.get("P2P_TEST_SEED", "1"))
 

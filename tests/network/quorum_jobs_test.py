@@ -1,23 +1,12 @@
 """Retries, idempotency keys and the restart rule with three coordinators."""
 
 import concurrent.futures
-import contextlib
-import http.client
 import signal
-import ssl
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from quorum import QuorumCase, network_of
-from wire import exchange, until
-
-
-def request(machine, verb, path, body=None):
-    context = ssl.create_default_context()
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    with network_of(machine), contextlib.closing(http.client.HTTPSConnection(machine.address, 8001, context=context)) as to:
-        return exchange(to, verb, path, body, machine.token)
+from credentials import request
+from testbed.network.quorum import QuorumCase
+from testbed.wire import until
 
 
 class QuorumJobs(QuorumCase):

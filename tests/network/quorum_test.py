@@ -7,14 +7,12 @@ import pathlib
 import re
 import shutil
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import done
-from quorum import IS_LONG, QuorumCase, claim_of, etcd_of, greeter_on, join_as, report, table_of, users
-from wire import until
+from testbed.network.machines import done
+from testbed.network.quorum import IS_LONG, QuorumCase, claim_of, etcd_of, greeter_on, join_as, report, table_of, users
+from testbed.wire import until
 
 
 class Membership(QuorumCase):

@@ -5,15 +5,13 @@ import random
 import shlex
 import string
 import subprocess
-import sys
 import unittest
 import urllib.parse
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from quorum_jobs_test import request
-from vars_kit import Vars
-from wire import until
+from credentials import request
+from testbed.local.vars_kit import Vars
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 SERVICE = {"service.toml": 'vars = { password = "PASSWORD" }\n', "main.py": """
 from urllib.parse import quote

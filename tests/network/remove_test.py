@@ -1,11 +1,9 @@
 """A machine that is removed from the cluster: it has no access from then on, and returns only with a new join token."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 
 class Removing(NetworkCase):

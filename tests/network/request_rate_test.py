@@ -1,11 +1,9 @@
 """How many requests a user may send from another machine (http.rate_per_user)."""
 
 import json
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
+from testbed.network.machines import Machines, NetworkCase
 
 INTERNAL_NAME = "node.p2p-admin.internal"  # nodes ask for this server name; only then certificates of clients count
 

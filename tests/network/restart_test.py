@@ -1,12 +1,10 @@
 """Nodes of several machines stop, are killed and return: they need no option again, and nothing is lost."""
 
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 
 class Restarting(NetworkCase):

@@ -1,27 +1,11 @@
 """The coordinator's state directory is lost, and an old backup of it restored."""
 
 import re
-import shutil
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, cluster
-from wire import until
-
-
-def back_up(machine):
-    """Without the temporary files, which the running node may rename meanwhile."""
-    shutil.copytree(machine.state, machine.home / "backup", ignore=shutil.ignore_patterns("run", ".*.new"))
-
-
-def restore(machine):
-    machine.stop()
-    shutil.rmtree(machine.state)
-    shutil.copytree(machine.home / "backup", machine.state)
-    for path in (machine.state, *machine.state.rglob("*")):
-        shutil.chown(path, machine.user, machine.user)
-    machine.start("coordinator")
+from restores import back_up, restore
+from testbed.network.machines import Machines, NetworkCase, cluster
+from testbed.wire import until
 
 
 class Restoring(NetworkCase):

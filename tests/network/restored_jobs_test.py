@@ -1,11 +1,9 @@
 """A job that was in progress at the time of a backup does not run its commands again after a restore."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
 
 
 class RestoredJobs(NetworkCase):

@@ -2,13 +2,11 @@
 
 import concurrent.futures
 import json
-import sys
-import time
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.network.running_work import has_stopped_growing, lines
+from testbed.wire import until
 
 SERVICE = '''
 from service_framework import BaseService, service_method
@@ -18,16 +16,6 @@ class Run(BaseService):
     async def version(self) -> str:
         return "1"
 '''
-
-
-def lines(file):
-    return len(file.read_text().splitlines()) if file.exists() else 0
-
-
-def has_stopped_growing(file):
-    before = lines(file)
-    time.sleep(0.5)  # five turns of the command that writes it
-    return lines(file) == before
 
 
 class Revoking(NetworkCase):

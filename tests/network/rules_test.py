@@ -6,12 +6,10 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, cluster
-from wire import until
+from testbed.network.machines import Machines, NetworkCase, cluster
+from testbed.wire import until
 
 SERVICE = '''
 import asyncio

@@ -3,16 +3,14 @@
 import pathlib
 import shutil
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from machines import network_of
-from notify_kit import Receiver
-from quorum import QuorumCase, table_of
-from quorum_jobs_test import request
-from wire import until
+from credentials import request
+from testbed.local.notify_kit import Receiver
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import network_of
+from testbed.network.quorum import QuorumCase, table_of
+from testbed.wire import until
 
 WORD = {"name": "word", "pattern": "[a-z]+", "default": "plain"}
 

@@ -2,16 +2,14 @@
 
 import collections
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from full_disk_test import filled
-from machines import Machine, Machines, done
-from quorum import HUBS, IS_LONG, QuorumCase, claim_of, frozen
-from schedules_kit import Clock, Schedules, seconds
-from wire import until
+from small_disks import filled
+from testbed.local.schedules_kit import Clock, Schedules, seconds
+from testbed.network.machines import Machine, Machines, done
+from testbed.network.quorum import HUBS, IS_LONG, QuorumCase, claim_of, frozen
+from testbed.wire import until
 
 WEB = {"nodes": ["web"]}
 

@@ -16,15 +16,12 @@ import collections
 import concurrent.futures
 import json
 import pathlib
-import shutil
 import subprocess
 import sys
-import unittest
 
-sys.dont_write_bytecode = True
-from machines import HERE, NFT, PATH, WHY_NOT
-import npm_packages
-from seeded.situations import SEEN_PREFIX, Seen
+from testbed import TESTS
+from testbed.network.isolated_run import ISOLATED, why_not
+from testbed.seeded.situations import SEEN_PREFIX, Seen
 
 # Each with the situations that it is here for.
 FIXED_SEEDS = {
@@ -35,9 +32,6 @@ FIXED_SEEDS = {
     343: [Seen.RECOVERED_OUTDATED, Seen.REPORTED_LOSS],  # three coordinators
 }
 SKIPPED = 77
-# All processes, mounts and networks of a seed end with these namespaces. The shell reaps orphans.
-ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c",
-            'mount -t tmpfs -o mode=755 tmpfs /run && TMPDIR=/run timeout --verbose 550 "$@"; exit', "sh"]
 
 
 def seeds_in(text: str) -> list[int]:
@@ -47,20 +41,10 @@ def seeds_in(text: str) -> list[int]:
     return seeds
 
 
-def why_not() -> str | None:
-    if not NFT or not shutil.which("etcd", path=PATH):
-        return "nft and etcd are needed (Debian: apt install nftables etcd-server)"
-    try:
-        npm_packages.install(HERE.parent / "sso")  # the identity provider; a seed's own network reaches no registry
-    except unittest.SkipTest as reason:
-        return str(reason)
-    return WHY_NOT or subprocess.run([*ISOLATED, "unshare", "--user", "true"], capture_output=True, text=True, check=False).stderr
-
-
 def run(seed: int, logs: pathlib.Path | None) -> tuple[bool, collections.Counter[str]]:
     """Whether it has passed, and how often it saw each situation."""
     keep = [str(logs.resolve() / str(seed))] if logs else []
-    ran = subprocess.run([*ISOLATED, sys.executable, "-Bum", "seeded.scenario", str(seed), *keep], cwd=HERE, text=True,
+    ran = subprocess.run([*ISOLATED, sys.executable, "-Bum", "testbed.seeded.scenario", str(seed), *keep], cwd=TESTS, text=True,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True, check=False)
     before, _, rest = ran.stdout.partition(SEEN_PREFIX)
     counts, _, after = rest.partition("\n")

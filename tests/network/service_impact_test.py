@@ -2,13 +2,11 @@
 
 import json
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from wire import until
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.wire import until
 
 SERVICE = """
 from service_framework import BaseService, service_method

@@ -3,15 +3,13 @@
 import os
 import shutil
 import signal
-import sys
 import unittest
 import uuid
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from receivers import receiver_on
-from watcher_kit import SOURCE, ask, deploy, wait_running
-from wire import until
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.receivers import receiver_on
+from testbed.network.watcher_kit import SOURCE, ask, deploy, wait_running
+from testbed.wire import until
 
 SECRET, SETTINGS = "zq7-secret-word", 'vars = { word = "WORD" }\n'
 

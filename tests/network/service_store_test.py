@@ -7,26 +7,22 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import http.client
 import json
 import os
 import pathlib
 import signal
-import socket
-import ssl
-import sys
 import time
 import unittest
 from collections.abc import Iterator
 from typing import Any
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from machines import Machine, Machines, NetworkCase, network_of
-from quorum import IS_LONG, QuorumCase, etcd_of
-from store_kit import (POOL, SOURCE, allow_conversion, ask, ask_all, call_directly, deploy, forbid_conversion, is_converted,
-                       outcomes, saved, writing)
-from wire import exchange, expect_status, until
+from store_faults import as_node, batch_of
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import Machine, Machines, NetworkCase
+from testbed.network.quorum import IS_LONG, QuorumCase, etcd_of
+from testbed.network.store_kit import (POOL, SOURCE, allow_conversion, ask, ask_all, call_directly, deploy, forbid_conversion,
+                                       is_converted, outcomes, saved, writing)
+from testbed.wire import until
 
 
 @contextlib.contextmanager
@@ -49,23 +45,6 @@ def ping_seconds(machine: Machine) -> float:
     begun = time.monotonic()
     call_directly(machine, "system/ping", {"target": machine.name})
     return time.monotonic() - begun
-
-
-def as_node(worker: Machine, writer: Machine, path: str, body: Any) -> Any:
-    context = ssl.create_default_context(cafile=worker.state / "tls/ca.pem")
-    context.check_hostname = False
-    context.load_cert_chain(*(worker.state / f"tls/node-{worker.name}.{kind}" for kind in ("pem", "key")))
-    with network_of(worker), contextlib.closing(http.client.HTTPSConnection(writer.address, 8001, context=context)) as to:
-        to.sock = context.wrap_socket(socket.create_connection((writer.address, 8001), 30),
-                                      server_hostname="node.p2p-admin.internal")
-        return exchange(to, "POST", "/peer/stores/" + path, body)
-
-
-def batch_of(worker: Machine, writer: Machine, store: str, epoch: int) -> Any:
-    request = {"method": "store_put", "store": store, "epoch": epoch, "params": '{"key": "sent", "value": 1}'}
-    ticket = as_node(worker, writer, "ticket", {})
-    expect_status(ticket.status == 200, ticket.json)
-    return ticket.json | {"requests": [request]}
 
 
 class Local(NetworkCase):

@@ -3,17 +3,11 @@
 import os
 import signal
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from wire import until
-
-
-def is_running(pid):
-    state = subprocess.run(["ps", "-o", "stat=", "-p", pid], capture_output=True, text=True, check=False).stdout
-    return state[:1] not in ("", "Z")
+from testbed.network.machines import NetworkCase, cluster
+from testbed.network.running_work import is_running
+from testbed.wire import until
 
 
 class Shells(NetworkCase):

@@ -1,17 +1,13 @@
 """Simultaneous commands do not each count on the other's copy of a service, and every client shows a job's warnings."""
 
 import concurrent.futures
-import pathlib
 import shutil
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
 import p2p_client as p2p
-from machines import NetworkCase, cluster, network_of
-from wire import until
+from testbed.network.machines import NetworkCase, cluster, network_of
+from testbed.wire import until
 
 SERVICE = """
 from service_framework import BaseService, service_method

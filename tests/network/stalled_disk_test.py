@@ -3,16 +3,14 @@
 import contextlib
 import re
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import PROGRAM, Machines, network_of
-from exclusive_kit import Solo
-from notify_kit import Receiver
-from quorum import HUBS, QuorumCase
-from schedules_kit import Clock, Schedules
-from wire import UnixConnection, exchange, until
+from testbed.local.exclusive_kit import Solo
+from testbed.local.notify_kit import Receiver
+from testbed.local.schedules_kit import Clock, Schedules
+from testbed.network.machines import PROGRAM, Machines, network_of
+from testbed.network.quorum import HUBS, QuorumCase
+from testbed.wire import UnixConnection, exchange, until
 
 
 def socket_of(machine):

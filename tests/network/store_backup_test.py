@@ -4,16 +4,14 @@ import contextlib
 import itertools
 import signal
 import subprocess
-import sys
 import tarfile
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import PROGRAM, done
-from quorum import IS_LONG, QuorumCase
-from store_kit import POOL, ask, deploy, is_converted, saved
-from wire import until
+from testbed.network.machines import PROGRAM, done
+from testbed.network.quorum import IS_LONG, QuorumCase
+from testbed.network.store_kit import POOL, ask, deploy, is_converted, saved
+from testbed.wire import until
 
 ROWS = [f"row/{number}" for number in range(20)]
 

@@ -4,33 +4,15 @@ import contextlib
 import itertools
 import os
 import signal
-import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import PROGRAM, Machines, NetworkCase, done
-from quorum import IS_LONG
-from store_kit import POOL, SOURCE, allow_conversion, ask, ask_all, deploy, forbid_conversion, is_converted, outcomes, saved
-from wire import until
-
-
-def prepare_faults(machine):
-    machine.env |= {"STORE_FAULT": str(machine.home / "fault"), "LD_PRELOAD": str(PROGRAM.parent / "p2p_store_faults.so")}
-
-
-@contextlib.contextmanager
-def fault(machine, rule):
-    """Yields whether the node has met it."""
-    file, met = machine.home / "fault", machine.home / "fault.met"
-    met.unlink(missing_ok=True)
-    file.touch()
-    os.chown(file, machine.user, machine.user)
-    file.write_text(rule)
-    try:
-        yield met.exists
-    finally:
-        file.unlink()
+from store_faults import fault, prepare_faults, status
+from testbed.network.machines import Machines, NetworkCase, done
+from testbed.network.quorum import IS_LONG
+from testbed.network.store_kit import (POOL, SOURCE, allow_conversion, ask, ask_all, deploy, forbid_conversion, is_converted,
+                                       outcomes, saved)
+from testbed.wire import until
 
 
 @contextlib.contextmanager
@@ -43,10 +25,6 @@ def full_disk(machine):
         yield
     finally:
         filler.unlink()
-
-
-def status(machine):
-    return machine.ran("status").stdout
 
 
 def remember_documents(machine):

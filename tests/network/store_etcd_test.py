@@ -3,14 +3,12 @@
 import contextlib
 import signal
 import sqlite3
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
 from etcd_tap import encoded, etcd, etcd_response, keys_of, start_tapped
-from quorum import QuorumCase
-from store_kit import ask, deploy, saved
-from wire import until
+from testbed.network.quorum import QuorumCase
+from testbed.network.store_kit import ask, deploy, saved
+from testbed.wire import until
 
 
 def puts(key):

@@ -11,12 +11,11 @@ import threading
 import time
 import unittest
 
-sys.dont_write_bytecode = True
 from etcd_tap import encoded, etcd
-from exclusive_kit import Solo
-from quorum import QuorumCase, etcd_of
-from store_kit import POOL, ask, deploy, saved
-from wire import UnixConnection, exchange, until
+from testbed.local.exclusive_kit import Solo
+from testbed.network.quorum import QuorumCase, etcd_of
+from testbed.network.store_kit import POOL, ask, deploy, saved
+from testbed.wire import UnixConnection, exchange, until
 
 LONG = next((word for word in sys.argv if word.startswith("--long")), "")
 SECONDS = int(LONG.partition("=")[2] or 3600) if LONG else 12

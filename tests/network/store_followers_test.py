@@ -6,20 +6,17 @@ import json
 import pathlib
 import shutil
 import signal
-import sys
 import tempfile
 import threading
 import types
 import unittest
 
-sys.dont_write_bytecode = True
-from going_back_test import superseded, values
-from machines import IP, PATH, done
-from quorum import IS_LONG, QuorumCase
-from service_store_test import as_node
-from store_disk_test import fault, prepare_faults, status
-from store_kit import POOL, ask, deploy, forbid_conversion, is_converted, saved
-from wire import until
+from restores import superseded, values
+from store_faults import as_node, fault, prepare_faults, status
+from testbed.network.machines import IP, PATH, done
+from testbed.network.quorum import IS_LONG, QuorumCase
+from testbed.network.store_kit import POOL, ask, deploy, forbid_conversion, is_converted, saved
+from testbed.wire import until
 
 ROWS = 49_000 if IS_LONG else 2000
 SLOTS = 40  # of 20 kB, so that their changes need two pages

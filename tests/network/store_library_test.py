@@ -1,13 +1,11 @@
 """A coordinator loads SQLite only for a database, and loses no store when the library is missing."""
 
 import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
-from store_kit import ask, deploy, is_converted, saved
-from wire import until
+from testbed.network.machines import Machines, NetworkCase
+from testbed.network.store_kit import ask, deploy, is_converted, saved
+from testbed.wire import until
 
 START = ("coordinator", "--listen", "0.0.0.0", "--node-id", "hub")
 

@@ -6,15 +6,13 @@ import contextlib
 import json
 import signal
 import sqlite3
-import sys
 import unittest
 import zlib
 
-sys.dont_write_bytecode = True
 from etcd_tap import encoded, etcd, etcd_response, keys_of, start_tapped
-from quorum import IS_LONG, QuorumCase
-from store_kit import allow_conversion, ask, deploy, forbid_conversion, is_converted, saved, writing
-from wire import until
+from testbed.network.quorum import IS_LONG, QuorumCase
+from testbed.network.store_kit import allow_conversion, ask, deploy, forbid_conversion, is_converted, saved, writing
+from testbed.wire import until
 
 
 def clears(body):

@@ -2,14 +2,12 @@
 
 import contextlib
 import random
-import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from store_kit import POOL, allow_conversion, ask, deploy, forbid_conversion, is_converted, saved
-from wire import UnixConnection, exchange, until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.network.store_kit import POOL, allow_conversion, ask, deploy, forbid_conversion, is_converted, saved
+from testbed.wire import UnixConnection, exchange, until
 
 
 class Pages(NetworkCase):

@@ -2,15 +2,13 @@
 
 import contextlib
 import os
-import sys
 import tarfile
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase, done
-from store_kit import ask, deploy
-from wire import until
+from testbed.network.machines import Machines, NetworkCase, done
+from testbed.network.store_kit import ask, deploy
+from testbed.wire import until
 
 
 @contextlib.contextmanager

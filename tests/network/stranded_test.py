@@ -1,11 +1,9 @@
 """No machine is cut off, and no audit log leaves the cluster, without a word."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from wire import until
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.wire import until
 
 
 class Stranded(HubCase):

@@ -1,11 +1,9 @@
 """What a machine without any credential learns from a node that all can reach."""
 
 import json
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
+from testbed.network.machines import Machines, NetworkCase
 
 
 class Strangers(NetworkCase):

@@ -2,12 +2,10 @@
 
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import HERE, IP, NetworkCase, cluster
-import npm_packages
+from testbed import TESTS, npm_packages
+from testbed.network.machines import IP, NetworkCase, cluster
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 
@@ -21,13 +19,13 @@ class Dashboard(NetworkCase):
 
     @unittest.skipUnless(CHROMIUM, "chromium is not installed")
     def test_a_user_needs_only_her_login_and_loses_the_dashboard_with_it(self):
-        tools = npm_packages.install(HERE.parent / "browser")
+        tools = npm_packages.install(TESTS / "browser")
         net = self.enterContext(cluster("web1", "web2", spare=("laptop",)))
         first, second, laptop = (net[name] for name in ("web1", "web2", "laptop"))
         laptop.run(*first.run("user", "add", "ann", "--role", "admin").split()[1:])
         ui = self.start(laptop.words("ui", "--no-browser"), env=laptop.env, stderr=subprocess.PIPE)
         link = ui.stdout.readline().strip()
-        steps = ["timeout", "300", "node", HERE / "ui.mjs", link, CHROMIUM, tools, second.home / "typed"]
+        steps = ["timeout", "300", "node", TESTS / "network/ui.mjs", link, CHROMIUM, tools, second.home / "typed"]
         browser = self.start([IP, "netns", "exec", laptop.space, *steps])
         self.assertEqual(browser.stdout.readline(), "listening\n")
         self.assertEqual((second.home / "typed").read_text(), "web2\n")

@@ -1,13 +1,11 @@
 """A machine had a cluster of its own, on loopback, before it became part of a larger one."""
 
 import json
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import Machines, NetworkCase
-from counted import COUNTED
-from wire import until
+from testbed.local.counted import COUNTED
+from testbed.network.machines import Machines, NetworkCase
+from testbed.wire import until
 
 
 class Growing(NetworkCase):

@@ -4,16 +4,14 @@ import contextlib
 import json
 import shutil
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from dial_out_trust_test import as_node
-from machines import Machine, Machines, NetworkCase, cluster, done
-from quorum import QuorumCase
-from vars_kit import SHOP, Vars
-from wire import Answer, UnixConnection, exchange, until
+from node_requests import as_node
+from testbed.local.vars_kit import SHOP, Vars
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import Machine, Machines, NetworkCase, cluster, done
+from testbed.network.quorum import QuorumCase
+from testbed.wire import Answer, UnixConnection, exchange, until
 
 
 def vars_of(machine: Machine) -> Vars:

@@ -5,12 +5,10 @@ tests/browser/views.mjs has the steps, and explains how to save screenshots."""
 import os
 import shutil
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import HERE, IP, PATH, Machines, NetworkCase, until
-import npm_packages
+from testbed import TESTS, npm_packages
+from testbed.network.machines import IP, PATH, Machines, NetworkCase, until
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser")
 CONTROL, WEB, OFF = "control-01.fra1.example.net", "storefront-prod-02.fra1.example.net", "postgres-replica-03.ams3.example.net"
@@ -33,7 +31,7 @@ test "$(hostname)" = control || {{ echo 'connection to {OFF} refused' >&2; exit 
 
 
 def start_nodes(net):
-    programs = shutil.copytree(HERE.parent / "guide/programs", net.folder / "programs")
+    programs = shutil.copytree(TESTS / "guide/programs", net.folder / "programs")
     for name in ("control", "web", "off"):
         net[name].env |= {"PATH": f"{programs}:{PATH}", "P2P_SYSTEM_SERVICES_ALLOW": "nginx.service",
                           "P2P_FACTS_DISK_FULL_PERCENT": "1" if name == "web" else "0"}
@@ -75,7 +73,7 @@ def browse(net):
     env = {"P2P_URL": f"https://{control.at}", "CHROMIUM": CHROMIUM, "P2P_NODES": f"{CONTROL} {WEB} {OFF}",
            "P2P_INVITATION": control.run("user", "add", "on-call@example.net", "--role", "admin").strip()}
     return subprocess.run([IP, "netns", "exec", net["phone"].space, "node", "--test", "--test-reporter=spec", "views.mjs"],
-                          cwd=npm_packages.install(HERE.parent / "browser"), env=os.environ | env, timeout=550, check=False)
+                          cwd=npm_packages.install(TESTS / "browser"), env=os.environ | env, timeout=550, check=False)
 
 
 class Views(NetworkCase):

@@ -2,13 +2,11 @@
 
 import json
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from machines import NetworkCase, cluster
-from quorum import QuorumCase, claim_of
-from wire import until
+from testbed.network.machines import NetworkCase, cluster
+from testbed.network.quorum import QuorumCase, claim_of
+from testbed.wire import until
 
 
 class Waiting:

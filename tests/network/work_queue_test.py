@@ -5,13 +5,11 @@ import contextlib
 import os
 import pathlib
 import signal
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-from quorum import IS_LONG, QuorumCase, etcd_of
-from wire import UnixConnection, exchange, expect_status, until
+from testbed.network.quorum import IS_LONG, QuorumCase, etcd_of
+from testbed.wire import UnixConnection, exchange, expect_status, until
 
 EXAMPLE = pathlib.Path(__file__).parents[2] / "services/examples/work_queue/main.py"
 ITEMS, WORKERS = 20_000 if IS_LONG else 2000, 20

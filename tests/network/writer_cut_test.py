@@ -1,15 +1,14 @@
 """Only the writer loses its path to a node. The leases have their real length, so this mostly sleeps."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from dial_out import HubCase, hub_cluster
-from exclusive_kit import Solo
-from machines import Machine
-from quorum import QuorumCase, report
-from service_store_test import as_node, ask, batch_of, deploy, saved
-from wire import until
+from store_faults import as_node, batch_of
+from testbed.local.exclusive_kit import Solo
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import Machine
+from testbed.network.quorum import QuorumCase, report
+from testbed.network.store_kit import ask, deploy, saved
+from testbed.wire import until
 
 
 class WriterCut(QuorumCase, HubCase):

@@ -12,12 +12,11 @@ import pathlib
 import subprocess
 import sys
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(HERE.parent / "api"))
+from testbed import npm_packages
+from testbed.local.node import Node
 
-import npm_packages  # noqa: E402
-from node import Node  # noqa: E402
+HERE = pathlib.Path(__file__).resolve().parent
+
 
 TYPES = HERE.parents[1] / "web/src/openapi.d.ts"
 COMMAND = "tests/openapi/dashboard_types.py"

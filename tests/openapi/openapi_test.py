@@ -9,17 +9,16 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
+
+from testbed import RUN, npm_packages
+from testbed.local import node as harness
+from testbed.local.node import NodeCase
+from testbed.network.isolated_run import ISOLATED, why_not
+from testbed.wire import LOOP
+from tour import JOBS, recorded
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "api"), str(HERE.parent / "network")]
 
-import node as harness  # noqa: E402
-import npm_packages  # noqa: E402
-from node import NodeCase  # noqa: E402
-from seeded_test import ISOLATED, why_not  # noqa: E402
-from tour import JOBS, recorded  # noqa: E402
-from wire import LOOP  # noqa: E402
 
 # Their success needs a client's keys, a package's bytes, several coordinators or a fault; the stream of events never ends.
 NOT_OBSERVED = {"acknowledgeAuditGap", "claimUser", "confirmCa", "followEvents", "handOverWriter", "joinCluster", "putPackage",
@@ -107,7 +106,7 @@ class OpenApi(NodeCase):
             print(self.check(self.document, exchanges))
             self.skipTest(f"only a single node was checked: {reason}")
         npm_packages.install(HERE.parent / "sso")  # the identity provider; the tour reaches no registry
-        exchanges += json.loads(subprocess.check_output([*ISOLATED, sys.executable, "-B", HERE / "tour.py"]))
+        exchanges += json.loads(subprocess.check_output([*ISOLATED, *RUN, HERE / "tour.py"]))
         print(self.check(self.document, exchanges))
         used = {(one["path"], one["verb"]) for one in exchanges if one["status"] < 300}
         unused = {operation["operationId"] for path, verbs in json.loads(self.document.read_bytes())["paths"].items()

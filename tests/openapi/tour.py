@@ -4,19 +4,16 @@ openapi_test.py runs it in namespaces. The machines are those of network.seeded,
 act on stand-ins."""
 
 import json
-import pathlib
 import re
 import signal
 import sys
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("network", "sso")]
-
-from login_key import LoginKey  # noqa: E402
-from machines import IP, Machines, done  # noqa: E402
-from provider import Provider  # noqa: E402
-from seeded.host import Host  # noqa: E402
-from seeded.ledger import Ledger  # noqa: E402
-from wire import expect_status, until  # noqa: E402
+from testbed.network.machines import IP, Machines, done
+from testbed.seeded.host import Host
+from testbed.seeded.ledger import Ledger
+from testbed.sso.login_key import LoginKey
+from testbed.sso.provider import Provider
+from testbed.wire import expect_status, until
 
 SHOP = """
 from service_framework import BaseService, cluster, service_method

@@ -4,7 +4,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR NOT BUILD_TESTING)
 endif()
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 function(p2p_package_test name label)
-  add_test(NAME package.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  add_test(NAME package.${name} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(package.${name} PROPERTIES LABELS ${label} TIMEOUT 1800
     ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR}" SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 endfunction()

@@ -3,7 +3,8 @@
 import re
 import unittest
 
-from installed import TREE, put, run, temporary_folder
+from testbed import TREE
+from testbed.local.installed import put, run, temporary_folder
 
 RUNPATHS = {"p2p_admin": ["$ORIGIN/../lib/p2p_admin"], "p2p_as_root": [], "p2p_service_host": ["$ORIGIN"],
             "p2p_launch": [], "p2p_runner": ["$ORIGIN"], "libp2psdk.so": [], "libp2ptesting.so": [], "_p2p_codec.abi3.so": []}

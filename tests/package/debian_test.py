@@ -12,7 +12,8 @@ import socket
 import subprocess
 import unittest
 
-from installed import CLEAN, CPP_SERVICE, PYTHON_SERVICE, ROOT, TREE, Started, put, run, temporary_folder
+from testbed import ROOT, TREE
+from testbed.local.installed import CLEAN, CPP_SERVICE, PYTHON_SERVICE, Started, put, run, temporary_folder
 
 PACKAGING = ROOT / "packaging"
 UNIT = PACKAGING / "p2p-admin@.service"

@@ -2,16 +2,15 @@
 
 import json
 import re
-import sys
 import tempfile
-import tomllib
 import unittest
 from pathlib import Path
 
+import tomllib
+from downgrade import NODE_SETTINGS, Downgrade
+from toml_keys import keys_in
+
 ROOT = Path(__file__).parents[2]
-sys.path.insert(0, str(ROOT / "packaging/upgrade"))
-from downgrade import NODE_SETTINGS, Downgrade  # noqa: E402
-from toml_keys import keys_in  # noqa: E402
 
 
 def parsed_keys(table, prefix=""):

@@ -3,7 +3,8 @@
 import os
 import unittest
 
-from installed import CPP_SERVICE, PYTHON_SERVICE, ROOT, TREE, Started, add_and_run_cpp_test, put, run, temporary_folder
+from testbed.local.installed import (CPP_SERVICE, PYTHON_SERVICE, ROOT, TREE, Started, add_and_run_cpp_test, put, run,
+                                     temporary_folder)
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(mine CXX)

@@ -7,7 +7,8 @@ import threading
 import time
 import unittest
 
-from installed import CLEAN, TREE, run, temporary_folder
+from testbed import TREE
+from testbed.local.installed import CLEAN, run, temporary_folder
 
 PROGRAM = TREE / "p2p_as_root"
 

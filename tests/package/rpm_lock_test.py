@@ -1,14 +1,12 @@
 """The upgrade's rpm commands while another program has rpm's lock."""
 
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
 
-sys.path.insert(0, str(Path(__file__).parents[2] / "packaging/upgrade"))
-import rpms  # noqa: E402
+import rpms
 
 LOCKED = "error: can't create transaction lock on /var/lib/rpm/.rpm.lock (Resource temporarily unavailable)"
 

@@ -6,7 +6,8 @@ import shutil
 import subprocess
 import unittest
 
-from installed import CPP_SERVICE, ROOT, TREE, add_and_run_cpp_test, put, run, temporary_folder
+from testbed import ROOT, TREE
+from testbed.local.installed import CPP_SERVICE, add_and_run_cpp_test, put, run, temporary_folder
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(mine CXX)

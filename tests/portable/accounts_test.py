@@ -1,14 +1,11 @@
 """Services with accounts of their own, from the archive and the rpm, on the oldest and the newest systemd."""
 
-import pathlib
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "machines"))
-import images
-from accounts import SHARED, AccountCase, ExecutableFiles
-from machines import wait_for
-from systems_test import PORTABLE, TOOLS, base_rpm
+from systems_kit import PORTABLE, TOOLS, base_rpm
+from testbed.systemd import images
+from testbed.systemd.accounts import SHARED, AccountCase, ExecutableFiles
+from testbed.systemd.machines import wait_for
 
 
 class Installed(ExecutableFiles):

@@ -6,8 +6,8 @@ import shutil
 import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "package"))
-from installed import CPP_SERVICE, PYTHON_SERVICE, TREE, Started, put, run, temporary_folder
+from testbed import TREE
+from testbed.local.installed import CPP_SERVICE, PYTHON_SERVICE, Started, put, run, temporary_folder
 
 
 class OnOldGlibc:

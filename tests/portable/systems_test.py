@@ -3,20 +3,14 @@
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "machines"))
-import images
-from own_account import DATA, check_notes, write_notes
-from upgrades import QUICK, SERVICE, UpgradeCase, package
+from systems_kit import PORTABLE, TOOLS, base_rpm
+from testbed.systemd import images
+from testbed.systemd.own_account import DATA, check_notes, write_notes
+from testbed.systemd.upgrades import QUICK, SERVICE, UpgradeCase, package
 
-PORTABLE = images.TREE.with_name("portable-amd64")
-TOOLS = ["systemd", "systemd-sysv", "dbus", "python3", "rpm", "python3-venv"]
-# Debian's rpm knows nothing of what dpkg has installed.
-BASE_SPEC = "Name: base\nVersion: 1\nRelease: 1\nSummary: -\nLicense: -\nBuildArch: noarch\n" \
-            "Provides: glibc = 2.28, /bin/sh, /usr/sbin/useradd, tzdata\n%description\n%files\n"
 OLD_KERNEL = "[Service]\nSystemCallFilter=~close_range openat2\nSystemCallErrorNumber=ENOSYS\n"
 
 
@@ -30,14 +24,6 @@ def build(version, program=None):
         subprocess.run([images.ROOT / "packaging/portable/build", images.TREE, tree, "amd64"], check=True,
                        env=os.environ | {"P2P_PACKAGE_VERSION": version}, stdout=subprocess.DEVNULL)
         return {kind: next(tree.glob(f"packages/*.{kind}")).read_bytes() for kind in ("tar.gz", "rpm")}
-
-
-def base_rpm():
-    with tempfile.TemporaryDirectory() as folder:
-        pathlib.Path(folder, "spec").write_text(BASE_SPEC)
-        subprocess.run(["rpmbuild", "--quiet", "-bb", f"--define=_topdir {folder}", f"--define=_dbpath {folder}/db",
-                        f"{folder}/spec"], check=True)
-        return next(pathlib.Path(folder).rglob("*.rpm")).read_bytes()
 
 
 class MixedFleet(UpgradeCase):

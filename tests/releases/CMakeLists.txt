@@ -25,7 +25,7 @@ function(p2p_release_tests version commit)
     elseif(case IN_LIST ARGN)
       set(file availability_test.py)
     endif()
-    add_test(NAME releases.${version}.${case} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${case})
+    add_test(NAME releases.${version}.${case} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${case})
     set_tests_properties(releases.${version}.${case} PROPERTIES LABELS releases FIXTURES_REQUIRED release_${version} TIMEOUT 600
       ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin;P2P_OLD_ADMIN=${folder}/build/quick/p2p_admin"
       SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")

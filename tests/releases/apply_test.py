@@ -1,15 +1,11 @@
 """`export` and `apply` in a cluster that release 1.3.0 has set up."""
 
-import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "apply"))
-from apply_kit import FILE, Applying, file_bytes
 from mixed_cluster import NEW, OLD, check_programs, put, versioned
-from machines import Machines, NetworkCase
-from wire import until
+from testbed.network.apply_kit import FILE, Applying, file_bytes
+from testbed.network.machines import Machines, NetworkCase
+from testbed.wire import until
 
 COMMANDS = ("label web env=prod team=shop", "config set log.level=debug --node web",
             "var set DB_HOST=db-1 --label env=prod --for shop --force",

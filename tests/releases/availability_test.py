@@ -1,15 +1,12 @@
 """Planned work and notifications in a cluster that still has nodes of release 1.3.0. Run it like mixed_test.py."""
 
-import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import PROGRAM as NEW, NetworkCase, network_of
 from mixed_cluster import OLD, Cluster, check_programs, result, rows
-from notify_kit import Receiver
-from wire import until
+from testbed.local.notify_kit import Receiver
+from testbed.network.machines import PROGRAM as NEW
+from testbed.network.machines import NetworkCase, network_of
+from testbed.wire import until
 
 
 def setUpModule():

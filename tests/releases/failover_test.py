@@ -1,16 +1,13 @@
 """Exclusive services in a cluster that still has nodes of release 1.3.0. Run it like mixed_test.py."""
 
-import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import PROGRAM as NEW, Machines
-from exclusive_kit import Solo
-from failover_kit import FailoverCase
 from mixed_cluster import OLD, check_programs
-from wire import until
+from testbed.local.exclusive_kit import Solo
+from testbed.network.failover_kit import FailoverCase
+from testbed.network.machines import PROGRAM as NEW
+from testbed.network.machines import Machines
+from testbed.wire import until
 
 
 def setUpModule():

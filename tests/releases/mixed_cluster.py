@@ -6,12 +6,10 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import PROGRAM as NEW, Machines, done
-from wire import until
+from testbed.network.machines import PROGRAM as NEW
+from testbed.network.machines import Machines, done
+from testbed.wire import until
 
 OLD = pathlib.Path(os.environ.get("P2P_OLD_ADMIN", "")).resolve()
 NAMES = ["db", "hub", "web"]

@@ -11,16 +11,14 @@ import pathlib
 import re
 import shutil
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import PROGRAM as NEW, Machine, Machines, NetworkCase
 from mixed_cluster import (NAMES, OLD, Cluster, check_programs, http_get, in_background, lines, put, result, rows, versioned,
                            wait_result)
-from quorum import join_as, table_of
-from wire import until
+from testbed.network.machines import PROGRAM as NEW
+from testbed.network.machines import Machine, Machines, NetworkCase
+from testbed.network.quorum import join_as, table_of
+from testbed.wire import until
 
 OWN_NAMES = """#include <p2p/service.hpp>
 using namespace p2p;

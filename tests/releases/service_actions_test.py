@@ -1,18 +1,15 @@
 """Services start runbooks and raise problems in a cluster with release 1.3.0. Run it like mixed_test.py."""
 
-import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import PROGRAM as NEW, Machines, NetworkCase, done
 from mixed_cluster import OLD, check_programs
-from receivers import receiver_on
-from seeded.host import Host
-from seeded.ledger import Ledger
-from watcher_kit import ask, deploy
-from wire import until
+from testbed.network.machines import PROGRAM as NEW
+from testbed.network.machines import Machines, NetworkCase, done
+from testbed.network.receivers import receiver_on
+from testbed.network.watcher_kit import ask, deploy
+from testbed.seeded.host import Host
+from testbed.seeded.ledger import Ledger
+from testbed.wire import until
 
 
 def setUpModule():

@@ -1,16 +1,13 @@
 """Stores through an upgrade from release 1.3.0, its rollback, and its end. Run it like mixed_test.py."""
 
 import json
-import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import PROGRAM as NEW, Machines, NetworkCase
 from mixed_cluster import OLD, check_programs
-from store_kit import allow_conversion, ask, deploy, is_converted, saved
-from wire import until
+from testbed.network.machines import PROGRAM as NEW
+from testbed.network.machines import Machines, NetworkCase
+from testbed.network.store_kit import allow_conversion, ask, deploy, is_converted, saved
+from testbed.wire import until
 
 
 def setUpModule():

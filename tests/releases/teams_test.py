@@ -1,15 +1,11 @@
 """Single sign-on, `user set` and the removal of a device, in clusters that have release 1.3.0."""
 
-import pathlib
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "sso"))
 from mixed_cluster import NEW, OLD, check_programs
-from machines import Machines, NetworkCase
-from sso_kit import Provider, Team, ask, users_of
-from wire import until
+from testbed.network.machines import Machines, NetworkCase
+from testbed.sso.sso_kit import Provider, Team, ask, users_of
+from testbed.wire import until
 
 
 class Teams(Team, NetworkCase):

@@ -8,11 +8,12 @@ endfunction()
 # Also list a slow test in areas.toml, from which --ci chooses.
 function(slow seconds)
   set_tests_properties(${ARGN} PROPERTIES COST ${seconds} LABELS slow)   # ctest adds to the labels
+  set_tests_properties(${ARGN} PROPERTIES ENVIRONMENT_MODIFICATION P2P_NEEDS_REAL_ROOT=set:1)   # see testbed/user_namespace.py
 endfunction()
 
 takes(60 host.python_sdk)
 takes(30 mcp api.calls demo guide.web-pages network.quorum_history system)
-takes(20 apply.access sso.expiry api.background api.rights)
+takes(20 apply.access sso.expiry api.background api.rights api.long_calls)
 takes(10 cli.config_shown cli.hints host.node_sdk_conformance host.node_sdk_process)
 takes(20 access api.drain cli.events cluster api.exclusive)
 takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.trial

@@ -11,7 +11,7 @@ file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
 foreach(test ${tests})
   cmake_path(GET test STEM name)
   string(REPLACE _test "" name ${name})
-  add_test(NAME sso.${name} COMMAND ${Python3_EXECUTABLE} -B ${test})
+  add_test(NAME sso.${name} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${test})
   set_tests_properties(sso.${name} PROPERTIES LABELS network TIMEOUT ${seconds}
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")

@@ -1,14 +1,12 @@
 """Logins and rights through what happens to a cluster: a restore, a new CA, a hub, and the loss of the writer."""
 
 import signal
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from sso_kit import UNCONFIRMED, Provider, Team, TeamCase, device_on, forget_tokens, log_in_at, users_of
-from dial_out import HubCase, hub_cluster
-from quorum import QuorumCase
-from wire import until
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.quorum import QuorumCase
+from testbed.sso.sso_kit import UNCONFIRMED, Provider, Team, TeamCase, device_on, forget_tokens, log_in_at, users_of
+from testbed.wire import until
 
 
 class Restoring(TeamCase):

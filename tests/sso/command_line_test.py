@@ -4,22 +4,17 @@ import contextlib
 import csv
 import http.client
 import json
-import pathlib
 import re
 import signal
 import socket
 import subprocess
-import sys
 import unittest
 import urllib.parse
 
-sys.dont_write_bytecode = True
-from sso_kit import UNAUTHORIZED, Provider, TeamCase, device_on, log_in_at, running
-from machines import network_of
-from wire import until
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sdk/client"))
 import p2p_client
+from testbed.network.machines import network_of
+from testbed.sso.sso_kit import UNAUTHORIZED, Provider, TeamCase, device_on, log_in_at, running
+from testbed.wire import until
 
 
 def saved_files(device):

@@ -3,18 +3,17 @@
 import base64
 import json
 import socket
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from sso_kit import HOLD, TeamCase, ask, audit, device_on, running, users_of
-from machines import HERE, Machines, network_of
-from schedules_kit import Clock
-from wire import until
+from testbed import ROOT
+from testbed.local.schedules_kit import Clock
+from testbed.network.machines import Machines, network_of
+from testbed.sso.sso_kit import HOLD, TeamCase, ask, audit, device_on, running, users_of
+from testbed.wire import until
 
 HOUR = 3600
 DEBIANS_PYTHON = "/usr/bin/python3"  # for which ./run installs cryptography
-PYTHON_CLIENT = f"import sys; sys.path.insert(0, '{HERE.parents[1]}/sdk/client'); import p2p_client; p2p_client.Cluster().nodes()"
+PYTHON_CLIENT = f"import sys; sys.path.insert(0, '{ROOT}/sdk/client'); import p2p_client; p2p_client.Cluster().nodes()"
 
 
 def expiry_of(token):

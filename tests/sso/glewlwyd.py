@@ -13,10 +13,11 @@ import unittest
 
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
-from machines import HERE, network_of
-from wire import exchange, until
+from testbed import TESTS
+from testbed.network.machines import network_of
+from testbed.wire import exchange, until
 
-ROOT = pathlib.Path(os.environ.get("P2P_GLEWLWYD", HERE.parents[1] / "build/glewlwyd"))
+ROOT = pathlib.Path(os.environ.get("P2P_GLEWLWYD", TESTS.parent / "build/glewlwyd"))
 PASSWORD, CLIENT_SECRET = "password", "secret-of-the-client"  # the first is that of a new database's administrator
 SCOPES = ["openid", "email", "groups"]
 SETTINGS = """

@@ -1,11 +1,9 @@
 """A second provider, which shares no code with the first: Debian's Glewlwyd, with a confidential client, PKCE and RS256."""
 
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from sso_kit import TeamCase
 from glewlwyd import Glewlwyd
+from testbed.sso.sso_kit import TeamCase
 
 
 class DebiansProvider(TeamCase):

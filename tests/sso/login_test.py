@@ -3,15 +3,13 @@
 import base64
 import contextlib
 import json
-import sys
 import time
 import unittest
 import uuid
 
-sys.dont_write_bytecode = True
-from login_key import LoginKey, query_of
-from sso_kit import UNAUTHORIZED, Provider, TeamCase, ask, audit, device_on, forget_tokens, log_in_at, users_of
-from wire import until
+from testbed.sso.login_key import LoginKey, query_of
+from testbed.sso.sso_kit import UNAUTHORIZED, Provider, TeamCase, ask, audit, device_on, forget_tokens, log_in_at, users_of
+from testbed.wire import until
 
 SECRET = "client-secret_of.the~test+with/signs%and:more"
 

@@ -1,11 +1,9 @@
 """People are promoted, lose rights, devices and groups, and leave. Their work on a worker ends exactly then."""
 
 import json
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-from sso_kit import HOLD, UNAUTHORIZED, TeamCase, ask, audit, forget_tokens, users_of
+from testbed.sso.sso_kit import HOLD, UNAUTHORIZED, TeamCase, ask, audit, forget_tokens, users_of
 
 
 class Rights(TeamCase):

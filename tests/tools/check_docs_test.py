@@ -1,12 +1,9 @@
 #!/usr/bin/env python3
 """tools/check_docs.py: what it takes for a comment, and which citations and routes it reports."""
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 import check_docs
 
 

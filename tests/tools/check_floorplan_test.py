@@ -1,12 +1,9 @@
 #!/usr/bin/env python3
 """tools/check_floorplan.py: the interfaces between features, and the list of their files."""
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 from check_floorplan import interface_findings, unlisted_cluster_files
 
 PLAN = {"groups": {"features": {"folders": ["a", "b", "c"]}}, "interfaces": {"Mail": {"provider": "a", "needed_by": ["b"]}}}

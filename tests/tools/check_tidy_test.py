@@ -24,7 +24,6 @@ class CheckTidy(unittest.TestCase):
                     for name in ("a.cpp", "a_test.cpp")]
         self.git("init", "-q")
         self.commit({".clang-tidy": CONFIG, "build/compile_commands.json": json.dumps(commands), "src/a.cpp": endless("old")})
-        self.commit({".ci/base": self.git("rev-parse", "HEAD")})
 
     def git(self, *words):
         author = ["-c", "user.name=t", "-c", "user.email=t@example.com"]
@@ -46,7 +45,7 @@ class CheckTidy(unittest.TestCase):
         self.commit({"src/a.cpp": "int fine;\n"})
         self.assertEqual(self.check()[0], 0)
 
-    def test_a_fresh_clone_has_all_commits_since_the_recorded_base_checked(self):
+    def test_a_fresh_clone_has_all_recent_commits_checked(self):
         self.commit({"src/a_test.cpp": endless("in_test"), "src/a.hpp": endless("in_header")})
         self.commit({"src/a.cpp": "int fine;\n"})
         self.git("update-ref", "refs/remotes/origin/main", "HEAD")
@@ -66,5 +65,6 @@ class CheckTidy(unittest.TestCase):
 
 if __name__ == "__main__":
     if shutil.which("clang-tidy-19") is None:
+        print("clang-tidy-19 is not installed")
         sys.exit(77)
     unittest.main()

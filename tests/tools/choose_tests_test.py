@@ -1,84 +1,26 @@
 #!/usr/bin/env python3
 """tools/choose_tests.py and `./run test --ci` on a small repository."""
 
-import pathlib
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-TESTS = {"quick": "api", "lint": "slow", "a": "slow", "a.more": "machines", "b": "slow", "b.more": "slow", "old": "releases"}
-AREAS = """
-always = "lint"
-parts = { tsan = 600 }
-sources = { b = "b/*_test.cpp" }
-area.a = { paths = "a/*", suites = "a a.*" }
-area.b = { paths = "b/*", suites = "b part:tsan b.more" }
-area.core = { paths = "core/*", suites = "b.more", wide = true }
-area.texts = { paths = "*.md *.sh .ci/*", suites = "" }
-"""
+from small_repository import Repository
+
 EVERYTHING = ["a", "b", "b.more", "a.more", "part:tsan"]
-# Replaces the last line of ./run, so that nothing is installed or compiled.
-STAND_INS = """
-bootstrap() { :; }; configure() { :; }; build() { :; }
-part_web() { echo web >>build/ran; }; part_tidy() { echo tidy >>build/ran; }; part_tsan() { echo tsan >>build/ran; }
-SECONDS=$1
-main test "${@:2}"
-"""
-
-
-class Repository(unittest.TestCase):
-    def setUp(self) -> None:
-        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
-        shutil.copytree(ROOT / "tools", self.root / "tools")
-        self.append("run", (ROOT / "run").read_text().removesuffix('main "$@"\n') + STAND_INS)
-        self.append(".gitignore", "build\ntools\n")
-        self.append("tests/schedule/areas.toml", AREAS)
-        for name, label in TESTS.items():
-            self.add_test(name, label)
-        self.git("init", "-q")
-        self.commit("a/x", "b/x_test.cpp", "core/x")
-        self.append(".ci/base", self.git("rev-parse", "HEAD"))
-        self.commit()
-
-    def append(self, name: str, text: str) -> None:
-        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
-        with open(self.root / name, "a", encoding="utf-8") as file:
-            file.write(text)
-
-    def add_test(self, name: str, label: str) -> None:
-        self.append(f"{name}.sh", f"echo {name} >>../ran; test ! -e ../{name}.fails\n")
-        self.append("build/release/CTestTestfile.cmake", f"add_test({name} /bin/sh {self.root}/{name}.sh)\n"
-                    f"set_tests_properties({name} PROPERTIES LABELS {label} COST 100 PROCESSORS 2)\n")
-
-    def git(self, *words: str) -> str:
-        return subprocess.check_output(["git", "-c", "user.name=t", "-c", "user.email=t@example.com", *words],
-                                       cwd=self.root, text=True)
-
-    def commit(self, *names: str) -> None:
-        for name in names:
-            self.append(name, "\n")
-        self.git("add", ".")
-        self.git("commit", "-q", "-m", "Change")
-
-    def output(self, *command: str, code: int = 0) -> str:
-        done = subprocess.run(command, cwd=self.root, capture_output=True, text=True, check=False, timeout=120)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout
 
 
 class Choice(Repository):
     def choose(self, *words: str, code: int = 0) -> list[str]:
-        return self.output(sys.executable, "tools/choose_tests.py", "build/release", *words, code=code).split()
+        return self.output(sys.executable, "tools/choose_tests.py", "build/quick", *words, code=code).split()
 
     def test_a_fresh_clone_counts_all_commits_since_the_base_and_a_branch_only_its_own(self) -> None:
         self.commit("a/x")
         self.commit("README.md")
         self.git("update-ref", "refs/remotes/origin/main", "HEAD")
         self.assertEqual(self.choose("next", "9000"), ["a", "a.more"])
+        self.base = ""
         self.commit("README.md")
         self.assertEqual(self.choose("next", "9000"), [])
 
@@ -96,16 +38,18 @@ class Choice(Repository):
         self.commit("new/x")
         self.assertEqual(self.choose("next", "9000"), EVERYTHING)
 
-    def test_an_unknown_base_concerns_all_suites(self) -> None:
-        (self.root / ".ci/base").write_text("1" * 40)
-        self.assertEqual(self.choose("next", "9000"), EVERYTHING)
+    def test_an_unknown_base_concerns_the_suites_of_recent_commits_and_then_all(self) -> None:
+        self.base = "1" * 40
+        self.commit("b/x")
+        self.commit("README.md")
+        self.assertEqual(self.choose("next", "9000"), ["b", "part:tsan", "b.more", "a", "a.more"])
         shutil.rmtree(self.root / ".git")
         self.assertEqual(self.choose("next", "9000"), EVERYTHING)
 
-    def test_edited_and_new_tests_are_required_or_named(self) -> None:
+    def test_edited_and_new_tests_go_first_or_are_named(self) -> None:
         self.commit("a.sh", "b/x_test.cpp", "quick.sh", "old.sh")
         self.add_test("new", "rare")
-        self.assertEqual(self.choose("required"), ["lint", "a", "b", "new"])
+        self.assertEqual(self.choose("next", "9000")[:3], ["b", "a", "new"])
         self.assertIn("--part=releases", self.choose("report"))
 
     def test_the_check_names_a_test_in_no_area_and_stale_entries(self) -> None:
@@ -116,8 +60,17 @@ class Choice(Repository):
 
 
 class Run(Repository):
-    def ran(self) -> list[str]:
-        return (self.root / "build/ran").read_text().split()
+    def test_a_skip_is_named_at_the_end_and_fails_ci_unless_it_is_expected(self) -> None:
+        (self.root / "quick.sh").write_text("echo needs root; exit 77")
+        self.assertRegex(self.output("bash", "run", "0"), r"needs root: quick\n1 test was NOT RUN.*\n$")
+        self.output("bash", "run", "0", "--ci", code=1)
+        (self.root / "quick.sh").write_text("echo no IPv6; exit 77")
+        self.output("bash", "run", "0", "--ci")
+
+    def test_the_ordinary_run_retries_nothing(self) -> None:
+        self.append("build/quick.fails", "")
+        self.output("bash", "run", "0", code=1)
+        self.assertEqual(self.ran(), ["quick"])
 
     def test_the_chosen_suites_run_once(self) -> None:
         self.commit("b/x")
@@ -125,13 +78,13 @@ class Run(Repository):
         self.assertRegex(self.output("bash", "run", "0", "--ci"), r"does not concern.*\n.*\^a\$ \^a.more\$\n")
         self.assertCountEqual(self.ran(), ["web", "quick", "lint", "tidy", "b", "tsan", "b.more"])
 
-    def test_a_late_run_keeps_edited_tests_and_prints_commands_that_run_the_rest(self) -> None:
+    def test_a_late_run_keeps_the_required_tests_and_prints_commands_that_run_the_rest(self) -> None:
         self.commit("b/x_test.cpp")
         said = self.output("bash", "run", "3000", "--ci")
-        self.assertCountEqual(self.ran(), ["web", "quick", "lint", "tidy", "b"])
+        self.assertCountEqual(self.ran(), ["web", "quick", "lint", "tidy"])
         for words in re.findall(r"lack of time.*\n +./run test (.*)", said):
             self.output("bash", "-c", f"bash run 0 {words}")
-        self.assertEqual(self.ran()[5:], ["tsan", "b.more"])
+        self.assertCountEqual(self.ran()[4:], ["tsan", "b", "b.more"])
 
     def test_a_failure_of_a_required_or_a_chosen_test_fails_the_run(self) -> None:
         self.commit("a/x")
@@ -143,5 +96,6 @@ class Run(Repository):
 
 if __name__ == "__main__":
     if shutil.which("git") is None:
+        print("git is not installed")
         sys.exit(77)
     unittest.main()

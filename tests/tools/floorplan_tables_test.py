@@ -2,12 +2,9 @@
 """tools/floorplan_tables.py: what it writes, and what it reports."""
 import json
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 from floorplan_tables import BEGIN, END, update
 
 

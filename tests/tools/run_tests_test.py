@@ -6,6 +6,8 @@ import sys
 import tempfile
 import unittest
 
+from testbed import RUN
+
 TOOL = pathlib.Path(__file__).resolve().parents[2] / "tools/run_tests.py"
 
 
@@ -15,7 +17,7 @@ class RunTests(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.tree = pathlib.Path(folder.name)
 
-    def run_tool(self, *scripts, arguments=(), more=""):
+    def run_tool(self, *scripts, arguments=("--retry", "/dev/stderr"), more=""):
         tests = "".join(f'add_test({name} sh -c [==[{script}]==])\n' for name, script in scripts)
         (self.tree / "CTestTestfile.cmake").write_text(tests + more)
         return subprocess.run([sys.executable, TOOL, *arguments, self.tree, "--parallel", "4"], text=True, capture_output=True,
@@ -28,19 +30,31 @@ class RunTests(unittest.TestCase):
         run = self.run_tool(("good", "true"), self.fails_once("python", "Traceback ...\nAssertionError: 3 != 4\nFAILED"),
                             self.fails_once("google", "src/a_test.cpp:7: Failure\nExpected equality\n[  FAILED  ]"))
         self.assertEqual(run.returncode, 0, run.stdout)
-        self.assertEqual(run.stdout.splitlines()[-2:], ["flaky: python (AssertionError: 3 != 4)",
+        self.assertEqual(run.stderr.splitlines()[-2:], ["flaky: python (AssertionError: 3 != 4)",
                                                         "flaky: google (src/a_test.cpp:7: Failure Expected equality)"])
 
     def test_a_test_that_fails_twice_fails_the_run(self):
         run = self.run_tool(("bad", "exit 1"), self.fails_once("python", "KeyError: 'x'"))
         self.assertNotEqual(run.returncode, 0)
-        self.assertIn("flaky: python (KeyError: 'x')", run.stdout)
-        self.assertNotIn("flaky: bad", run.stdout)
+        self.assertIn("flaky: python (KeyError: 'x')", run.stderr)
+        self.assertNotIn("flaky: bad", run.stderr)
+
+    def test_nothing_is_repeated_unless_that_is_asked_for(self):
+        self.assertNotEqual(self.run_tool(self.fails_once("api", "TimeoutError"), arguments=()).returncode, 0)
+
+    def test_every_kind_of_skip_is_noted_with_its_reason(self):
+        (self.tree / "a_test.py").write_text(
+            "import unittest\nclass A(unittest.TestCase):\n  def test(self): self.skipTest('no nginx')\nunittest.main()")
+        self.run_tool(("good", "true"), ("python", " ".join([*RUN, "a_test.py"])), ("script", "echo no curl; exit 77"),
+                      ("google", "seq 9999; echo 'a_test.cpp:7: Skipped'; echo needs root; seq 9999"), ("silent", "exit 77"),
+                      arguments=("--skips", "list"), more="set_tests_properties(script silent PROPERTIES SKIP_RETURN_CODE 77)")
+        self.assertCountEqual((self.tree / "list").read_text().splitlines(),
+                              ["python\tno nginx", "script\tno curl", "google\tneeds root", "silent\tno reason was given"])
 
     def test_many_failures_are_not_repeated(self):
         run = self.run_tool(*(self.fails_once(f"t{i}", "ValueError") for i in range(11)))
         self.assertNotEqual(run.returncode, 0)
-        self.assertNotIn("flaky", run.stdout)
+        self.assertNotIn("flaky", run.stderr)
 
     def assert_final(self, script: tuple[str, str], more: str = "") -> None:
         run = self.run_tool(script, more=more)
@@ -63,7 +77,7 @@ class RunTests(unittest.TestCase):
 
     def test_several_runs_share_one_list(self):
         for name in ("one", "two"):
-            run = self.run_tool(self.fails_once(name, "TimeoutError: 5 s"), arguments=("--flaky", "list"))
+            run = self.run_tool(self.fails_once(name, "TimeoutError: 5 s"), arguments=("--retry", "list"))
             self.assertEqual(run.returncode, 0, run.stdout)
         self.assertEqual((self.tree / "list").read_text(), "flaky: one (TimeoutError: 5 s)\nflaky: two (TimeoutError: 5 s)\n")
 

@@ -1,16 +1,12 @@
 #!/usr/bin/env python3
 """`until`, with which the tests wait, and a helper that checks an exit status."""
 
-import pathlib
 import subprocess
-import sys
 import unittest
 from unittest import mock
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from machines import Machine  # noqa: E402
-from wire import until  # noqa: E402
+from testbed.network.machines import Machine
+from testbed.wire import until
 
 
 def command_exiting_with(*statuses):

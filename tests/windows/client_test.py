@@ -8,15 +8,14 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
+from testbed.local.deployed_service import SOURCE
+from testbed.network.machines import NetworkCase, cluster, network_of
+
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path[:0] = [str(ROOT / "tests/network"), str(ROOT / "tests/api")]
-from deploy_test import SOURCE
-from machines import NetworkCase, cluster, network_of
 
 PYTHON = pathlib.Path(os.environ.get("WINDOWS_PYTHON", ROOT / "build/windows-python")).resolve()
 

@@ -35,7 +35,7 @@ class Lint : public testing::Test {
     request.folder = folder.path("services/" + service);
     request.temporary = folder.path("tmp");
     // It has read the SDK's headers beforehand, which is most of the time that a small service takes.
-    request.setup.compiler = P2P_TEST_SDK_INCLUDE "/../../../tests/api/quick_compiler.py";
+    request.setup.compiler = P2P_TEST_SDK_INCLUDE "/../../../tests/testbed/local/quick_compiler.py";
     request.setup.sdk_include = P2P_TEST_SDK_INCLUDE;
     request.setup.sdk_library = P2P_TEST_SDK_LIBRARY;
     request.setup.extra_flags = flags_of_this_program();

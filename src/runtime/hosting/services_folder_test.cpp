@@ -13,7 +13,7 @@ namespace fs = std::filesystem;
 
 /// Its compiler has read the SDK's headers beforehand, which is most of the time that a small service takes.
 struct QuickNode : TestNode {
-  QuickNode() { settings.compiler = P2P_TEST_SDK_INCLUDE "/../../../tests/api/quick_compiler.py"; }
+  QuickNode() { settings.compiler = P2P_TEST_SDK_INCLUDE "/../../../tests/testbed/local/quick_compiler.py"; }
 };
 
 TEST(ServicesFolder, a_source_is_compiled_changed_broken_and_removed_while_calls_continue) {

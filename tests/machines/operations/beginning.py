@@ -3,11 +3,11 @@
 import re
 import subprocess
 
-import images
 from company import HERE, STATE, eventually
-from program_guide_test import EXAMPLES, PAGE, PROGRAMS, blocks
-from store_upgrade_test import COUNTER
-from upgrades import version_of
+from testbed.systemd import images
+from testbed.systemd.counter_service import COUNTER
+from testbed.systemd.program_guide import EXAMPLES, PAGE, PROGRAMS, blocks
+from testbed.systemd.upgrades import version_of
 
 OLD_VERSION, OLD_COMMIT = "1.3.0", "51357e35"
 OLD_TREE = images.ROOT / "build/releases" / OLD_COMMIT

@@ -7,7 +7,7 @@ import threading
 import time
 from pathlib import Path
 
-from machines import NETWORK, wait_for
+from testbed.systemd.machines import NETWORK, wait_for
 
 HERE = Path(__file__).resolve().parent
 STATE = "/var/lib/p2p_admin"

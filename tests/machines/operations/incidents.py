@@ -7,7 +7,7 @@ import time
 
 from beginning import BRIEFLY
 from company import STATE, cut_power, eventually, restore_power, say
-from repositories import Package, publish_debs
+from testbed.systemd.repositories import Package, publish_debs
 
 APPLY = "p2p_admin apply cluster.toml --yes"
 AS_EVE = "HOME=/home/eve p2p_admin"

@@ -7,18 +7,15 @@ cluster must recover and have every confirmed write (ledger.py). In the rest of 
 A power cut keeps unsynced data, because the machines share the host's page cache.
 """
 
-import sys
 import time
 import unittest
-from pathlib import Path
 
-sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 import beginning
 import growth
 import incidents
 from company import Company
 from ledger import Ledger
-from machines import MachinesTest
+from testbed.systemd.machines import MachinesTest
 
 SECONDS, LEAST_STEADY_SECONDS, SAMPLE_SECONDS = 3600, 1200, 20
 

@@ -1,0 +1,1 @@
+"""Processes that only gossip: ours, and serf agents."""

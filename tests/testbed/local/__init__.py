@@ -1,0 +1,1 @@
+"""Nodes on this machine's loopback addresses, and services for them."""

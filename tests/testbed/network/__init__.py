@@ -1,0 +1,1 @@
+"""Machines that are network namespaces on one bridge."""

@@ -1,0 +1,90 @@
+"""Decides whether the loss of an acknowledged change is acceptable. It is only if the product has reported it:
+
+* A change that no surviving coordinator had requires a warning from the restore or `recover` that lost it.
+* A change that one of them had may only give way to a later one. It must then be in superseded/, and `status` must say so.
+
+A workload puts a mark into each value, by which the test finds the change in a state directory, whatever the file's format."""
+
+import contextlib
+import dataclasses
+import pathlib
+import re
+from collections.abc import Iterable
+
+from testbed.seeded.counting import saved_values
+from testbed.seeded.host import Host
+from testbed.seeded.ledger import Ledger, Span
+from testbed.seeded.situations import Seen
+
+MARK = re.compile(r"mark-[\w-]+|\b[0-9a-f]{64}\b")  # the mark of a deployment is its package
+
+
+def marks_in(files: Iterable[pathlib.Path]) -> set[str]:
+    marks: set[str] = set()
+    for file in files:
+        with contextlib.suppress(FileNotFoundError, IsADirectoryError):
+            marks.update(MARK.findall(file.read_text()))
+    return marks
+
+
+def marks_on(host: Host) -> set[str]:
+    tables = ("vars", "runbooks", "notify", "deployments", "inventory")
+    return marks_in(host.state / f"{name}.json" for name in tables) | set(saved_values(host.state).get("list", ()))
+
+
+@dataclasses.dataclass
+class Recovery:
+    kind: str
+    at_risk: Span  # the changes of this time
+    on_survivors: set[str]  # the marks on the standby, or on the coordinator that recovers
+    in_backup: set[str] = dataclasses.field(default_factory=set)
+    apart: Span | None = None  # while the restored writer ran without its standby
+    printed: str = ""  # by the command, if there was one
+    status: set[str] = dataclasses.field(default_factory=set)  # all lines since
+
+    @property
+    def copied(self) -> set[str]:
+        return self.on_survivors | self.in_backup
+
+    @property
+    def only_on_standby(self) -> set[str]:
+        return self.on_survivors - self.in_backup if self.kind == "restore" else set()
+
+    def has_warned(self) -> bool:
+        status = "\n".join(self.status)
+        if self.kind == "recover":
+            return all("may be outdated" in text for text in (self.printed, status))
+        return "after the backup are lost" in self.printed if self.printed else "paused by a restore" in status
+
+
+class Losses:
+    def __init__(self, ledger: Ledger) -> None:
+        self.ledger = ledger
+        self.recoveries: list[Recovery] = []
+        self.superseded: set[str] = set()
+
+    def read_reports(self, host: Host) -> bool:
+        """Remembers them, because a second restore replaces the state directory. Whether the node has responded."""
+        if not self.recoveries:
+            return False
+        recovery, reply = self.recoveries[-1], host.request("GET", "/cluster/problems")
+        for text in {row["text"] for row in reply.json.get("summary", ())} - recovery.status:
+            self.ledger.note(f"status on {host.name}: {text}")
+            recovery.status.add(text)
+        if "superseded" in reply.text:
+            self.superseded |= marks_in(host.state.glob("superseded/**/*"))
+        return reply.ok
+
+    def endangering(self, change: Span) -> list[Recovery]:
+        return [each for each in self.recoveries if each.at_risk.overlaps(change)]
+
+    def was_warned_of(self, change: Span, mark: str | None = None) -> bool:
+        return any(mark not in each.copied and each.has_warned() for each in self.endangering(change))
+
+    def is_reported(self, change: Span, mark: str) -> bool:
+        """For a value that later changes replace, so that it may have been superseded."""
+        return self.was_warned_of(change, mark) or bool(self.endangering(change)) and mark in self.superseded
+
+    def count(self, lost: set[str]) -> None:
+        self.ledger.saw(Seen.SUPERSEDED, lost & self.superseded)
+        self.ledger.saw(Seen.REPORTED_LOSS, lost - self.superseded)

@@ -1,0 +1,1 @@
+"""Identity providers, and logins through them."""

@@ -1,0 +1,1 @@
+"""Machines with a real systemd and the installed package."""
