@@ -9,7 +9,7 @@ import unittest
 
 import nodejs
 from testbed.local.node import Node, run_program
-from testbed.wire import LOOP, until
+from testbed.wire import LOOP, read_line, until
 
 # Both move their clock on by an hour, so that the test need not wait for the timer.
 PYTHON = """
@@ -123,15 +123,21 @@ class Debugger(Case):
     def test_a_call_waits_in_pdb_beyond_its_timeout(self):
         self.start({"main.py": BREAKPOINT.replace("TIMEOUT", "0.1"), "service.toml": 'start = "debug"'})
         script = until(lambda: re.search(r"run (\S+/shop\.sh)", self.node.log()), "the script")[1]
+        for _ in range(2):  # the second start comes before the node expects it
+            self.debug_a_call(script)
+
+    def debug_a_call(self, script):
         host = self.enterContext(subprocess.Popen([script], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         self.addCleanup(host.kill)
         self.node.wait_call("shop/health_check")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             call = pool.submit(self.cli, "call", "shop.price")
-            self.assertIn("price()", host.stdout.readline())
+            self.assertIn("price()", read_line(host.stdout.fileno(), 30))
             time.sleep(0.5)
             print("!amount = 42\ncontinue", file=host.stdin, flush=True)
         self.assertEqual(call.result()[:2], (0, "42\n"))
+        host.kill()
+        self.node.wait_service("shop", lambda entry: entry["status"] != "running")
 
 
 if __name__ == "__main__":

@@ -172,6 +172,10 @@ class PythonAndCpp(ScriptedSdk, RightsCase):
             seen = self.settled()
             self.assertEqual([how for how in inner if inner[how]["id"] in seen], ["as_service"])
 
+    def test_a_promoted_call_into_a_cpp_process_is_audited(self):
+        self.send("viewer", step("py", "viewer", step("cpp_apart", "viewer", step("cpp_apart", "editor"), late=True)), "ivy")
+        until(lambda: self.promoted("ivy") == [("cpp_apart/viewer", "py/viewer")], "an audit record")
+
     def test_a_cpp_process_can_call_for_a_task_which_has_no_trace(self):
         inner = step("py", "editor")
         plan = step("py", "viewer", step("cpp_apart", "viewer", inner, how="spawn"))
@@ -204,7 +208,7 @@ class Promotion(RightsCase):
         for role, method, how in harmless:
             inner = step("py", method, late=True, how=how)
             self.assertEqual(self.identity(role, step("py", "viewer", inner), inner, "eve"), ("service:py", "operator"))
-        self.assertEqual(self.warnings(), [])
+        self.assertNotIn("promoted_methods", self.node.service("py")["health"])
         indirect = step("py_strict", "editor")
         plan = step("py", "viewer", step("py_strict", "viewer", indirect, late=True))
         self.assertEqual(self.identity("viewer", plan, indirect, "eve"), ("service:py", "operator"))

@@ -9,6 +9,8 @@ const failure_1 = require("./failure");
 const invocation_1 = require("./invocation");
 const scope_1 = require("./scope");
 const UNWIND_MS = 1000; // for cancelled methods to end when the service stops
+/** If a method passes such an error of a nested call on, its own caller cannot tell where that came from. */
+const MISTAKES = [errors_1.Errc.invalid_params, errors_1.Errc.method_not_found, errors_1.Errc.method_failed];
 class Serving {
     peer;
     log;
@@ -84,6 +86,8 @@ class Serving {
             call.has_returned = this.peer.respond(call.id, result);
     }
     #fail(call, error) {
+        if (error instanceof errors_1.RpcError && error.method && MISTAKES.includes(error.code))
+            this.log.logger.warn(`${call.method} passes on ${error.stack?.replace(/\n +/g, ' ')}`);
         if (this.#end(call))
             this.peer.respond_error(call.id, error);
         else if (!(0, failure_1.is_cancellation)(error))

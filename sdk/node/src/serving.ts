@@ -11,6 +11,8 @@ import { shared } from './scope';
 import type { Untyped } from './types';
 
 const UNWIND_MS = 1000; // for cancelled methods to end when the service stops
+/** If a method passes such an error of a nested call on, its own caller cannot tell where that came from. */
+const MISTAKES: number[] = [Errc.invalid_params, Errc.method_not_found, Errc.method_failed];
 
 export class Serving {
   readonly #running = new Map<number, Invocation>(); // without a response yet
@@ -85,6 +87,8 @@ export class Serving {
   }
 
   #fail(call: Invocation, error: unknown): void {
+    if (error instanceof RpcError && error.method && MISTAKES.includes(error.code))
+      this.log.logger.warn(`${call.method} passes on ${error.stack?.replace(/\n +/g, ' ')}`);
     if (this.#end(call)) this.peer.respond_error(call.id, error);
     else if (!is_cancellation(error)) this.log.failure(`${call.method} failed after it was cancelled`, error);
   }

@@ -18,6 +18,7 @@ import sys
 from typing import Any, Coroutine, cast
 
 from .base_service import BaseService
+from .context_executor import ContextExecutor
 from .failure import failure
 from .host import Host
 from .log_handler import LogHandler
@@ -52,6 +53,7 @@ def refuse_breakpoint(*arguments: Any, **options: Any) -> None:
 def run(work: Coroutine[Any, Any, int]) -> int:
     """Like asyncio.run, but sys.exit() in a method ends the process at once, without cancelling other calls first."""
     loop = asyncio.new_event_loop()
+    loop.set_default_executor(ContextExecutor())
     asyncio.set_event_loop(loop)
     try:
         exit_code = loop.run_until_complete(work)

@@ -13,11 +13,13 @@ import os
 from typing import Any, Callable, Coroutine, NamedTuple
 
 from .call_context import Context, current
-from .cancel_requests import cancel_requests, start_counted
+from .cancel_requests import CancelRequests
+from .outgoing_call import OutgoingCall
 from .threads import Threads
 
 Ticker = Callable[[], Any]
 FAILURES_GAUGE = "p2p_timer_failures:"  # followed by the name of the timer
+MOST_CRASHES = 1000  # names of tasks; further ones share the name "other"
 LONG_RUN = 1.0  # seconds; the node hears of timers whose run has taken longer
 
 
@@ -36,7 +38,7 @@ class Background:
     ) -> None:
         self._threads = threads
         self._failed = failed  # called for each exception, with a message
-        self._tasks: set[asyncio.Task[Any]] = set()
+        self._tasks: dict[Any, CancelRequests] = {}
         self._set_gauge = set_gauge
         self._failures: dict[str, dict[object, int]] = {}  # in a row, by name and timer
         self._resumed = asyncio.Event()  # clear while timers are held
@@ -45,8 +47,11 @@ class Background:
         self._crashes: dict[str, object] = {}  # a mark of the last one, by the name of the task
         self._when_held: list[Callable[[], None]] = []
 
-    def spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
-        return self._start(work, _name_of(work))
+    def spawn(self, work: Coroutine[Any, Any, Any], place: str = "") -> asyncio.Task[Any]:
+        """`place` is where the service has started it. That tells the tasks of a function such as `wait_for` apart."""
+        if isinstance(work, OutgoingCall):
+            work.leave_method()
+        return self._start(work, f"{_name_of(work)} at {place}" if _is_of_asyncio(work) else _name_of(work))
 
     def every(self, seconds: float, tick: Ticker) -> asyncio.Task[Any]:
         return self._start(self._repeat(seconds, tick), _name_of(tick))
@@ -54,8 +59,8 @@ class Background:
     def _start(self, work: Coroutine[Any, Any, Any], name: str) -> asyncio.Task[Any]:
         own = contextvars.copy_context()
         own.run(current.set, Context())
-        task = own.run(start_counted, work)
-        self._tasks.add(task)
+        task = own.run(asyncio.get_running_loop().create_task, work)
+        self._tasks[task] = CancelRequests(task)
         task.add_done_callback(functools.partial(self._end, name, self._crashes.get(name)))
         return task
 
@@ -88,13 +93,12 @@ class Background:
                 while not self._resumed.is_set():  # they may be held again before this task wakes
                     await self._resumed.wait()
                 self._running[timer] = TimerRun(name, float(seconds), asyncio.get_running_loop().time())
-                earlier_requests = cancel_requests(timer)  # libraries cancel a task to end a timeout, and some leave it counted
                 try:
                     await self._run(tick)
                 except (GeneratorExit, KeyboardInterrupt, SystemExit):  # the process is ending
                     raise
                 except BaseException as error:
-                    if not isinstance(error, Exception) and cancel_requests(timer) > earlier_requests:
+                    if not isinstance(error, Exception) and self._tasks[timer].is_pending:
                         raise
                     self._count(name, timer, failed=True)
                     self._failed(f"timer failed and will run again as scheduled: {name}", error)
@@ -104,6 +108,7 @@ class Background:
                     del self._running[timer]
                     self._end_holding()
                 await asyncio.sleep(seconds)
+                self._tasks[timer].forget()
         finally:
             self._count(name, timer, failed=False)
 
@@ -130,13 +135,12 @@ class Background:
 
     def _end(self, name: str, earlier_crash: object, task: asyncio.Task[Any]) -> None:
         """A task counts as crashed until one with the same name, started after the crash, has succeeded."""
-        self._tasks.discard(task)
-        if task.cancelled() and cancel_requests(task):
+        if self._tasks.pop(task).is_pending and task.cancelled():
             return
         try:
             task.result()
         except BaseException as error:
-            self._crashes[name] = object()
+            self._crashes[name if len(self._crashes) < MOST_CRASHES else "other"] = object()
             self._failed("background task failed", error)
         else:
             if self._crashes.get(name) is earlier_crash:
@@ -148,6 +152,10 @@ class Background:
             task.cancel()
         if self._tasks:
             await asyncio.wait(self._tasks, timeout=seconds)
+
+
+def _is_of_asyncio(work: object) -> bool:
+    return inspect.iscoroutine(work) and os.path.dirname(work.cr_code.co_filename) == os.path.dirname(asyncio.__file__)
 
 
 def _milliseconds(seconds: float) -> int:

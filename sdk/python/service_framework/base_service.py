@@ -12,6 +12,8 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import os
+import sys
 import time
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Callable, Coroutine, TypeVar
@@ -132,7 +134,8 @@ class BaseService:
 
     def spawn(self, work: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
         """Runs `work` in the background until it ends or the service stops. The returned task need not be kept."""
-        return runtime_of(self).background.spawn(work)
+        caller = sys._getframe(1)
+        return runtime_of(self).background.spawn(work, f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}")
 
     async def run_blocking(self, function: Callable[..., T], /, *args: Any, **named: Any) -> T:
         """Runs a blocking `function` in one of 4 threads and returns its result. Raises RpcError `overloaded` when

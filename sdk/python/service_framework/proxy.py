@@ -115,9 +115,8 @@ class MethodCaller(ServiceMethodProxy):
             method = self._names[-1]
             raise TypeError(f"{'.'.join(self._names)}: pass arguments by name, such as {method}(name=value)")
         params = self._params(to_send(arguments))
-        if "options" in params:
-            return OutgoingCall(self._node, params, _ask_all(self._node, params))
-        return OutgoingCall(self._node, params, self._node.request("call", params))
+        result = _ask_all(self._node, params) if "options" in params else self._node.request("call", params)
+        return OutgoingCall(self._node, params, result, None if self._call else current.get())
 
     def explain(self) -> OutgoingCall:
         """Returns which node would get the call and why the others would not, without calling the method: a dict with

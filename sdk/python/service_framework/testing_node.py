@@ -18,6 +18,7 @@ from typing import Any, AsyncGenerator, Callable, NamedTuple
 from .base_service import BaseService
 from .call_context import Caller
 from .connection import Connection
+from .context_executor import ContextExecutor
 from .facts import facts_of, name_of, runtime_of
 from .failure import summary
 from .life import Life
@@ -123,6 +124,7 @@ class SimulatedNode:
     async def start(self, loop: SimulatedLoop, kind: type[BaseService], welcome: Params) -> None:
         host = await self._connect()
         loop.ignore_open_sockets()
+        loop.set_default_executor(ContextExecutor())
         self._capture_log(f"Service.{kind.SERVICE_NAME}")
         proxy = SimpleLocalProxy(host)
         self.service = make(kind, proxy)

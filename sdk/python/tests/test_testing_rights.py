@@ -30,6 +30,15 @@ class Run(BaseService):
         self.work = asyncio.create_task(self.later(getattr(self.proxy, how)() if how else self.proxy))
         await asyncio.sleep(50 if end == "hang" else 0)
         assert end != "fail"
+
+    @service_method(role="viewer")
+    async def detour(self):
+        loop = asyncio.get_running_loop()
+        await loop.run_in_executor(None, lambda: asyncio.run_coroutine_threadsafe(self.proxy.stock.count(), loop))
+        await asyncio.sleep(1)
+        self.work = asyncio.create_task(self.proxy.stock.count())
+        self.spawn(self.proxy.stock.count())
+        self.spawn(self.proxy.for_call().stock.count())
 """
 OWN = "service:desk@test-node"
 
@@ -51,6 +60,15 @@ class Rights(unittest.TestCase):
                     desk.advance(100)
                     self.assertEqual([caller.user for caller in desk.callers], users)
                     self.assertEqual(desk.service.restarted_by, OWN if OWN in users else None)
+
+    def test_a_call_keeps_its_caller_through_an_executor_and_a_task_but_not_through_spawn(self):
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "main.py").write_text(SOURCE)
+            with ServiceHarness(folder, replace={"stock.count": 1}) as desk:
+                desk.call_as("eve", "viewer")
+                desk.call("detour")
+                desk.advance(1)
+                self.assertEqual([caller.user for caller in desk.callers], ["eve", "eve", OWN, "eve"])
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ import unittest
 from fake_node import FakeNode
 
 SOURCE = """
-import asyncio, functools
+import asyncio, contextlib, functools
 from service_framework import BaseService, service_method
 
 class Run(BaseService):
@@ -20,6 +20,9 @@ class Run(BaseService):
         if (how := await self.steps.get()) == "fail":
             raise ValueError("no disk")
         if how == "stray":
+            with contextlib.suppress(Exception):  # leaves Task.cancelling() raised
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(asyncio.to_thread(int, "x"))
             slow = asyncio.create_task(asyncio.sleep(60))
             slow.cancel()
             await slow

@@ -10,6 +10,12 @@ void Promotion::note_local_call(const Context::Identity& identity, const MethodE
   on_needed();
 }
 
+void Promotion::note_call_into_cpp_process(const Context::Identity& identity,
+                                           const MethodEntry& called) const {
+  const bool is_recorded = !covers(caller->role, called.role);
+  if (!is_recorded && !covers(caller->role, identity.role)) record(identity, called.path);
+}
+
 /// This node cannot see which further calls the method makes on the other one. So the call is recorded whenever it takes
 /// more rights there than the caller has, but counts as needing them only if the method itself does.
 void Promotion::note_remote_call(const Context::Identity& identity, const MethodPath& path,

@@ -22,6 +22,8 @@ struct Promotion {
 
   /// `identity` is about to run `called` on this node.
   void note_local_call(const Context::Identity& identity, const MethodEntry& called) const;
+  /// After `note_local_call`. The node does not see which of its own methods such a process calls.
+  void note_call_into_cpp_process(const Context::Identity& identity, const MethodEntry& called) const;
   /// `identity` sends a call to `node`, or to any other node if that is empty. `needed` is the role that it requires
   /// there, if that is known.
   void note_remote_call(const Context::Identity& identity, const MethodPath& path, std::string_view node,

@@ -78,7 +78,7 @@ TEST_F(LongCalls, an_exclusive_service_answers_until_the_call_times_out) {
 
 TEST_F(LongCalls, a_steady_supply_neither_prevents_the_update_nor_loses_a_call) {
   update_during("a/report");
-  for (int i = 0; i < 105; ++i) {
+  for (int i = 0; i < 310; ++i) {
     start("a/report");
     const FakeCall& ordinary = start("a/version");
     node.executor.advance(2s);
@@ -87,6 +87,25 @@ TEST_F(LongCalls, a_steady_supply_neither_prevents_the_update_nor_loses_a_call) 
   EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
   node.executor.advance(101s);
   for (const FakeCall& call : calls) EXPECT_TRUE(call.response.starts_with("ok ")) << call.response;
+}
+
+TEST_F(LongCalls, a_few_further_long_calls_do_not_hold_their_method) {
+  update_during("a/report");
+  for (int i = 0; i < 4; ++i) {
+    node.executor.advance(70s);
+    start("a/report");
+  }
+  node.executor.advance(105s);
+  for (const FakeCall& call : calls) EXPECT_EQ(call.response, R"(ok "a1")");
+  EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
+}
+
+TEST_F(LongCalls, a_task_of_the_old_version_may_open_a_stream_of_its_own_service) {
+  Feed& old = update_during("a/report");
+  Value items;
+  old.spawn("read", [&]() -> Task<> { items = co_await old.read(); });
+  node.executor.advance(115s);
+  EXPECT_EQ(items, Value::array({"a1"}));
 }
 
 TEST_F(LongCalls, a_running_call_may_open_a_stream_of_its_own_service_but_another_service_waits) {

@@ -84,9 +84,8 @@ void ServiceRegistry::publish(Slot& at, ServiceStatus status) {
     entry.reason = "is being reloaded, and its new version is not ready yet";
     entry.held_generation = at.held_generation;
     entry.startup_wait = held_call_wait;
-    if (at.finishing != nullptr)
-      entry.held_methods = at.finishing->held_methods;
-    else
+    if (at.finishing != nullptr) entry.held_methods = at.finishing->held_methods;
+    if (at.finishing == nullptr || !at.is_paused)  // a long call may be waiting for a task of its service
       entry.own_generation = at.running->generation();
   }
   if (at.reason) entry.reason = "is not running: " + for_viewers(*at.reason).text();

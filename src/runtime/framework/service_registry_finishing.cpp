@@ -2,7 +2,7 @@
 //
 //   1. All new calls wait for a moment. Usually the running ones end meanwhile, and the version is halted.
 //   2. Those that remain are long calls. The version serves again until they have ended, but begins no streams.
-//   3. Back to 1. If further long calls have begun, there may be a steady supply, so their methods are held from now on.
+//   3. Back to 1. If long calls remain after `open_rounds`, there is a steady supply, so their methods are held from now on.
 //
 // The wait is bounded, since every call has a deadline, and every further round holds another method.
 #include <algorithm>
@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::chrono::seconds short_call_time{1};  // all new calls wait as long in each round
 constexpr std::chrono::milliseconds short_call_check{5}, long_call_check{100};
+constexpr int open_rounds = 5;  // each can delay the update by the timeout of a method
 constexpr std::size_t max_named_methods = 3;
 
 std::string long_calls_text(const std::vector<LiveCall>& calls, const Clock& clock) {
@@ -94,7 +95,8 @@ void ServiceRegistry::check_calls(Slot& at, const std::vector<LiveCall>& calls) 
 
 void ServiceRegistry::wait_for_long_calls(Slot& at, const std::vector<LiveCall>& calls) {
   Slot::Finishing& wait = *at.finishing;
-  if (at.waits_for_long_calls()) {
+  const bool is_steady = ++wait.rounds > open_rounds;
+  if (is_steady) {
     const std::size_t held_before = wait.held_methods.size();
     for (const LiveCall& call : calls) wait.held_methods.insert(call.method);
     if (wait.held_methods.size() == held_before) return halt_running(at);
@@ -102,6 +104,7 @@ void ServiceRegistry::wait_for_long_calls(Slot& at, const std::vector<LiveCall>&
   wait.long_calls.clear();
   for (const LiveCall& call : calls) wait.long_calls.insert(call.id);
   at.step = long_calls_text(calls, executor_.clock());
+  if (is_steady) at.step += "; new calls of those methods wait for the new version";
   log_.info("Registry", "{}: {}; it answers other calls meanwhile, but begins no streams", at.service,
             at.step);
   at.is_paused = false;

@@ -547,6 +547,7 @@ void ServiceRegistry::schedule_restart(Slot& at, FailureReason reason) {
   const Instant now = executor_.clock().now();
   const auto window = at.restart_policy.window + at.restart_policy.max_failures * at.start_timeout;
   std::erase_if(at.failures, [&](Instant when) { return now - when > window; });
+  if (!at.restart_policy.counts_failures) at.failures.clear();
   at.failures.push_back(now);
   const auto quick = reason.step == "run" && most_failures > 1 ? quick_restart(at) : std::nullopt;
   if (!quick && (at.has_given_up || at.failures.size() >= most_failures) &&

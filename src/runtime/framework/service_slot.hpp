@@ -80,6 +80,7 @@ struct ServiceSlot {
   /// See service_registry_finishing.cpp.
   struct Finishing {
     Instant paused_at{};
+    int rounds = 0;
     std::set<LiveCall::Id> long_calls;   ///< of the latest round
     std::set<std::string> held_methods;  ///< as in ServiceEntry
   };

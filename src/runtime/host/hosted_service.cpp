@@ -33,8 +33,11 @@ Value invoke_params(ServiceHost& host, const std::string& method, Value argument
              fmt::format(FMT_COMPILE("00-{:016x}{:016x}-{:016x}-{:02x}"), context.trace[0], context.trace[1],
                          record == nullptr ? 0 : record->span, record == nullptr ? 1 : record->trace_flags));
   if (std::string state = context.tracestate(); !state.empty()) params.set("tracestate", std::move(state));
-  if (record != nullptr && record->method != nullptr && host.language() == "cpp")
+  if (record != nullptr && record->method != nullptr && host.language() == "cpp") {
     add_overridden_roles(*record->method->generation, params);
+    if (record->promotion != nullptr)
+      record->promotion->note_call_into_cpp_process(context.caller, *record->method);
+  }
   return params;
 }
 

@@ -1,14 +1,20 @@
 #include "host/recent_callers.hpp"
 
+#include <algorithm>
 #include <tuple>
 
 namespace p2p {
 
 bool RecentCallers::IdentityOrder::operator()(const CallerPtr& left, const CallerPtr& right) const {
   const auto key = [](const Caller& caller) {
-    return std::tie(caller.jti, caller.subject, caller.role, caller.amr, caller.entry_node, caller.rules);
+    const WallTime issued =
+        caller.credential ? caller.credential->issued : WallTime();  // a token need not have an id
+    return std::pair(
+        std::tie(caller.jti, caller.subject, caller.role, caller.amr, caller.entry_node, caller.rules),
+        issued);
   };
-  return key(*left) < key(*right);
+  if (const auto order = key(*left) <=> key(*right); order != 0) return order < 0;
+  return std::ranges::lexicographical_compare(left->scopes, right->scopes, {}, &Scope::text, &Scope::text);
 }
 
 std::int64_t RecentCallers::ticket_for(const CallerPtr& caller) {

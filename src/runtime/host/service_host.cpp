@@ -372,10 +372,10 @@ Result<LateCall> ServiceHost::admit_late_call(const Value& params) {
   const Value& id = params["after"]["id"];
   const bool is_being_cancelled = id.kind() == Value::Kind::integer && abandoned_calls_.contains(id.as_int());
   if (params["after"].is_null() || is_being_cancelled)
-    return fail(
-        Errc::cancelled,
-        "the call was not run, because the method that made it had already ended; await calls before the "
-        "method returns");
+    return fail(Errc::cancelled,
+                "the call was not run, because the method that made it had already ended, timed out or been "
+                "cancelled; use spawn or "
+                "as_service for work that must continue");
   return late_calls_->admit(params["after"]);
 }
 

@@ -53,9 +53,23 @@ void prefix_search_path(std::vector<std::string>& environment, const std::string
 
 void replace_private_file(const std::string& path, const std::string& text) {
   std::error_code ignored;
-  std::filesystem::remove(path, ignored);
-  (void)write_private(path, text);
+  const std::string draft = path + ".new";
+  std::filesystem::remove(draft, ignored);
+  if (write_private(draft, text)) std::filesystem::rename(draft, path, ignored);
 }
+
+constexpr std::string_view manual_script = R"(#!/bin/sh
+# Arguments are put before the command, as in: gdb --args
+if [ ! -S {socket} ]; then   # the node writes this file again when it expects the next process
+  export P2P_WAITED=$((P2P_WAITED + 1))
+  [ "$P2P_WAITED" != 1 ] || echo "waiting for the node" >&2
+  [ "$P2P_WAITED" -le 120 ] || {{ echo "the node expects no process for this service; see p2p_admin services" >&2; exit 1; }}
+  sleep 1
+  exec sh "$0" "$@"
+fi
+export {variables}
+cd {directory} && exec "$@" {command}
+)";
 
 /// For starting the host by hand, for example in a debugger: a script, and a file with the variables for an IDE.
 void write_manual(const HostLaunch& launch) {
@@ -64,10 +78,11 @@ void write_manual(const HostLaunch& launch) {
   std::vector<std::string> command = launch.argv;
   command.insert(command.end(), {launch.directory, launch.socket});
   const std::string directory = shell_line({launch.directory});
-  replace_private_file(launch.manual_stem + ".sh",
-                       fmt::format("#!/bin/sh\n# Arguments are put before the command, as in: gdb --args\n"
-                                   "export {}\ncd {} && exec \"$@\" {}\n",
-                                   shell_line(variables), directory, shell_line(command)));
+  replace_private_file(
+      launch.manual_stem + ".sh",
+      fmt::format(manual_script, fmt::arg("socket", shell_line({launch.socket})),
+                  fmt::arg("variables", shell_line(variables)), fmt::arg("directory", directory),
+                  fmt::arg("command", shell_line(command))));
   replace_private_file(
       launch.manual_stem + ".env",
       fmt::format("{}\n# cd {} && {}\n", fmt::join(variables, "\n"), directory, shell_line(command)));

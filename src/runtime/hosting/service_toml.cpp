@@ -284,7 +284,7 @@ void prepare_debugging(ServiceSettings& settings) {
   settings.process.own_process = true;
   settings.start = debugging_time;
   settings.health.interval = 0ms;
-  settings.restart.max_failures = 1000;
+  settings.restart = {.counts_failures = false};
   settings.build.flags.insert(settings.build.flags.end(), {"-O0", "-g"});
 }
 

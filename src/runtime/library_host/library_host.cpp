@@ -36,8 +36,8 @@ CallerPtr caller_of(const Value& description) {
 
 struct LibraryHost::Parts {
   Parts(Loop& loop, Log& log, HostChannel& channel, const std::string& service, const Value& node,
-        NodeCalls::FindCall call_with)
-      : node_calls(channel, service, std::move(call_with)),
+        NodeCalls::FindParent find_parent)
+      : node_calls(channel, service, std::move(find_parent)),
         runner(methods, loop, calls.loop(0), nullptr, text_in(node, "node")),
         bridge(runner, log, LocalNode{text_in(node, "node"), {}, nullptr}),
         dependencies{

@@ -34,7 +34,7 @@ class NodeCalls::Call final : public OutstandingCall, public std::enable_shared_
     if (!request.call.target.empty()) params_.set("target", request.call.target);
     // The node rejects calls for a user that do not name the request in which they are made.
     const bool from_service = !record.context.service.empty();
-    const std::int64_t parent = all.find_call_(record);
+    const std::int64_t parent = all.find_parent_(record);
     if (!from_service || parent != 0) params_.set("parent", parent);
     if (from_service) params_.set("as_service", true);
     if (request.call.options.idempotent) params_.set("idempotent", true);

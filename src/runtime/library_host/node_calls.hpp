@@ -18,10 +18,10 @@ namespace p2p {
 class NodeCalls final : public RemoteRouter {
  public:
   /// The id of the node's request in which this call is made, or 0.
-  using FindCall = std::function<std::int64_t(const CallRecord& call)>;
+  using FindParent = std::function<std::int64_t(const CallRecord& call)>;
 
-  NodeCalls(HostChannel& channel, std::string service, FindCall call_with)
-      : channel_(channel), service_(std::move(service)), find_call_(std::move(call_with)) {}
+  NodeCalls(HostChannel& channel, std::string service, FindParent find_parent)
+      : channel_(channel), service_(std::move(service)), find_parent_(std::move(find_parent)) {}
   ~NodeCalls();
 
   [[nodiscard]] Result<bool> is_remote(std::string_view target, const MethodPath& path,
@@ -39,7 +39,7 @@ class NodeCalls final : public RemoteRouter {
 
   HostChannel& channel_;
   const std::string service_;
-  const FindCall find_call_;
+  const FindParent find_parent_;
   std::unordered_map<std::int64_t, std::shared_ptr<Call>> calls_;
 };
 
