@@ -77,7 +77,7 @@ class Invocation extends scope_1.Scope {
             return '';
         const { ticket, method, trace } = this.#asked;
         const returned = this.has_returned && !is_bound;
-        const after = `,"after":${(0, values_1.encode)({ id: this.id, ticket, method, trace, returned }, 'after')}`;
+        const after = `,"after":${(0, values_1.encode)({ id: this.id, ticket, method, trace, returned, bound: is_bound }, 'after')}`;
         return returned ? after : `,"parent":${this.id}${after}`;
     }
     /** Returns false if the call has already had its response. */

@@ -97,7 +97,7 @@ export class Invocation extends Scope {
     if (peer !== this.#peer) return '';
     const { ticket, method, trace } = this.#asked;
     const returned = this.has_returned && !is_bound;
-    const after = `,"after":${encode({ id: this.id, ticket, method, trace, returned }, 'after')}`;
+    const after = `,"after":${encode({ id: this.id, ticket, method, trace, returned, bound: is_bound }, 'after')}`;
     return returned ? after : `,"parent":${this.id}${after}`;
   }
 

@@ -70,7 +70,7 @@ class Context:
         if self._id is None or (as_service and (self.parent is None or self.cancelled)):
             return {}
         if is_bound and not self.cancelled and not as_service:  # the method may end before the call is awaited
-            return {"parent": self._id, "outlive": True, "after": self._after(has_returned=False)}
+            return {"parent": self._id, "outlive": True, "after": {**self._after(has_returned=False), "bound": True}}
         if is_bound or self.parent is not None:
             return {"parent": self._id}
         if self._has_returned:

@@ -23,6 +23,9 @@ Result<LateCall> LateCalls::admit(const Value& after) {
   if (after["id"].kind() != Value::Kind::integer || after["ticket"].kind() != Value::Kind::integer ||
       !service_.methods.contains(method))
     return fail(Errc::invalid_params, "after: expected the id, ticket and method of an earlier invoke");
+  if (after["bound"] == Value(true) && discarded_results_.contains(after["id"].as_int()))
+    return fail(Errc::cancelled,
+                "the call was not run, because " + method + " had timed out or been cancelled");
   const CallerPtr caller = callers_.find(after["ticket"].as_int());
   const TraceParent trace = read_traceparent(plain_text(after["trace"])).value_or(TraceParent());
   if (is_promoted(after)) return LateCall{.promotion = promote(caller, method, trace.trace), .trace = trace};

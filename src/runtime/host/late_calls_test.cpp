@@ -30,6 +30,8 @@ TEST_F(LateCallsTest, a_result_that_came_after_the_deadline_is_no_successful_ret
   calls.note_discarded_result(7);
   EXPECT_EQ(admit(ticket_of("a"), true)->promotion, nullptr);
   EXPECT_EQ(admit(ticket_of("a"), true)->caller->role, Role::viewer);
+  EXPECT_FALSE(
+      calls.admit(Value{{"id", 7}, {"ticket", ticket_of("a")}, {"method", "sell"}, {"bound", true}}));
 }
 
 TEST_F(LateCallsTest, a_revoked_caller_has_no_rights_left) {
