@@ -1,6 +1,6 @@
 """Makes the pictures of the dashboard in docs/ anew: four nodes, one of which has just died, with the README's services.
 
-    P2P_ADMIN=build/release/p2p_admin python3 tests/browser/picture.py
+    tests/run.py tests/browser/picture.py
 """
 
 import os

@@ -7,9 +7,9 @@ import os
 import shutil
 import subprocess
 
-from session import StubNode, main, problem, run  # first: it finds the modules of tests/api
+from session import StubNode, problem, run
 from testbed.local.cluster_kit import QUICK, ClusterCase
-from testbed.local.node import Node
+from testbed.local.node import Node, main
 from testbed.wire import LOOP, until
 
 

@@ -6,8 +6,9 @@ import tarfile
 import time
 import zlib
 
-from session import main, run  # first: it finds the modules of tests/api
+from session import run
 from testbed.local.cluster_kit import QUICK, ClusterCase
+from testbed.local.node import main
 from testbed.wire import LOOP, until
 
 WEEK, RECORD = 7 * 24 * 60, 76

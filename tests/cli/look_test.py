@@ -299,7 +299,8 @@ class NothingOpened(unittest.TestCase):
         import subprocess
         import tempfile
 
-        from session import PROGRAM, Folders, environment
+        from session import PROGRAM, environment
+        from testbed.local.node import Folders
 
         if not shutil.which("strace"):
             self.skipTest("strace is not installed")

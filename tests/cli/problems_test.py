@@ -4,9 +4,10 @@ import os
 import resource
 import signal
 
-from session import main, run  # first: it finds the modules of tests/api
+from session import run
 from testbed.local.cluster_kit import QUICK, ClusterCase
 from testbed.local.hosts import python_service
+from testbed.local.node import main
 from testbed.wire import LOOP, expect_status, until
 
 HELLO = """

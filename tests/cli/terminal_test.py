@@ -160,7 +160,7 @@ class AtATerminal(CliCase):
 
 class Watching(unittest.TestCase):
     def setUp(self):
-        from session import Folders
+        from testbed.local.node import Folders
 
         self.folders = Folders()
         self.addCleanup(self.folders.close)

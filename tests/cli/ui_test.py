@@ -7,8 +7,9 @@ import signal
 import time
 import urllib.parse
 
-from session import main, run, start  # first: it finds the modules of tests/api
+from session import run, start
 from testbed.local.cluster_kit import ClusterCase
+from testbed.local.node import main
 from testbed.wire import LOOP, exchange, until
 
 

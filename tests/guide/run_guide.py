@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a page of the manual as a test: executes its commands, compares their output, and compiles and loads its services.
 
-    tests/guide/run_guide.py docs/guide/first-steps.md [--verbose]
+    tests/run.py tests/guide/run_guide.py docs/guide/first-steps.md [--verbose]
 
 Each page gets a temporary folder, which is also its home directory and contains the link ./p2p_admin. The page starts its
 own nodes: a coordinator first, then any workers. The ports 8001 to 8003 are replaced by free ones. Fenced blocks are

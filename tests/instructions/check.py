@@ -149,7 +149,7 @@ def main():
     if "--update" in sys.argv:
         FIGURES.write_text(json.dumps(counted, indent=1) + "\n")
     elif moved:
-        sys.exit(f"{', '.join(moved)} moved too far; if that is meant: tests/instructions/check.py --update")
+        sys.exit(f"{', '.join(moved)} moved too far; if that is meant: tests/run.py tests/instructions/check.py --update")
 
 
 main()

@@ -1,6 +1,6 @@
 """Planned work keeps deployed services available, or names the one that it has lost.
 
-Each test also runs alone: P2P_TREE=build/release python3 tests/machines/availability_test.py -k drain
+Each test also runs alone: tests/run.py tests/machines/availability_test.py -k drain
 """
 
 import collections

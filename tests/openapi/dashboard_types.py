@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates web/src/openapi.d.ts from /openapi.json of the built program (build/release, or P2P_ADMIN).
+"""Generates web/src/openapi.d.ts from /openapi.json of the built program (./p2p_admin, or P2P_ADMIN).
 
 The file is committed, so that web/ can be checked without the program. Its first line has a digest of its input and its text,
 which --check compares without npm."""
@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 TYPES = HERE.parents[1] / "web/src/openapi.d.ts"
-COMMAND = "tests/openapi/dashboard_types.py"
+COMMAND = "tests/run.py tests/openapi/dashboard_types.py"
 
 
 def without_prose(part):

@@ -3,8 +3,8 @@
 import os
 import unittest
 
-from testbed.local.installed import (CPP_SERVICE, PYTHON_SERVICE, ROOT, TREE, Started, add_and_run_cpp_test, put, run,
-                                     temporary_folder)
+from testbed import ROOT, TREE
+from testbed.local.installed import CPP_SERVICE, PYTHON_SERVICE, Started, add_and_run_cpp_test, put, run, temporary_folder
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(mine CXX)

@@ -1,6 +1,6 @@
 """Nodes of an earlier release and of this build work in one cluster, whichever of them is the coordinator.
 
-    P2P_ADMIN=NEW_PROGRAM P2P_OLD_ADMIN=OLD_PROGRAM tests/releases/mixed_test.py [CLASS[.TEST]]
+    P2P_ADMIN=NEW_PROGRAM P2P_OLD_ADMIN=OLD_PROGRAM tests/run.py tests/releases/mixed_test.py [CLASS[.TEST]]
 
 `hub` is the coordinator and `db` a worker of the same release; `web` is a worker of the other release. So requests cross
 between the releases from coordinator to worker, from worker to coordinator, and between workers. Each machine uses the

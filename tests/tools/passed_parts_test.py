@@ -21,7 +21,7 @@ class Resuming(Repository):
 
     def test_only_failed_parts_and_those_with_changed_inputs_run_again(self):
         self.append("build/a.fails", "")
-        self.assertEqual(self.runs("--all", code=1), {"web", "quick", *SLOW})
+        self.assertEqual(self.runs("--all", code=1), {"web", "quick", "tsan", *SLOW})
         self.assertRegex(self.output("bash", "run", "0", "--status", code=1), r"program +current.*\nslow +due")
         (self.root / "build/a.fails").unlink()
         self.assertEqual(self.runs("--all"), set(SLOW))

@@ -22,7 +22,7 @@ area.texts = { paths = "*.md *.sh", suites = "" }
 STAND_INS = """
 bootstrap() { :; }; configure() { :; }; build() { :; }
 part_web() { echo web >>build/ran; }; part_tidy() { echo tidy >>build/ran; }; part_tsan() { echo tsan >>build/ran; }
-ALL_PARTS="web program slow"
+ALL_PARTS="web program slow tsan"
 SECONDS=$1
 main test "${@:2}"
 """
@@ -36,7 +36,7 @@ class Repository(unittest.TestCase):
         self.append(".gitignore", "build\ntools\n")
         self.append("tests/schedule/areas.toml", AREAS)
         self.append("tests/schedule/expected_skips.txt", "no IPv6\n")
-        self.append("tests/schedule/inputs.toml", 'unused = [{ paths = "a/*", by = "web slow" }]')
+        self.append("tests/schedule/inputs.toml", 'unused = [{ paths = "a/*", by = "web slow tsan" }]')
         for name, label in TESTS.items():
             self.add_test(name, label)
         self.git("init", "-q")

@@ -9,7 +9,7 @@ A machine is a set of namespaces with a disk of its own over a shared Debian (im
 other and nothing else. `reboot` and `poweroff` in a machine concern that machine only, and every boot has a new boot id.
 Machines share the host's kernel and are root there: they protect the host from mistakes, not from malice.
 
-To run one file by hand: P2P_TREE=build/release python3 tests/machines/setup_test.py
+To run one file by hand: tests/run.py tests/machines/setup_test.py
 """
 
 import contextlib
