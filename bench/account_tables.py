@@ -1,4 +1,4 @@
-"""What a service's own account costs, with the installed package on a machine with systemd (tests/machines).
+"""What a service's own account costs, with the installed package on a machine with systemd (tests/testbed/systemd).
 
 A service inside the node calls an empty method, one call at a time, so no HTTP dilutes the difference. A second plain process
 shows the noise. The node restarts between series, because the speed of a process depends on its memory layout.

@@ -1,7 +1,7 @@
 # The tests that are no program of ours: the includes, the format, scripts, documents; and, in the release tree, the
 # demo. Included last by the top-level CMakeLists.txt.
 option(P2P_CHECKS "register the tests of text: includes, format, shell, documents" ON)
-option(P2P_RELEASE "register what is tested of the shipped flags alone: the demo, and how many instructions a call takes" OFF)
+option(P2P_RELEASE "harden and link the program as it is shipped, and register the tests of that, such as the demo" OFF)
 
 function(p2p_check name)   # p2p_check(<name> COMMAND...)
   if(NOT TEST ${name})

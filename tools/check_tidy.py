@@ -10,7 +10,7 @@ Most of clang-tidy's time goes to the headers of libraries, so the changed files
 translation unit. Changed includes do not count. The newest changes go first,
 and files that the time limit leaves out are named.
 
-Exits with 1 on an error, and with 77 when there is nothing to compare with.
+Exits with 1 on an error, and with 77 when there is nothing to compare with or the time has run out.
 """
 import concurrent.futures
 import json
@@ -136,7 +136,9 @@ def main(arguments: list[str]) -> int:
         print(f"not checked, because {arguments[0]} does not compile it: {file}")
     for file in checker.unchecked:
         print(f"not checked within {TIME_LIMIT // 60} minutes: {file}")
-    return 0 if all(results) else 1
+    if not all(results):
+        return 1
+    return 77 if checker.unchecked else 0
 
 
 if __name__ == "__main__":

@@ -23,6 +23,8 @@ def reasons_in(output: str, has_run: bool) -> list[str]:
     reasons = [reason for pattern in REASONS for reason in pattern.findall(output)]
     if not reasons and not has_run:
         reasons = [output.strip().rpartition("\n")[2].removeprefix("skipped: ")]
+    if not reasons and "\nOK (skipped=" in output:
+        reasons = [""]
     return sorted({reason or "no reason was given" for reason in reasons})
 
 

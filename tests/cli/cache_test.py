@@ -1,7 +1,7 @@
 """`cache invalidate`, and how `call` and `broadcast` show cached results."""
 
 from session import CliCase
-from testbed.local.counted import COUNTED  # noqa: I001
+from testbed.local.counted import COUNTED
 from testbed.local.node import main
 
 

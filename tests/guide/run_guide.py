@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs a page of the manual as a test: executes its commands, compares their output, and compiles and loads its services.
 
     tests/run.py tests/guide/run_guide.py docs/guide/first-steps.md [--verbose]

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """How many instructions the main paths take, counted and not timed: check.py [--update]
 
 callgrind counts what the program executes; the same program with the same input gives the same count on a busy machine

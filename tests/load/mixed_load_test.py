@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Mixed load on a cluster while services reload and nodes join and leave: mixed_load_test.py [--seconds N]
 
 Four nodes stay; clients with kept connections call them all the time: small calls and large ones, reads and writes, on the

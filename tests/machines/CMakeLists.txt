@@ -1,4 +1,4 @@
-# The package on machines with a real systemd (machines.py): part `machines` of ./run test. Needs root, else skipped.
+# The package on machines with a real systemd (testbed/systemd): part `machines` of ./run test. Needs root, else skipped.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR NOT BUILD_TESTING)
   return()
 endif()

@@ -6,8 +6,7 @@ import signal
 import unittest
 
 from credentials import INTERNAL_NAME
-from testbed.local.route_roles import RANK  # the same table as on loopback
-from testbed.local.route_roles import ROUTES  # the same table as on loopback
+from testbed.local.route_roles import RANK, ROUTES  # the same table as on loopback
 from testbed.network.machines import NetworkCase, cluster
 from testbed.wire import until
 

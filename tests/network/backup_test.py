@@ -5,6 +5,7 @@ import subprocess
 import unittest
 
 from testbed.network.machines import PATH, PROGRAM, NetworkCase, cluster
+from testbed.user_namespace import needs_real_root
 
 
 class Restoring(NetworkCase):
@@ -37,6 +38,7 @@ class Restoring(NetworkCase):
             self.assertIn("the archive is not a coordinator's", first.ran("restore", "worker.tar.gz").stderr)
             self.assertTrue((first.state / "tls/ca.key").exists())
 
+    @needs_real_root
     def test_root_restores_to_the_state_directory_of_the_package(self):
         with cluster("web1") as net:
             first = net["web1"]

@@ -9,6 +9,7 @@ import unittest
 
 import p2p_client as p2p
 from testbed.network.machines import SETPRIV, Machines, NetworkCase, done, network_of
+from testbed.user_namespace import needs_real_root
 from testbed.wire import until
 
 
@@ -107,6 +108,7 @@ class Exec(NetworkCase):
         until(lambda: not process.exists(), "the command has ended")
         self.assertFalse(self.mark.exists())
 
+    @needs_real_root
     def test_a_command_that_cannot_be_killed_does_not_wait_forever_for_lost_input(self):
         like_sudo = self.web.state.parent / "setpriv"
         shutil.copy(SETPRIV, like_sudo)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The whole system under faults. A seed draws a topology, a workload and faults; then all that the cluster has reported is
 compared with a ledger of what really happened. The parts are in seeded/.
 
@@ -81,7 +80,7 @@ def main() -> int:
     missing = [each.value for each in required(args.seeds) if not any(each.name in seen for seen in counts)]
     print(f"{len(seeds) - len(failed)} of {len(seeds)} seeds passed")
     if failed:
-        print("to repeat the others:", sys.argv[0], *failed)
+        print("to repeat the others: tests/run.py", sys.argv[0], *failed)
     if missing:
         print("FAILED, because these situations never occurred:", "; ".join(missing))
     return 1 if failed or missing else 0

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Generates web/src/openapi.d.ts from /openapi.json of the built program (./p2p_admin, or P2P_ADMIN).
 
 The file is committed, so that web/ can be checked without the program. Its first line has a digest of its input and its text,

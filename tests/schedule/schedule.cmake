@@ -22,6 +22,7 @@ takes(10 api.host_python api.metrics api.privilege api.trace_export cli.patch_cl
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
 
 slow(200 api.deploy browser.dashboard network.quorum)
+slow(15 choose_tests passed_parts check_tidy)   # they test the tools, not the program
 slow(60 browser.problems network.ending_access)
 slow(150 network.dial_out_faults network.quorum_failover)
 slow(120 network.quorum_etcd)

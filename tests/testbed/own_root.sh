@@ -16,8 +16,7 @@ for entry in /*; do
   fi
 done
 mkdir -m 755 run run/tmp run/old
-pivot_root . run/old
-umount --no-mtab --lazy /run/old
+pivot_root . run/old   # it stays mounted: `ip netns exec` can replace /sys only while another one is visible
 ip link set lo up
 cd "$folder"
 TMPDIR=/run/tmp exec "$@"

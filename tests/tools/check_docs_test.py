@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """tools/check_docs.py: what it takes for a comment, and which citations and routes it reports."""
 import pathlib
 import tempfile

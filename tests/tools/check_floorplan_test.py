@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """tools/check_floorplan.py: the interfaces between features, and the list of their files."""
 import pathlib
 import tempfile

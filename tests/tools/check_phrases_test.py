@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """tools/check_phrases.py: which phrases it flags, which it accepts, and which parts of a file it reads."""
 import contextlib
 import io

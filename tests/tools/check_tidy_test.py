@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """tools/check_tidy.py on a small repository."""
 
 import json

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """tools/choose_tests.py and `./run test --ci` on a small repository."""
 
 import re

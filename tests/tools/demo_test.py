@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The tour of `./run demo` passes, and would notice a lost request."""
 
 import os

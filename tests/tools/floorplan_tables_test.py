@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """tools/floorplan_tables.py: what it writes, and what it reports."""
 import json
 import pathlib

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """tools/run_tests.py with a build tree whose tests fail once, always, or never."""
 import pathlib
 import subprocess

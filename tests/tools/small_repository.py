@@ -20,6 +20,7 @@ area.texts = { paths = "*.md *.sh", suites = "" }
 """
 # Replaces the last line of ./run, so that nothing is installed or compiled.
 STAND_INS = """
+usual_tree() { if [ -d build/release ]; then echo release; else echo quick; fi; }
 bootstrap() { :; }; configure() { :; }; build() { :; }
 part_web() { echo web >>build/ran; }; part_tidy() { echo tidy >>build/ran; }; part_tsan() { echo tsan >>build/ran; }
 ALL_PARTS="web program slow tsan"

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`until`, with which the tests wait, and a helper that checks an exit status."""
 
 import subprocess

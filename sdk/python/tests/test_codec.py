@@ -6,6 +6,7 @@ import enum
 import importlib.util
 import json
 import math
+import os
 import random
 import struct
 import sys
@@ -62,7 +63,13 @@ def outcome(function, *arguments):
         return f"{type(error).__name__}: {error}"
 
 
-@unittest.skipUnless(native, "the native codec is not on PYTHONPATH")
+def why_not_native():
+    if sys.version_info < (3, 10) or "-fsanitize" in os.environ.get("P2P_CXX_FLAGS", ""):
+        return "the native codec is not built for Python 3.9, nor with a sanitizer"
+    return "the native codec is not on PYTHONPATH"
+
+
+@unittest.skipUnless(native, why_not_native())
 class BothCodecs(unittest.TestCase):
     def assert_same(self, function, *arguments):
         fast = outcome(function, *arguments)

@@ -1,4 +1,4 @@
-p2p_folder(net COLD "(impl/)?(tls_|transfer_|libcurl|machine_trust|proc_net|child_exec|outside_|local_|port_|http_(client|copy|fetch|proxy|relay))")
+p2p_folder(net)
 target_compile_definitions(p2p_net PUBLIC BOOST_ASIO_NO_DEPRECATED)
 target_link_libraries(p2p_net PUBLIC Boost::headers Threads::Threads PRIVATE fmt::fmt OpenSSL::SSL)
 find_package(CURL REQUIRED)

@@ -55,11 +55,12 @@ class Machine:
     def words(self, *args, program=None):
         """The command line that runs a program here, as this machine's user; the machine has its own host name."""
         become = [SETPRIV, f"--reuid={self.user}", f"--regid={self.user}", "--clear-groups", "--inh-caps=-all"]
+        rename = 'echo "$0" > /proc/sys/kernel/hostname'
         if user_namespace.IS_ENTERED:
+            rename = '/bin/hostname "$0"'  # only the real root may write that file
             become = ["unshare", f"--map-user={FIRST_USER}", f"--map-group={FIRST_USER}"]
-        return [IP, "netns", "exec", self.space, "unshare", "--uts", "sh", "-c",
-                'echo "$0" > /proc/sys/kernel/hostname && exec "$@"', self.name, *become, "--",
-                str(program or self.program), *map(str, args)]
+        return [IP, "netns", "exec", self.space, "unshare", "--uts", "sh", "-c", rename + ' && exec "$@"', self.name, *become,
+                "--", str(program or self.program), *map(str, args)]
 
     def serve(self, name, files):
         """Puts a service into its folder; it is not compiled if it once was."""

@@ -47,8 +47,10 @@ def one_test_at_a_time() -> Iterator[Path]:
 
 @functools.cache
 def package() -> Path:
-    """The package p2p-admin, built again if a program or a file of packaging/ is newer."""
-    inputs = [*(ROOT / "packaging").rglob("*"), *TREE.glob("p2p_*"), TREE / "CPackConfig.cmake"]
+    """The package p2p-admin, built again if a program or a file that it installs is newer."""
+    sources = [path for folder in ("packaging", "sdk", "services") for path in (ROOT / folder).rglob("*")
+               if not {"node_modules", "__pycache__"} & set(path.parts) and path.is_file()]
+    inputs = [*sources, *TREE.glob("p2p_*"), TREE / "CPackConfig.cmake"]
     with one_test_at_a_time():
         built = next(TREE.glob("packages/p2p-admin_*.deb"), None)
         if not built or built.stat().st_mtime < max(path.stat().st_mtime for path in inputs):

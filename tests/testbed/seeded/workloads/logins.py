@@ -12,7 +12,7 @@ from testbed.seeded.ledger import Reply
 from testbed.seeded.situations import Seen
 from testbed.seeded.workload import ENDED, SELECTED
 from testbed.seeded.world import World
-from testbed.sso.provider import Provider  # seeded.access adds its folder to the path
+from testbed.sso.provider import Provider
 
 ALLOWED = ("web1", "web2")  # the machines of the group's rule
 UNAUTHENTICATED = 401
