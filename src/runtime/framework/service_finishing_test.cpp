@@ -23,6 +23,7 @@ struct Feed : Planned {
     co_await sleep(10_s);
     co_return co_await proxy["a"]["follow"]();
   }
+  Task<> read_into(Value* items) { *items = co_await read(); }
 };
 
 struct LongCalls : ServiceChange {
@@ -103,7 +104,7 @@ TEST_F(LongCalls, a_few_further_long_calls_do_not_hold_their_method) {
 TEST_F(LongCalls, a_task_of_the_old_version_may_open_a_stream_of_its_own_service) {
   Feed& old = update_during("a/report");
   Value items;
-  old.spawn("read", [&]() -> Task<> { items = co_await old.read(); });
+  old.spawn("read", [&] { return old.read_into(&items); });
   node.executor.advance(115s);
   EXPECT_EQ(items, Value::array({"a1"}));
 }

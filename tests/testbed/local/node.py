@@ -395,7 +395,7 @@ class NodeCase(unittest.TestCase):
         wanted = repr((cls.services, cls.options))
         if wanted not in cls.running:
             cls.running[wanted] = Node(services=cls.services, **cls.options)
-            unittest.addModuleCleanup(cls.running[wanted].close)
+            unittest.addModuleCleanup(lambda: cls.running.pop(wanted).close())  # a class of another module may follow
         cls.node = cls.running[wanted]
 
     def assertError(self, answer, status, code, rpc_code=None):
