@@ -79,6 +79,9 @@ class ChainCheck {
                  .reason = "the log has too many errors to be checked completely; move its files elsewhere "
                            "for inspection, so that the node starts a new audit log"});
     for (const WitnessedHead& head : heads_) judge(head);
+    if (last_loss_ != 0)
+      verdict_.gaps.push_back("the node could not write some records: see audit.gap, last at record " +
+                              std::to_string(last_loss_));
     if (!acknowledgement_.empty()) verdict_.gaps.push_back(acknowledgement_);
     if (!verdict_.faults.empty()) verdict_.broken = verdict_.faults.front();
     return std::move(verdict_);
@@ -111,6 +114,7 @@ class ChainCheck {
     ++verdict_.records;
     unseen_.erase({seal.link.seq, seal.link.hash});
     if (action_of_audit_line(line) == audit_acknowledge_action) add_acknowledgement(line);
+    if (action_of_audit_line(line) == "audit.gap") last_loss_ = seal.link.seq;
     if (const auto removal = AuditRemoval::read(line)) add_removal(*removal);
   }
 
@@ -176,6 +180,7 @@ class ChainCheck {
   std::vector<ChainBreak> breaks_;
   std::set<std::string> acknowledged_;
   std::string acknowledgement_;  // the text for the last one
+  std::uint64_t last_loss_ = 0;  // the number of the last audit.gap record
   bool is_in_damage_ = false, has_unreadable_ = false;
 };
 

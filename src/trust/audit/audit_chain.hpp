@@ -1,8 +1,8 @@
 // Verifies an audit log: finds records that were changed, removed, inserted or moved. Records that were removed at the end
 // are found only by the heads that other nodes remember (audit_heads.hpp).
 //
-// Three kinds of gaps are no fault, and the verdict names them: files that a limit removed (audit_limits.hpp), the oldest
-// files of logrotate, and faults that an administrator has acknowledged.
+// Four kinds of gaps are no fault, and the verdict names them: files that a limit removed (audit_limits.hpp), the oldest
+// files of logrotate, records that the node could not write, and faults that an administrator has acknowledged.
 //
 // Threads: any; it blocks while it reads the whole log.
 #pragma once

@@ -300,6 +300,9 @@ TEST_F(AuditLogTest, a_full_disk_is_reported_and_writing_resumes_without_a_resta
   EXPECT_EQ(actions(file), "before audit.gap after ");
   EXPECT_EQ(verdict(), "sound 3");
   EXPECT_EQ(audit->counters().failed, 1U);
+  const std::vector<std::string> gaps{
+      "the node could not write some records: see audit.gap, last at record 2"};
+  EXPECT_EQ(verify_audit_log(file)->gaps, gaps);
 }
 
 TEST_F(AuditLogTest, a_failed_fsync_is_not_acknowledged) {
