@@ -5,7 +5,7 @@
 #include <cstdlib>
 
 #include "base/json.hpp"
-#include "deploy/reservations.hpp"
+#include "deploy/maintenance/reservations.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace p2p;

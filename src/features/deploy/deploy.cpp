@@ -4,7 +4,7 @@
 #include <map>
 #include <ranges>
 
-#include "deploy/package_versions.hpp"
+#include "deploy/machine/package_versions.hpp"
 #include "framework/health_checker.hpp"
 #include "framework/program_times.hpp"
 #include "framework/service_registry.hpp"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "deploy/deployments.hpp"
-#include "deploy/package_access.hpp"
+#include "deploy/packages/package_access.hpp"
 #include "feature/feature.hpp"
 
 namespace p2p {

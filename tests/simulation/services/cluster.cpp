@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include "deploy/deployment_plan.hpp"
+#include "deploy/plans/deployment_plan.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p::sim {

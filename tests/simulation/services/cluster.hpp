@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "deploy/copy_placer.hpp"
-#include "deploy/failover_watch.hpp"
-#include "deploy/rollout.hpp"
+#include "deploy/placement/copy_placer.hpp"
+#include "deploy/rollouts/failover_watch.hpp"
+#include "deploy/rollouts/rollout.hpp"
 #include "testing/manual_clock.hpp"
 #include "tests/simulation/services/machine.hpp"
 

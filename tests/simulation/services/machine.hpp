@@ -5,7 +5,7 @@
 #include <array>
 #include <memory>
 
-#include "deploy/drain.hpp"
+#include "deploy/maintenance/drain.hpp"
 #include "jobs/reboot.hpp"
 #include "leases/lease_router.hpp"
 

@@ -8,7 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "cli/commands/apply/file_errors.hpp"
-#include "deploy/new_settings.hpp"
+#include "deploy/plans/new_settings.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "model/value_text.hpp"
 

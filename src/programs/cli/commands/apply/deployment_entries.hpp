@@ -7,7 +7,7 @@
 
 #include "base/toml.hpp"
 #include "cli/commands/deploy/package_upload.hpp"
-#include "deploy/deployment_request.hpp"
+#include "deploy/routes/deployment_request.hpp"
 
 namespace p2p {
 

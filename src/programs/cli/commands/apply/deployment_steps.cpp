@@ -9,7 +9,7 @@
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
-#include "deploy/deployment_definition.hpp"
+#include "deploy/table/deployment_definition.hpp"
 #include "model/definition_digest.hpp"
 #include "model/value_text.hpp"
 

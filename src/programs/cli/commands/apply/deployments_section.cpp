@@ -9,8 +9,8 @@
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
-#include "deploy/deployment_definition.hpp"
-#include "deploy/new_settings.hpp"
+#include "deploy/plans/new_settings.hpp"
+#include "deploy/table/deployment_definition.hpp"
 
 namespace p2p {
 namespace {

@@ -22,7 +22,7 @@
 #include "cli/output/one_row.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
-#include "deploy/new_settings.hpp"
+#include "deploy/plans/new_settings.hpp"
 #include "fleet/availability.hpp"
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"

@@ -11,7 +11,7 @@
 
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
-#include "deploy/rollout.hpp"
+#include "deploy/rollouts/rollout.hpp"
 #include "model/failover.hpp"
 
 namespace p2p {

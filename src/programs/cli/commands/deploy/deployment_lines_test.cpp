@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/commands/deploy/deployment_marks.hpp"
-#include "deploy/rollout.hpp"
+#include "deploy/rollouts/rollout.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/file_io.hpp"
 #include "cli/output/cells.hpp"
 #include "client/response_error.hpp"
-#include "deploy/new_settings.hpp"
+#include "deploy/plans/new_settings.hpp"
 
 namespace p2p {
 namespace {

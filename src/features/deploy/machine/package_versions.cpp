@@ -1,0 +1,171 @@
+#include "deploy/machine/package_versions.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/pool_job.hpp"
+#include "base/transient_error.hpp"
+
+namespace p2p {
+namespace {
+
+ServiceVersions::Restored without_value(ServiceVersions::Done done) {
+  return [done = std::move(done)](const Result<bool>& changed) mutable {
+    done(changed ? Result<void>() : fail(changed.error()));
+  };
+}
+
+}  // namespace
+
+PackageVersions::PackageVersions(Executor& loop, Log& log, ServiceFolders folders, PackageStore store,
+                                 PackageFetches::Network network, Hooks hooks)
+    : loop_(loop),
+      log_(log),
+      folders_(std::move(folders)),
+      store_(store),
+      fetches_(loop, std::move(store), std::move(network)),
+      hooks_(std::move(hooks)) {}
+
+PackageVersions::~PackageVersions() {
+  loop_.cancel(look_timer_);
+  loop_.cancel(keep_timer_);
+}
+
+void PackageVersions::start() {
+  run_on_pool(
+      loop_, alive_, [folders = folders_, store = store_] { return folders.clean_up(store); },
+      [this](const Result<void>& cleaned) {
+        look();
+        if (cleaned) return;
+        log_.warn("Deploy",
+                  "cannot check and clean up the deployments in the services folder: {}; the check is "
+                  "tried again at the next start",
+                  cleaned.error().message());
+      });
+  installed_ = folders_.installed();
+  keep_packages();
+}
+
+void PackageVersions::install(std::string service, std::string package, bool replace, Done done) {
+  add({.service = std::move(service),
+       .package = std::move(package),
+       .replace = replace,
+       .done = without_value(std::move(done))});
+}
+
+void PackageVersions::restore(std::string service, std::string package, Restored done) {
+  add({.service = std::move(service),
+       .package = std::move(package),
+       .restore = true,
+       .done = std::move(done)});
+}
+
+void PackageVersions::remove(std::string service, Done done) {
+  add({.service = std::move(service), .package = {}, .done = without_value(std::move(done))});
+}
+
+void PackageVersions::add(Task task) {
+  tasks_.push_back(std::move(task));
+  run_next();
+}
+
+void PackageVersions::run_next() {
+  if (busy_ || tasks_.empty()) return;
+  busy_ = true;
+  struct Outcome {
+    Change change;
+    std::vector<Installed> installed;
+  };
+  Task task = std::move(tasks_.front());
+  tasks_.pop_front();
+  auto work = [folders = folders_, store = store_, service = task.service, package = task.package,
+               replace = task.replace, restore = task.restore, was_fetched = task.was_fetched] {
+    Change change = package.empty() ? folders.remove(service)
+                                    : folders.install(service, package, replace, store, restore);
+    // A package that fits but cannot be unpacked would keep the disk full. Another node has it.
+    if (!change && was_fetched && is_full_disk(change.error())) store.discard(package);
+    return Outcome{std::move(change), folders.installed()};
+  };
+  run_on_pool(loop_, alive_, std::move(work), [this, task = std::move(task)](Outcome outcome) mutable {
+    busy_ = false;
+    ++tasks_done_;
+    for (Installed& now : outcome.installed) {
+      const auto before = std::ranges::find(installed_, now.service, &Installed::service);
+      const bool is_new = now.service == task.service && outcome.change;
+      if (before != installed_.end() && !is_new) now.edits = before->edits;
+    }
+    installed_ = std::move(outcome.installed);
+    on_changed(std::move(task), std::move(outcome.change));
+    run_next();
+  });
+}
+
+void PackageVersions::on_changed(Task task, Change change) {
+  if (change) {
+    report(task, *change);
+    return task.done(change->was_changed);
+  }
+  if (change.error().code() != Errc::not_found || task.package.empty() || task.was_fetched)
+    return task.done(fail(change.error()));
+  const std::string package = task.package;
+  fetches_.get(package, [this, task = std::move(task)](Result<void> fetched) mutable {
+    if (!fetched) return task.done(fail(fetched.error()));
+    task.was_fetched = true;
+    add(std::move(task));
+  });
+}
+
+void PackageVersions::report(const Task& task, const ServiceFolders::Change& change) {
+  std::string& reported = reported_[task.service];
+  // What another node of this machine has installed runs here too.
+  if (std::exchange(reported, task.package) == task.package && !change.was_changed) return;
+  if (!change.was_changed && task.package.empty()) return;
+  if (task.package.empty())
+    log_.info("Deploy", "{}: removed", task.service);
+  else
+    log_.info("Deploy", "{}: version {} is installed", task.service, short_hash(task.package));
+  if (!change.kept.empty())
+    log_.info(
+        "Deploy",
+        "{}: its folder was changed by hand or by the service, so a copy of the changed folder is kept in {}",
+        task.service, change.kept.string());
+  hooks_.changed(task.service, task.package);
+}
+
+void PackageVersions::look() {
+  if (std::exchange(tasks_at_look_, tasks_done_) != tasks_done_)
+    for (auto& [service, cache] : *edit_caches_) cache.calls_to_skip = 0;
+  run_on_pool(
+      loop_, alive_,
+      [folders = folders_, store = store_, caches = edit_caches_] {
+        std::vector<Installed> installed = folders.installed();
+        EditCaches before = std::exchange(*caches, {});
+        for (Installed& each : installed)
+          each.edits =
+              folders.edits(each.service, store, (*caches)[each.service] = std::move(before[each.service]));
+        return installed;
+      },
+      [this, tasks_before = tasks_done_](std::vector<Installed> installed) {
+        if (!busy_ && tasks_done_ == tasks_before) installed_ = std::move(installed);
+        look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });
+      });
+}
+
+void PackageVersions::keep_packages() {
+  std::vector<std::string> needed = hooks_.also_needed ? hooks_.also_needed() : std::vector<std::string>();
+  for (const Installed& service : installed_) {
+    needed.push_back(service.package);
+    needed.insert(needed.end(), service.previous.begin(), service.previous.end());
+  }
+  run_on_pool(
+      loop_, alive_,
+      [store = store_, needed = std::move(needed), now = loop_.clock().wall()] {
+        store.keep(needed, now);
+        return true;
+      },
+      [this](bool) {
+        keep_timer_ = loop_.post_at(loop_.clock().now() + keep_interval, [this] { keep_packages(); });
+      });
+}
+
+}  // namespace p2p

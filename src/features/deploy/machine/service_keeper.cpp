@@ -1,0 +1,297 @@
+#include "deploy/machine/service_keeper.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "archive/package.hpp"
+#include "base/backoff.hpp"
+#include "base/cut_text.hpp"
+#include "base/transient_error.hpp"
+
+namespace p2p {
+namespace {
+
+using Kind = Wanted::Kind;
+using LoadedState = ServiceKeeper::Loaded::State;
+
+constexpr std::chrono::milliseconds between_program_checks{900};  // their rollouts call `keep` more often
+
+std::string first_line(const std::string& text) {
+  return cut_text(std::string_view(text).substr(0, text.find('\n')), 500);
+}
+
+}  // namespace
+
+void ServiceKeeper::keep(const std::vector<Order>& orders) {
+  if (orders.empty()) return;
+  const std::vector<ServiceVersions::Installed> installed = versions_.installed();
+  for (const Order& order : orders) {
+    const auto [at, is_new] = services_.try_emplace(order.service);
+    Service& service = at->second;
+    const auto found = std::ranges::find(installed, order.service, &ServiceVersions::Installed::service);
+    service.installed = found == installed.end() ? "" : found->package;
+    service.previous = found == installed.end() ? std::vector<std::string>() : found->previous;
+    service.edits = found == installed.end() ? "" : found->edits;
+    service.program_digest = found == installed.end() ? "" : found->program_digest;
+    if (is_new) service.loaded = service.installed;  // the node has loaded it at its start
+    if (is_new || service.wanted != order.wanted ||
+        (order.is_deploying && service.attempt != order.attempt)) {
+      service.is_repeated =
+          !is_new && order.is_deploying && order.wanted == Wanted{Kind::package, service.installed};
+      service.wanted = order.wanted;
+      service.healthy_since = {};  // the checks of an earlier rollout do not count
+      service.wanted_since = service.next_try = loop_.clock().now();
+      service.tries = 0;
+      service.is_final = false;
+      service.error.clear();
+    }
+    service.attempt = order.attempt;
+    service.is_deploying = order.is_deploying;
+    service.is_program = order.is_program;
+    // Another copy may have run between two placements, so the memory of this one is stale.
+    if (order.epoch != 0 && service.epoch != 0 && order.epoch != service.epoch) service.loaded.clear();
+    if (order.epoch != 0) service.epoch = order.epoch;
+    if (service.work == Work::none) keep_one(order, service);
+    const bool may_recover = service.unhealthy_since != Instant{};
+    if ((order.is_watched || may_recover) && service.work == Work::none) check_health(order.service, service);
+  }
+}
+
+void ServiceKeeper::keep_one(const Order& order, Service& service) {
+  const Instant now = loop_.clock().now();
+  if (now < service.next_try) return;
+  const Wanted& wanted = order.wanted;
+  if (wanted.kind == Kind::package && service.installed != wanted.package)
+    return install(order, service, wanted.package);
+  if (wanted.kind == Kind::package && service.loaded != wanted.package) return load(order.service, service);
+  if (wanted.kind == Kind::package && service.is_repeated) return restore(order.service, service);
+  const bool is_removal = wanted.kind == Kind::nothing || wanted.kind == Kind::own_before;
+  if (!is_removal || service.installed.empty() || now - service.wanted_since < before_removal) return;
+  if (hooks_.loaded(order.service).is_stopping) return;
+  if (wanted.kind == Kind::nothing) return remove(order.service, service);
+  if (service.installed != wanted.package) return;
+  const auto before = std::ranges::find_if(
+      service.previous, [&](const std::string& package) { return package != wanted.package; });
+  if (before == service.previous.end()) return remove(order.service, service);
+  install(order, service, std::string(*before));
+}
+
+void ServiceKeeper::install(const Order& order, Service& service, const std::string& package) {
+  service.work = Work::installing;
+  log_.info("Deploy", "{}: installing {}", order.service, short_hash(package));
+  versions_.install(order.service, package, order.may_replace,
+                    [this, alive = alive_, name = order.service, package](const Result<void>& done) {
+                      if (!*alive) return;
+                      end_work(name, fmt::format("install {}", short_hash(package)), done);
+                      if (!done) return;
+                      Service& installed = services_.at(name);
+                      installed.installed = package;
+                      installed.edits.clear();
+                      installed.program_digest.clear();
+                      load(name, installed);
+                    });
+}
+
+/// A program has a copy of its folder, which keeps an edit that was undone in a file that the node does not watch.
+bool ServiceKeeper::runs_other_files(const Service& service, const Loaded& loaded) {
+  return service.work == Work::none && service.loaded == service.installed &&
+         loaded.state == LoadedState::running && !service.program_digest.empty() &&
+         !loaded.program_digest.empty() && service.program_digest != loaded.program_digest;
+}
+
+/// Deploying the same version again undoes edits, and gives a service that has failed another try.
+void ServiceKeeper::restore(const std::string& name, Service& service) {
+  service.work = Work::installing;
+  versions_.restore(name, service.installed, [this, alive = alive_, name](const Result<bool>& restored) {
+    if (!*alive) return;
+    end_work(name, "restore its files", restored ? Result<void>() : fail(restored.error()));
+    if (!restored) return;
+    Service& repeated = services_.at(name);
+    repeated.is_repeated = false;
+    repeated.edits.clear();
+    const Loaded loaded = hooks_.loaded(name);
+    if (*restored || runs_other_files(repeated, loaded) || !loaded.error.empty() ||
+        repeated.unhealthy_since != Instant{})
+      load(name, repeated);
+  });
+}
+
+void ServiceKeeper::remove(const std::string& name, Service& service) {
+  service.work = Work::removing;
+  log_.info("Deploy", "{}: removing this service, because no deployment selects this node for it any more",
+            name);
+  versions_.remove(name, [this, alive = alive_, name](const Result<void>& done) {
+    if (!*alive) return;
+    end_work(name, "remove", done);
+    if (!done) return;
+    constexpr std::chrono::seconds time_to_notice{5};
+    Service& removed = services_.at(name);
+    removed.installed = removed.loaded = "";
+    removed.unloading_until = loop_.clock().now() + time_to_notice;
+  });
+}
+
+void ServiceKeeper::load(const std::string& name, Service& service) {
+  service.work = Work::loading;
+  service.healthy_since = service.unhealthy_since = service.next_check = {};
+  service.complaint.clear();
+  service.has_passed = false;
+  hooks_.reload(name, [this, alive = alive_, name, package = service.installed](const Result<void>& done) {
+    if (!*alive) return;
+    Service& loaded = services_.at(name);
+    loaded.work = Work::none;
+    loaded.loaded = package;
+    loaded.loaded_at = loop_.clock().now();
+    if (!done && hooks_.loaded(name).error.empty()) loaded.error = first_line(done.error().message());
+  });
+}
+
+/// A failure that time may mend is tried again.
+void ServiceKeeper::end_work(const std::string& name, const std::string& what, const Result<void>& done) {
+  Service& service = services_.at(name);
+  service.work = Work::none;
+  if (done) {
+    service.tries = 0;
+    service.error.clear();
+    return;
+  }
+  const Errc code = done.error().code();
+  service.is_final = code == Errc::conflict || code == Errc::invalid_params;
+  const auto pause = service.is_final
+                         ? longest_pause
+                         : Backoff{first_pause, longest_pause}.pause(static_cast<unsigned>(service.tries));
+  // Another node of this machine may need minutes to unpack a large package.
+  if (done.error().detail()["reason"] != Value("folder_locked")) ++service.tries;
+  service.is_final =
+      service.is_final || is_full_disk(done.error());  // reported at once, and retried as usual
+  service.next_try = loop_.clock().now() + pause;
+  service.error = first_line(done.error().message());
+  log_.warn("Deploy", "{}: {}: {}; retrying in {} s", name, what, service.error, pause.count());
+}
+
+void ServiceKeeper::check_health(const std::string& name, Service& service) {
+  if (service.is_checking || service.installed.empty() || hooks_.loaded(name).state != LoadedState::running)
+    return;
+  if (service.is_program && loop_.clock().now() < service.next_check) return;
+  service.next_check = loop_.clock().now() + between_program_checks;
+  service.is_checking = true;
+  hooks_.check_health(name, [this, alive = alive_, name, package = service.loaded](const Result<void>& done) {
+    if (!*alive) return;
+    Service& checked = services_.at(name);
+    checked.is_checking = false;
+    if (checked.loaded != package || checked.work != Work::none) return;  // of the version before
+    const Instant now = loop_.clock().now();
+    Instant& since = done ? checked.healthy_since : checked.unhealthy_since;
+    // The grace period follows the warm-up, which a periodic check may end before this object sees a success.
+    if (since == Instant{} || (!done && hooks_.loaded(name).facts.is_warming_up)) since = now;
+    // A program has been serving since before its previous version began to linger.
+    if (const Instant serving = hooks_.loaded(name).healthy_since; done && serving != Instant{})
+      since = std::max(serving, checked.wanted_since);
+    (done ? checked.unhealthy_since : checked.healthy_since) = {};
+    checked.has_passed = checked.has_passed || done;
+    checked.complaint = done ? "" : "health_check: " + first_line(done.error().message());
+  });
+}
+
+bool ServiceKeeper::is_removing(const std::string& name) const {
+  const auto found = services_.find(name);
+  return found != services_.end() && found->second.wanted.kind == Kind::nothing &&
+         !found->second.installed.empty() && found->second.error.empty();
+}
+
+/// A service may start before this object has learned of its installation.
+bool ServiceKeeper::has_installed(const std::string& name) const {
+  const auto found = services_.find(name);
+  if (found != services_.end() && !found->second.installed.empty()) return true;
+  return std::ranges::count(versions_.installed(), name, &ServiceVersions::Installed::service) > 0;
+}
+
+ServiceReport ServiceKeeper::report(const std::string& name) const {
+  const Loaded loaded = hooks_.loaded(name);
+  const auto found = services_.find(name);
+  const bool is_ours =
+      found != services_.end() && (!found->second.installed.empty() || found->second.work != Work::none);
+  ServiceReport report{.service = name};
+  report.is_by_hand = !is_ours && loaded.state != LoadedState::absent;
+  if (found == services_.end()) return report;
+  const Service& service = found->second;
+  const Instant now = loop_.clock().now();
+  if (loaded.is_program && (loaded.is_stopping || now < service.unloading_until)) report.is_by_hand = false;
+  report.package = service.installed;
+  if (service.wanted.kind == Kind::package) report.wanted = service.wanted.package;
+  report.error = service.error;
+  report.edits = service.edits;
+  if (report.edits.empty() && loaded.error.empty() && runs_other_files(service, loaded))
+    report.edits = "those that the program was started with";
+  report.fetch_progress = static_cast<std::int64_t>(versions_.fetch_progress(report.wanted));
+  report.is_up = !service.installed.empty() && (loaded.state == LoadedState::running || loaded.is_leaving ||
+                                                loaded.is_stopping || loaded.waits_for_calls);
+  report.waits_for_calls = loaded.waits_for_calls;
+  report.is_program = loaded.is_program;
+  report.is_stopping = loaded.is_stopping;
+  report.ends_with_node = loaded.ends_with_node;
+  report.attempt = service.attempt;
+  const auto state = [&] {
+    if (service.work == Work::installing) return ServiceState::fetching;
+    if (service.work == Work::loading) return ServiceState::starting;
+    const bool is_wanted = service.wanted.kind == Kind::package;
+    if (is_wanted && service.installed != service.wanted.package)
+      return service.is_final || service.tries >= tries_until_failed ? ServiceState::failed
+                                                                     : ServiceState::waiting;
+    if (service.installed.empty()) return ServiceState::absent;
+    if (!service.error.empty()) return ServiceState::failed;
+    if (service.is_repeated) return ServiceState::starting;
+    if (!loaded.error.empty() && loaded.state != LoadedState::busy) {
+      report.error = first_line(loaded.error);
+      report.output = loaded.output;
+      return ServiceState::failed;
+    }
+    // A program starts again so quickly that its checks may never notice.
+    if (service.is_deploying && loaded.crashed_at > service.wanted_since) {
+      report.error = first_line(loaded.crash);
+      report.output = lines_after_cause(loaded.crash);
+      return ServiceState::failed;
+    }
+    if (loaded.state == LoadedState::absent && now - service.loaded_at > until_noticed) {
+      report.error =
+          "the service's folder has no program; add a main.py, a main.cpp or a `command` in service.toml, "
+          "and deploy again";
+      return ServiceState::failed;
+    }
+    if (loaded.state != LoadedState::running) return ServiceState::starting;
+    if (service.unhealthy_since == Instant{}) return ServiceState::running;
+    report.error = service.complaint;
+    if (loaded.facts.is_warming_up || now - service.unhealthy_since <= unhealthy_grace)
+      return ServiceState::starting;
+    if (!service.has_passed)
+      report.error += "; if it needs longer to warm up, raise health.warm_up in service.toml";
+    return ServiceState::failed;
+  };
+  report.state = state();
+  if (report.state == ServiceState::starting && report.error.empty()) report.error = loaded.waits;
+  if (report.state == ServiceState::running && service.healthy_since != Instant{})
+    report.healthy_for = std::chrono::duration_cast<std::chrono::milliseconds>(now - service.healthy_since);
+  report.name = loaded.name;
+  report.why_shared = loaded.why_shared;
+  add_readiness(service, loaded, report);
+  return report;
+}
+
+void ServiceKeeper::add_readiness(const Service& service, const Loaded& loaded, ServiceReport& report) {
+  CopyFacts facts = service.installed.empty() ? CopyFacts() : loaded.facts;
+  facts.has_failed = facts.has_failed || report.state == ServiceState::failed;
+  facts.is_cut_off_from_store = !service.store_problem.empty();
+  report.stated_readiness = readiness_of(facts);
+  if (report.stated_readiness == Readiness::lacks_store)
+    report.readiness_detail = first_line(service.store_problem);
+  else if (report.stated_readiness != Readiness::ready)
+    report.readiness_detail = first_line(loaded.detail.empty() ? report.error : loaded.detail);
+}
+
+void ServiceKeeper::set_store_problem(const std::string& name, const std::string& why) {
+  if (const auto found = services_.find(name); found != services_.end()) found->second.store_problem = why;
+}
+
+}  // namespace p2p

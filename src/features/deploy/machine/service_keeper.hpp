@@ -1,0 +1,129 @@
+// ServiceKeeper: brings the services of this node to what the deployments want of it, and keeps them there: installs,
+// reloads, removes, and tries again with growing pauses. A version that does not run is not tried again: it stays as it
+// is until it or another one is deployed again.
+//
+//   keeper.keep({{"web_check", wanted, ...}});     // once a second, and after each change
+//
+// Threads:  the loop's.
+// Lifetime: the loop, the versions and what the hooks use outlive it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/executor.hpp"
+#include "base/log.hpp"
+#include "deploy/machine/service_versions.hpp"
+#include "deploy/reports/service_report.hpp"
+#include "deploy/table/deployment.hpp"
+
+namespace p2p {
+
+class ServiceKeeper {
+ public:
+  /// The nodes that share a services folder know each other by then.
+  static constexpr std::chrono::seconds before_removal{5};
+  static constexpr std::chrono::seconds first_pause{2}, longest_pause{300};
+  static constexpr int tries_until_failed = 4;  ///< after about 15 s it is no short disturbance any more
+  static constexpr std::chrono::seconds unhealthy_grace{15}, until_noticed{20};
+
+  struct Order {
+    std::string service;
+    Wanted wanted;
+    bool may_replace = false;   ///< a folder that was put there by hand
+    bool is_watched = false;    ///< a rollout waits until it is healthy
+    bool is_deploying = false;  ///< a rollout brings `wanted` to this node right now
+    std::string attempt{};      ///< changes when the service is deployed again, even in the same version
+    std::uint64_t epoch = 0;    ///< another one reloads the service; 0: none, or its lease has that effect
+    bool is_program = false;
+  };
+  /// How the loader of services sees a folder.
+  struct Loaded {
+    enum class State { absent, busy, running, failed };
+    State state = State::absent;
+    std::string error{};           ///< also of a new version that was rejected while the one before runs on
+    std::string waits{};           ///< why it cannot start yet, if that may take long
+    bool is_leaving = false;       ///< it finishes its calls, because another node is to run it
+    bool waits_for_calls = false;  ///< as in ServiceReport
+    CopyFacts facts{};
+    std::string detail{};  ///< about what keeps it from being ready
+    std::string name{};    ///< as in ServiceReport
+    std::string why_shared{};
+    // Only of programs.
+    bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
+    std::string output{};                   ///< the last lines that belong to `error`
+    Instant crashed_at{}, healthy_since{};  ///< by its periodic checks
+    std::string crash{};                    ///< its cause, followed by the last lines
+    std::string program_digest{};           ///< of the files that it was started with
+  };
+  using Done = std::move_only_function<void(Result<void>)>;
+  struct Hooks {
+    std::function<Loaded(const std::string& service)> loaded;
+    /// Loads the folder again; `done` runs when it has been loaded, has failed, or waits for long calls.
+    std::function<void(const std::string& service, Done done)> reload;
+    std::function<void(const std::string& service, Done done)> check_health;
+  };
+
+  ServiceKeeper(Executor& loop, Log& log, ServiceVersions& versions, Hooks hooks)
+      : loop_(loop), log_(log), versions_(versions), hooks_(std::move(hooks)) {}
+  ServiceKeeper(const ServiceKeeper&) = delete;
+  ServiceKeeper& operator=(const ServiceKeeper&) = delete;
+  ~ServiceKeeper() { *alive_ = false; }
+
+  void keep(const std::vector<Order>& orders);
+  [[nodiscard]] ServiceReport report(const std::string& service) const;
+  /// False for a folder that was put there by hand.
+  [[nodiscard]] bool has_installed(const std::string& name) const;
+  [[nodiscard]] bool is_removing(const std::string& service) const;
+  /// As Placements::set_store_problem.
+  void set_store_problem(const std::string& service, const std::string& why);
+
+ private:
+  enum class Work { none, installing, removing, loading };
+  struct Service {
+    std::string installed;  // the package in its folder
+    std::vector<std::string> previous;
+    std::string loaded;                 // the package that was loaded last
+    std::string edits, program_digest;  // as in ServiceVersions::Installed
+    Wanted wanted;
+    std::string attempt;
+    std::uint64_t epoch = 0;
+    bool is_repeated = false;  // the installed version was deployed again, and has not been checked yet
+    bool is_deploying = false, is_program = false;
+    Instant wanted_since{};
+    Work work = Work::none;
+    int tries = 0;          // that have failed, of the wanted package
+    bool is_final = false;  // only an administrator can mend it
+    Instant next_try{}, loaded_at{};
+    Instant unloading_until{};  // after a removal
+    std::string error;          // of the last one
+    // its health_check
+    bool is_checking = false, has_passed = false;
+    Instant next_check{};
+    Instant healthy_since{}, unhealthy_since{};
+    std::string complaint;
+    std::string store_problem;
+  };
+
+  void keep_one(const Order& order, Service& service);
+  void install(const Order& order, Service& service, const std::string& package);
+  void restore(const std::string& name, Service& service);
+  void remove(const std::string& name, Service& service);
+  void load(const std::string& name, Service& service);
+  void check_health(const std::string& name, Service& service);
+  [[nodiscard]] static bool runs_other_files(const Service& service, const Loaded& loaded);
+  static void add_readiness(const Service& service, const Loaded& loaded, ServiceReport& report);
+  void end_work(const std::string& name, const std::string& what, const Result<void>& done);
+
+  Executor& loop_;
+  Log& log_;
+  ServiceVersions& versions_;
+  const Hooks hooks_;
+  std::map<std::string, Service, std::less<>> services_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace p2p

@@ -1,0 +1,135 @@
+#include "deploy/maintenance/drain.hpp"
+
+#include "deploy/rollouts/rollout.hpp"
+
+namespace p2p {
+
+std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, Instant now) {
+  if (phase_ == Phase::refused) return std::nullopt;
+  if (phase_ == Phase::drained && now - drained_at_ > time_for_warnings) status_.warnings.clear();
+  bool has_services = false;
+  for (const Deployment& deployment : table.deployments) {
+    const ServiceReport report = node_.report(deployment.service);
+    if (report.readiness() == Readiness::disabled) continue;
+    const bool is_held = deployment.epochs.contains(node_.id);
+    if (is_held)
+      services_.try_emplace(deployment.service, Leaving{now, deployment.canaries.contains(node_.id)});
+    has_services = has_services || is_held || report.is_up || !report.wanted.empty();
+  }
+  if (phase_ == Phase::drained || (phase_ == Phase::beginning && has_earlier_outcome(table, now)))
+    return std::nullopt;
+  const std::vector<Placements::Move> all = moves(table, now);
+  for (const Placements::Move& move : all)
+    if (const auto leaving = services_.find(move.service); leaving != services_.end())
+      leaving->second.obstacle = move.obstacle;
+  if (std::ranges::any_of(all, &Placements::Move::is_needed)) {
+    phase_ = Phase::moving;
+    status_ = {};
+    return std::nullopt;
+  }
+  if (!has_services) {
+    finish(now);
+    return std::nullopt;
+  }
+  phase_ = Phase::asking;
+  status_.is_asking = true;
+  if (!wait_) wait_.emplace(options_.policy, options_.longest_wait, now);
+  return ReservationRequest{.claims = {{.node = node_.id, .insists = wait_->insists(now)}},
+                            .keeps_available = options_.policy == OutagePolicy::refuse};
+}
+
+/// The leader must see the previous drain end, or it would not try the other nodes again.
+bool Drain::has_earlier_outcome(const DeploymentTable& table, Instant now) const {
+  return std::ranges::any_of(services_, [&](const auto& each) {
+    const Deployment* const deployment = table.find(each.first);
+    return deployment != nullptr && deployment->move_of(node_.id) == CopyMove::stuck &&
+           now - each.second.since < longest_beginning;
+  });
+}
+
+void Drain::take(const Clearance& clearance, Instant now) {
+  if (phase_ != Phase::asking || !wait_) return;
+  if (clearance.verdict == Clearance::Verdict::granted) {
+    finish(now);
+    std::ranges::copy(clearance.warnings, std::back_inserter(status_.warnings));
+  } else if (std::optional<std::string> refusal = wait_->refusal(clearance, now)) {
+    phase_ = Phase::refused;
+    status_ = {.refusal = *std::move(refusal)};
+  } else if (clearance.verdict != Clearance::Verdict::pending) {
+    status_.waits_for = clearance.obstacle;
+  }
+}
+
+void Drain::finish(Instant now) {
+  if (phase_ == Phase::drained) return;
+  phase_ = Phase::drained;
+  drained_at_ = now;
+  status_ = {};
+  for (const auto& [service, leaving] : services_)
+    if (leaving.is_canary && leaving.obstacle.empty())
+      status_.warnings.push_back(
+          service + ": its canary on " + node_.id +
+          " has ended, because the replacement runs the deployed version; it needs no `deploy rollback`");
+}
+
+void Drain::keep_available() {
+  if (options_.policy == OutagePolicy::refuse) return;
+  options_.policy = OutagePolicy::refuse;
+  wait_.reset();
+}
+
+DrainStage Drain::stage(bool runs_calls, Instant now) const {
+  if (phase_ == Phase::beginning || phase_ == Phase::refused) return DrainStage::none;
+  const bool is_idle = phase_ == Phase::drained && (!runs_calls || now - drained_at_ > longest_last_calls);
+  return is_idle ? DrainStage::idle : DrainStage::leaving;
+}
+
+std::string Drain::lingering_program(const DeploymentTable& table, Instant now) const {
+  if (phase_ != Phase::drained) return {};
+  for (const Deployment& deployment : table.deployments)
+    for (const ProgramFacts* program : deployment.live_programs())
+      if (program->has_port && (!unlisted_at_ || now < *unlisted_at_ + program->linger) &&
+          node_.report(deployment.service).is_up)
+        return deployment.service;
+  return {};
+}
+
+Placements::Move Drain::move_of(const Deployment& deployment, const Leaving& leaving, Instant now) const {
+  const std::optional<CopyMove> noted = deployment.move_of(node_.id);
+  const bool is_held = deployment.epochs.contains(node_.id);
+  const auto age = now - leaving.since;
+  Placements::Move move{.service = deployment.service, .nodes = deployment.select.exact_ids()};
+  if (noted == CopyMove::stuck)
+    move.obstacle = "no other matching machine can run it";
+  else if (is_held && !noted && age > longest_unnoticed && std::ranges::count(move.nodes, node_.id) > 0)
+    move.obstacle = "the coordinator has not placed a replacement";
+  else if ((is_held || noted) && age > RolloutWatch::longest_start + deployment.extra_time())
+    move.obstacle = "its replacement has not started";
+  else if (is_held && phase_ == Phase::drained && noted == CopyMove::moving)
+    move.obstacle = leaving.obstacle;
+  move.is_moving = move.obstacle.empty() && (is_held || noted || node_.is_removing(deployment.service));
+  move.is_program = !deployment.live_programs().empty();
+  move.is_stopping = move.is_moving && node_.report(deployment.service).is_stopping;
+  // An exclusive copy returns if its successor does not work.
+  move.is_needed =
+      move.is_moving && (noted ? noted == CopyMove::moving || deployment.is_exclusive() : is_held);
+  move.is_moving = move.is_moving || phase_ != Phase::drained;  // no outcome before the node is drained
+  return move;
+}
+
+std::vector<Placements::Move> Drain::moves(const DeploymentTable& table, Instant now) const {
+  std::vector<Placements::Move> all;
+  if (phase_ == Phase::refused) return all;
+  for (const auto& [service, leaving] : services_)
+    if (const Deployment* const deployment = table.find(service);
+        deployment != nullptr && deployment->has_number())
+      all.push_back(move_of(*deployment, leaving, now));
+  // Clients of earlier releases wait only while a copy is moving.
+  if (all.empty() && phase_ == Phase::asking)
+    for (const Deployment& deployment : table.deployments)
+      if (node_.report(deployment.service).is_up)
+        all.push_back({.service = deployment.service, .nodes = {node_.id}, .is_moving = true});
+  return all;
+}
+
+}  // namespace p2p

@@ -1,0 +1,73 @@
+// Drain: one drain of this node, from the request until the node is resumed.
+//
+//   beginning ─▶ moving ⇄ asking ─▶ drained
+//                            └────▶ refused     only with OutagePolicy::refuse
+//
+// The node accepts calls while the leader moves its copies. If services remain, it then asks the writer whether they may stop
+// serving.
+//
+// Pure. Threads: the caller's.
+#pragma once
+
+#include "deploy/reports/service_report.hpp"
+#include "deploy/table/deployment.hpp"
+#include "feature/placements.hpp"
+
+namespace p2p {
+
+class Drain {
+ public:
+  enum class Phase { beginning, moving, asking, drained, refused };
+  static constexpr std::chrono::seconds longest_beginning{5}, longest_unnoticed{20}, longest_last_calls{30};
+
+  /// Then they may be outdated, and are not shown to a repeated request.
+  static constexpr std::chrono::minutes time_for_warnings{2};
+
+  struct Node {
+    std::string id;
+    std::function<ServiceReport(const std::string& service)> report;
+    std::function<bool(const std::string& service)> is_removing;
+  };
+
+  Drain(Node node, Placements::DrainOptions options) : node_(std::move(node)), options_(options) {}
+
+  /// Call it once a second, and when the table has changed. Returns what to ask the writer.
+  [[nodiscard]] std::optional<ReservationRequest> advance(const DeploymentTable& table, Instant now);
+  void take(const Clearance& clearance, Instant now);
+  /// Drains the node without waiting for anything.
+  void finish(Instant now);
+  /// The proxies have learnt that the node is drained.
+  void note_unlisted(Instant now) { unlisted_at_ = now; }
+  /// A second request may make the drain more careful, but not less.
+  void keep_available();
+
+  [[nodiscard]] Phase phase() const noexcept { return phase_; }
+  [[nodiscard]] DrainStage stage(bool runs_calls, Instant now) const;
+  [[nodiscard]] const Placements::DrainStatus& status() const noexcept { return status_; }
+  /// A program that stays on the node, and may still be finishing requests; empty if there is none.
+  [[nodiscard]] std::string lingering_program(const DeploymentTable& table, Instant now) const;
+  [[nodiscard]] std::vector<Placements::Move> moves(const DeploymentTable& table, Instant now) const;
+
+ private:
+  struct Leaving {
+    Instant since;
+    bool is_canary = false;
+    std::string
+        obstacle{};  // when the node was drained; the leader's later attempts do not reopen the outcome
+  };
+
+  [[nodiscard]] bool has_earlier_outcome(const DeploymentTable& table, Instant now) const;
+  [[nodiscard]] Placements::Move move_of(const Deployment& deployment, const Leaving& leaving,
+                                         Instant now) const;
+
+  Node node_;
+  Placements::DrainOptions options_;
+  Phase phase_ = Phase::beginning;
+  Placements::DrainStatus status_;
+  std::map<std::string, Leaving> services_;  // whose copies have to leave
+  std::optional<ClearanceWait> wait_;
+  Instant drained_at_{};
+  std::optional<Instant> unlisted_at_;
+};
+
+}  // namespace p2p

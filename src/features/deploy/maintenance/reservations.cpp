@@ -1,0 +1,352 @@
+#include "deploy/maintenance/reservations.hpp"
+
+#include <fmt/format.h>
+
+namespace p2p {
+namespace {
+
+using ClaimKind = MachineClaim::Kind;
+using Verdict = Clearance::Verdict;
+
+/// If a service with more copies goes down in one batch, only one machine gets the warning, which keeps the cost linear.
+constexpr std::size_t max_warned_holders = 32;
+
+bool takes_down(const MachineClaim& claim, const std::string& node) {
+  return claim.node == node || std::ranges::count(claim.dependants, node) > 0;
+}
+
+/// A machine that is about to go down is on, and one that asks to be drained is not drained, whatever gossip still says.
+void correct_claimed_copies(const ReservationRequest& request, Availability& copies) {
+  std::set<std::string_view> asking;
+  for (const MachineClaim& claim : request.claims)
+    if (!claim.has_begun) asking.insert(claim.node);
+  for (ServiceCopies& service : copies.services)
+    for (KnownCopy& copy : service.copies) {
+      if (!asking.contains(copy.node)) continue;
+      if (copy.state == KnownCopy::State::off) copy.state = KnownCopy::State::silent;
+      if (request.job.empty()) copy.is_drained = false;
+    }
+}
+
+/// A job must know which services were ready before its restart.
+Clearances list_services(const ReservationRequest& request, const Availability& copies) {
+  Clearances all;
+  std::set<std::string_view> starting;
+  for (const MachineClaim& claim : request.claims) {
+    all.try_emplace(claim.node);
+    if (!claim.has_begun && !request.job.empty()) starting.insert(claim.node);
+  }
+  for (const ServiceCopies& service : copies.services)
+    for (const KnownCopy& copy : service.copies) {
+      const auto own = all.find(copy.node);
+      if (own == all.end()) continue;
+      own->second.services[service.service] = copy.reason;
+      if (!starting.contains(copy.node)) continue;
+      if (copy.state == KnownCopy::State::silent)
+        own->second.warnings = {copy.node +
+                                " did not report on its services, so they are not checked afterwards"};
+      if (copy.state != KnownCopy::State::unheard) continue;
+      own->second.verdict = Verdict::pending;
+      own->second.obstacle = copy.node + " has not reported on its services";
+    }
+  return all;
+}
+
+void hold_back(Clearance& clearance, Verdict verdict, std::string obstacle) {
+  if (verdict <= clearance.verdict) return;
+  clearance.verdict = verdict;
+  clearance.obstacle = std::move(obstacle);
+}
+
+void limit_by_authority(Reservations::Authority authority, bool keeps_available, Clearance& clearance) {
+  constexpr const char* unreserved =
+      "no writer of this release responds, so other jobs and drains may stop the remaining copies of "
+      "services at the same time";
+  if (authority == Reservations::Authority::new_writer)
+    hold_back(clearance, Verdict::pending, "the writer has only just started");
+  else if (authority == Reservations::Authority::none && keeps_available)
+    hold_back(clearance, Verdict::blocked, unreserved);
+  else if (authority == Reservations::Authority::none)
+    clearance.warnings.emplace_back(unreserved);
+}
+
+/// Adds the cost of stopping the service's copies on `nodes` to `clearance`. Returns whether one of them may be serving.
+bool judge_stopped_copies(const ServiceCopies& service, const std::set<std::string>& nodes,
+                          Clearance& clearance) {
+  const std::vector<ServiceLoss> losses = losses_of({{service}}, {.stopped = nodes});
+  if (losses.empty()) return false;
+  if (losses.front().remaining > 0) return true;
+  const bool awaits_report = std::ranges::any_of(service.copies, [&](const KnownCopy& copy) {
+    return copy.state == KnownCopy::State::unheard && !nodes.contains(copy.node);
+  });
+  clearance.last_copies.insert(service.service);
+  hold_back(clearance, awaits_report ? Verdict::pending : Verdict::blocked, losses.front().text());
+  return true;
+}
+
+}  // namespace
+
+void Reservations::expire(Instant now) {
+  std::erase_if(entries_, [now](const auto& each) { return each.second.until <= now; });
+  std::erase_if(changing_until_, [now](const auto& each) { return each.second <= now; });
+}
+
+/// The nodes behind a hub go down only with it. Until then their copies can replace the hub's own, or its drain would never
+/// end. They are no replacement for a job that must keep the service available.
+FleetNode::Claim Reservations::claim_of(const Entry& entry) const {
+  const auto [first, last] = entries_.equal_range(entry.machine);
+  const bool is_draining = !entry.keeps_available && std::any_of(first, last, [&](const auto& each) {
+    return each.second.job == entry.job && !each.second.is_down;
+  });
+  return entry.is_down && !is_draining ? FleetNode::Claim::down : FleetNode::Claim::announced;
+}
+
+void Reservations::mark(FleetNodes& fleet, Instant now) const {
+  for (FleetNode& node : fleet) {
+    node.claim = FleetNode::Claim::none;
+    for (auto [at, end] = entries_.equal_range(node.id); at != end; ++at)
+      if (now < at->second.until) node.claim = std::max(node.claim, claim_of(at->second));
+  }
+}
+
+/// A machine that asks before its reboot serves until it has asked, and then counts as down until its job releases it.
+void Reservations::record(const ReservationRequest& request, const MachineClaim& claim, bool was_down,
+                          Instant now) {
+  Entry entry{request.job,
+              claim.node,
+              true,
+              request.is_one_batch,
+              request.has_stopped,
+              false,
+              now + (request.job.empty() ? drain_claim_time : job_claim_time),
+              request.keeps_available};
+  for (const std::string& node : claim.dependants) entries_.emplace(node, entry);
+  for (auto [at, end] = entries_.equal_range(claim.node); at != end && request.job.empty(); ++at)
+    at->second.is_down = true;
+  entry.asks_itself = claim.kind == ClaimKind::reboot;
+  entry.is_down = was_down || !entry.asks_itself;
+  entries_.emplace(claim.node, std::move(entry));
+}
+
+/// An operator's drain may last for ever, so it lets a job go first that has only announced its reboot.
+bool Reservations::is_down(const std::string& node, const Entry& own) const {
+  const auto [first, last] = entries_.equal_range(node);
+  return std::any_of(first, last, [&](const auto& each) { return each.second.is_down || own.job.empty(); });
+}
+
+void Reservations::mark(Availability& copies, Instant now) const {
+  for (ServiceCopies& service : copies.services)
+    for (KnownCopy& copy : service.copies)
+      for (auto [at, end] = entries_.equal_range(copy.node); at != end && copy.serves(); ++at)
+        if (at->second.is_down && now < at->second.until)
+          copy = {copy.node, KnownCopy::State::starting, "its machine is being restarted"};
+}
+
+/// None unless the claim, together with those that were granted, leaves the service no ready copy.
+std::optional<ServiceLoss> Reservations::last_loss(const ReservationRequest& request,
+                                                   const MachineClaim& claim, const ServiceCopies& service,
+                                                   bool stops_writer) const {
+  const Entry own = work_behind(request, claim);
+  const auto is_taken = [&](const std::string& node) {
+    return node == claim.node ? claim.kind != ClaimKind::reboot
+                              : takes_down(claim, node) || is_down(node, own);
+  };
+  // From the end, since jobs take machines from the beginning: most claims then cost one look-up.
+  if (!stops_writer &&
+      std::any_of(service.copies.rbegin(), service.copies.rend(),
+                  [&](const KnownCopy& copy) { return copy.serves() && !is_taken(copy.node); }))
+    return std::nullopt;
+  Disruption change{.stops_writer = stops_writer};
+  for (const KnownCopy& copy : service.copies)
+    if (is_taken(copy.node)) change.stopped.insert(copy.node);
+  std::ranges::copy_if(service.spares, std::inserter(change.stopped, change.stopped.end()), is_taken);
+  // An earlier release moves its copy if it can, but reboots in any case.
+  if (claim.kind == ClaimKind::unasking_reboot && !request.keeps_available)
+    change.drained.insert(change.stopped.extract(claim.node));
+  for (ServiceLoss& loss : losses_of({{service}}, change))
+    if (stops_writer || std::ranges::any_of(loss.nodes, std::bind_front(&takes_down, std::cref(claim))))
+      return std::move(loss);
+  return std::nullopt;
+}
+
+/// The drain before a reboot belongs to that reboot's job.
+Reservations::Entry Reservations::work_behind(const ReservationRequest& request,
+                                              const MachineClaim& claim) const {
+  for (auto [at, end] = entries_.equal_range(claim.node); at != end && request.job.empty(); ++at)
+    if (!at->second.job.empty() && at->second.machine == claim.node) return at->second;
+  return {.job = request.job, .machine = claim.node, .is_one_batch = request.is_one_batch};
+}
+
+/// The work on `node` whose end is worth waiting for.
+std::optional<Clearance> Reservations::awaited_work(const std::string& node, const Entry& own) const {
+  std::optional<Clearance> work;
+  for (auto [at, end] = entries_.equal_range(node); at != end; ++at) {
+    const Entry& other = at->second;
+    if (other.machine == own.machine || (own.is_one_batch && other.job == own.job)) return std::nullopt;
+    // If that machine fails, the job stops, and this one must not have given up waiting just before.
+    const bool is_sibling = other.job == own.job && other.machine == node;
+    if (!other.job.empty())
+      work = Clearance{is_sibling ? Verdict::queued : Verdict::wait,
+                       fmt::format("job {} is restarting {}", other.job, other.machine)};
+    else if (!work && !own.job.empty())
+      work = Clearance{Verdict::wait, node + " is being drained"};
+  }
+  return work;
+}
+
+/// Whether the last copies of the service must leave other machines of the job, and can only move to `node`. If it were
+/// drained at the same time, two machines could each be left with a copy that only the other can take.
+/// Without `job`, the machines of all jobs count, except `node` itself.
+bool Reservations::is_needed_as_spare(const std::string& node, const ServiceCopies& service,
+                                      const std::optional<std::string>& job) const {
+  const auto is_leaving = [&](const std::string& id) {
+    const auto [first, last] = entries_.equal_range(id);
+    return std::any_of(first, last, [&](const auto& each) {
+      return (!job || each.second.job == *job) && each.second.machine != node && !each.second.is_down;
+    });
+  };
+  if (!service.can_move) return false;
+  bool must_move = std::ranges::any_of(service.moving_from, is_leaving), is_replacement = false;
+  for (const KnownCopy& copy : service.copies) {
+    if (is_leaving(copy.node))
+      must_move = must_move || copy.may_serve();
+    else if (copy.serves())
+      return false;
+    else if (copy.node == node)
+      is_replacement = copy.may_serve();
+  }
+  const auto is_other_spare = [&](const std::string& id) { return id != node && !entries_.contains(id); };
+  return must_move && (is_replacement || (std::ranges::count(service.spares, node) > 0 &&
+                                          std::ranges::none_of(service.spares, is_other_spare)));
+}
+
+/// Whether waiting may give the service a ready copy elsewhere.
+Clearance Reservations::prospect(const ServiceCopies& service, const MachineClaim& claim,
+                                 const Entry& own) const {
+  if (own.has_stopped && !own.is_one_batch) return {Verdict::refused, "the job has stopped meanwhile"};
+  Clearance none{.verdict = Verdict::blocked};
+  for (const KnownCopy& copy : service.copies) {
+    if (takes_down(claim, copy.node)) continue;
+    const bool is_out = is_down(copy.node, own) || copy.is_drained;
+    const bool is_away = copy.state == KnownCopy::State::off || copy.state == KnownCopy::State::silent;
+    // A machine that has not gone down yet may itself be waiting for this one.
+    if (const auto work = awaited_work(copy.node, own); work && (is_out || is_away)) return *work;
+    none.obstacle =
+        fmt::format("on {}, {}", copy.node, copy.reason.empty() ? "it gets no calls" : copy.reason);
+    if (is_out) continue;
+    if (copy.state == KnownCopy::State::unheard) return {Verdict::pending, none.obstacle};
+    if (copy.state == KnownCopy::State::starting) return {Verdict::wait, none.obstacle};
+  }
+  if (claim.kind == ClaimKind::drain || claim.kind == ClaimKind::unasking_reboot)
+    for (const std::string& spare : service.absent_spares)
+      if (const auto work = awaited_work(spare, own)) return *work;
+  return none;
+}
+
+void Reservations::judge(const ReservationRequest& request, const MachineClaim& claim, Availability& copies,
+                         Clearance& clearance) const {
+  const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
+  for (ServiceCopies& service : copies.services) {
+    if (claim.kind == ClaimKind::restart && service.outlives_nodes) continue;
+    // The node may not have received the table in which the move begins.
+    if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)
+      hold_back(clearance, service.is_warming_up ? Verdict::queued : Verdict::wait,
+                "the copy of " + service.service + " is moving");
+    if (claim.kind == ClaimKind::reboot && !claim.has_begun &&
+        is_needed_as_spare(claim.node, service, std::nullopt)) {
+      const std::string obstacle = "the last copy of " + service.service + " must move here first";
+      if (!is_needed_as_spare(claim.node, service, request.job))
+        hold_back(clearance, Verdict::wait, obstacle);
+      else if (!request.is_one_batch)
+        hold_back(clearance, Verdict::queued, obstacle);
+    }
+    const bool stops_writer = reboots && service.is_exclusive && takes_down(claim, copies.only_writer);
+    const bool stops_own = claim.kind != ClaimKind::reboot && clearance.services.contains(service.service);
+    if (!stops_writer && !stops_own && claim.dependants.empty()) continue;
+    const std::optional<ServiceLoss> loss = last_loss(request, claim, service, stops_writer);
+    if (!loss) continue;
+    if (loss->is_outage()) clearance.warnings.push_back(loss->text());
+    const Clearance next = stops_writer ? Clearance{.verdict = Verdict::blocked}
+                                        : prospect(service, claim, work_behind(request, claim));
+    if (next.verdict != Verdict::blocked || request.keeps_available)
+      hold_back(clearance, next.verdict,
+                next.obstacle.empty() ? loss->text() : fmt::format("{} ({})", loss->text(), next.obstacle));
+    if (request.is_one_batch && claim.has_begun && service.copies.size() > max_warned_holders)
+      service.copies.clear();
+  }
+}
+
+/// Returns the nodes that those claims had taken down.
+std::set<std::string> Reservations::withdraw(const std::string& from, const ReservationRequest& request) {
+  std::set<std::string> were_down;
+  std::erase_if(entries_, [&](const auto& each) {
+    const bool is_replaced = each.second.job == request.job && (!request.job.empty() || each.first == from);
+    if (is_replaced && each.second.is_down) were_down.insert(each.first);
+    return is_replaced;
+  });
+  // A reboot that had to wait for a lock serves again, and asks again.
+  for (auto [at, end] = entries_.equal_range(from);
+       at != end && request.job.empty() && !request.claims.empty(); ++at)
+    if (at->second.asks_itself) at->second.is_down = false;
+  return were_down;
+}
+
+/// The change may fail or be undone, so other work waits for the reports that follow it.
+void Reservations::mark_changing(Availability& copies) const {
+  if (changing_until_.empty()) return;
+  for (ServiceCopies& service : copies.services)
+    for (KnownCopy& copy : service.copies)
+      if (copy.serves() && changing_until_.contains({service.service, copy.node}))
+        copy = {copy.node, KnownCopy::State::unheard, "another command is stopping it"};
+}
+
+/// All claims of a change get the same clearance.
+Clearances Reservations::decide_change(const ReservationRequest& request, Availability copies,
+                                       Authority authority, Instant now) {
+  mark(copies, now);
+  mark_changing(copies);
+  std::map<std::string, std::set<std::string>> stopped;  // by service
+  for (const MachineClaim& claim : request.claims)
+    for (const std::string& service : claim.services) stopped[service].insert(claim.node);
+  Clearance clearance;
+  bool has_loss = false;
+  for (const ServiceCopies& service : copies.services)
+    if (judge_stopped_copies(service, stopped[service.service], clearance)) has_loss = true;
+  if (has_loss && (request.keeps_available || authority == Authority::none))
+    limit_by_authority(authority, request.keeps_available, clearance);
+  const auto cannot_wait = [](const MachineClaim& claim) { return claim.has_begun || claim.insists; };
+  if (std::ranges::any_of(request.claims, cannot_wait) ||
+      (clearance.verdict == Verdict::blocked && !request.keeps_available))
+    clearance.verdict = Verdict::granted;
+  for (const ServiceCopies& service : copies.services)
+    for (const KnownCopy& copy : service.copies)
+      if (clearance.verdict == Verdict::granted && stopped[service.service].contains(copy.node))
+        changing_until_[{service.service, copy.node}] = now + change_claim_time;
+  Clearances all;
+  for (const MachineClaim& claim : request.claims) all[claim.node] = clearance;
+  return all;
+}
+
+Clearances Reservations::decide(const std::string& from, const ReservationRequest& request,
+                                Availability copies, Authority authority, Instant now) {
+  expire(now);
+  if (request.is_change) return decide_change(request, std::move(copies), authority, now);
+  const std::set<std::string> were_down = withdraw(from, request);
+  correct_claimed_copies(request, copies);
+  Clearances all = list_services(request, copies);
+  mark_changing(copies);
+  for (const MachineClaim& claim : request.claims)
+    if (claim.has_begun) record(request, claim, were_down.contains(claim.node), now);
+  for (const MachineClaim& claim : request.claims) {
+    Clearance& clearance = all.at(claim.node);
+    judge(request, claim, copies, clearance);
+    if (!claim.has_begun && (!clearance.services.empty() || !claim.dependants.empty()))
+      limit_by_authority(authority, request.keeps_available, clearance);
+    if (claim.has_begun || (claim.insists && clearance.verdict < Verdict::queued))
+      clearance.verdict = Verdict::granted;
+    if (!claim.has_begun && clearance.verdict == Verdict::granted) record(request, claim, false, now);
+  }
+  return all;
+}
+
+}  // namespace p2p

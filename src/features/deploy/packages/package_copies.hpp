@@ -1,0 +1,59 @@
+// PackageCopies: keeps the packages of deployments on all coordinators, so that a deployment outlives the disk to which its package
+// was uploaded.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "deploy/packages/package_fetches.hpp"
+#include "deploy/plans/program_facts.hpp"
+#include "feature/feature.hpp"
+
+namespace p2p {
+
+class PackageCopies {
+ public:
+  using Done = PackageFetches::Done;
+  struct Settings {
+    std::vector<std::string> keys;  ///< see new_settings_in
+    std::optional<ProgramFacts> program;
+    std::vector<std::string> warnings;
+  };
+
+  /// Registers its route.
+  PackageCopies(NodeContext& node, PackageStore store, PackageFetches& fetches);
+
+  /// Among three or more coordinators, `done` runs when a majority of them has the package. Otherwise it runs inside the call.
+  void secure(const std::string& hash, Done done);
+  /// As `secure`, and this node has it too. That may take longer than a request can wait: after a minute it fails with the
+  /// reason "copying", and the copying continues.
+  void secure_large(const std::string& hash, Done done);
+  /// Fetches those of the packages that this node lacks. Call it once a second on a coordinator.
+  void keep(const std::vector<std::string>& hashes);
+  /// `may_fetch`: also from other nodes.
+  void read_settings(const std::string& hash, bool may_fetch,
+                     std::move_only_function<void(const Result<Settings>&)> done);
+
+ private:
+  struct Securing;
+
+  /// Sends a request to each coordinator, this one included.
+  void ask_all(const Value& request,
+               const std::function<void(const std::string& node, const Result<Value>& response)>& each);
+  void copy(const std::shared_ptr<Securing>& securing, const std::string& holder);
+  void handle(const Value& request, NodeDone reply);
+
+  NodeContext& node_;
+  const PackageStore store_;
+  PackageFetches& fetches_;
+  std::map<std::string, Instant> check_at_;  // by hash
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+}  // namespace p2p

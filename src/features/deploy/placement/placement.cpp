@@ -1,0 +1,100 @@
+#include "deploy/placement/placement.hpp"
+
+#include <set>
+#include <tuple>
+
+#include "feature/placements.hpp"
+#include "model/protocol_level.hpp"
+
+namespace p2p {
+namespace {
+
+/// Hands out the wanted copies to the sites, which it is given in the order of preference.
+class CopySlots {
+ public:
+  CopySlots(const Copies& copies, Deployment::Moves& moves)
+      : moves_(moves), missing_(copies.count), is_exclusive_(copies.is_exclusive) {}
+
+  [[nodiscard]] bool holds(const CopySite& site) {
+    if (site.state <= State::free || site.state == State::avoided) return fill(site);
+    if (site.state == State::failed || site.state == State::lost) return take();
+    if (site.state == State::ailing) return take() || (awaits_replacement_ && !is_exclusive_);
+    return stays(site);
+  }
+
+ private:
+  using State = CopySite::State;
+
+  bool take() {
+    if (missing_ == 0) return false;
+    --missing_;
+    return true;
+  }
+
+  bool fill(const CopySite& site) {
+    if (missing_ == 0 || (!site.folder.empty() && !folders_.insert(site.folder).second)) return false;
+    const bool is_unfinished = site.state != State::running && site.state != State::unready;
+    if (site.state >= State::stopping || (site.is_replacement && is_unfinished)) awaits_replacement_ = true;
+    return take();
+  }
+
+  bool stays(const CopySite& site) {
+    CopyMove move = awaits_replacement_ ? CopyMove::moving : CopyMove::replaced;
+    if (site.state != State::deselected && take()) move = CopyMove::stuck;
+    if (move == CopyMove::replaced && site.state != State::leaving) return false;
+    moves_[site.id] = move;
+    return move == CopyMove::stuck || !is_exclusive_;
+  }
+
+  Deployment::Moves& moves_;
+  std::set<std::string> folders_;
+  std::size_t missing_;
+  bool is_exclusive_, awaits_replacement_ = false;
+};
+
+}  // namespace
+
+bool knows_copies(const FleetNode& node) { return node.row.level() >= Placements::first_level; }
+
+bool can_take_copy(const FleetNode& node) {
+  return node.drain == DrainStage::none && node.responds() && node.row.state != "draining" &&
+         knows_copies(node);
+}
+
+bool can_run(const FleetNode& node, const Deployment& deployment) {
+  if (deployment.has_short_failover()) return node.row.level() >= databases_level;
+  return knows_copies(node) && (node.row.level() >= programs_level || deployment.live_programs().empty());
+}
+
+CopySite CopySite::of(const FleetNode& node, const std::string& service, State state) {
+  const bool is_vacant = state == State::free || state == State::avoided;
+  const ServiceReport* const report = node.report(service);
+  return {.id = node.id,
+          .folder = node.folder,
+          .state = state,
+          .is_ready = !is_vacant && node.has_ready(service),
+          .has_files = report != nullptr && !report->is_by_hand && !report->package.empty(),
+          .is_roaming = node.row.is_roaming,
+          .is_claimed = node.claim != FleetNode::Claim::none,
+          .is_coordinator = node.row.is_coordinator(),
+          .missing_vars = is_vacant && node.count_missing_vars ? node.count_missing_vars(service) : 0,
+          .load = node.copies};
+}
+
+PlacedCopies place_copies(const Copies& copies, std::vector<CopySite> sites) {
+  std::ranges::sort(sites, {}, [](const CopySite& site) {
+    // Of the drained nodes, one with a ready copy keeps it, whether it still runs calls or not.
+    return std::tuple(site.state == CopySite::State::idle ? CopySite::State::leaving : site.state,
+                      !site.is_ready, site.state, site.is_replacement, site.missing_vars, site.failed_at,
+                      site.is_claimed, !site.has_files, site.is_roaming, site.load, site.is_coordinator,
+                      std::string_view(site.id));
+  });
+  PlacedCopies placed;
+  CopySlots slots(copies, placed.moves);
+  for (const CopySite& site : sites)
+    if (slots.holds(site)) placed.holders.push_back(site.id);
+  std::ranges::sort(placed.holders);
+  return placed;
+}
+
+}  // namespace p2p

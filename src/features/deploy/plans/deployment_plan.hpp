@@ -1,0 +1,46 @@
+// What a deployment, a rollback or a removal would make of a service's entry in the table: the nodes, their steps, and
+// the nodes that lose the service. A dry run shows the result, and a real one stores it.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "deploy/routes/deployment_request.hpp"
+#include "deploy/table/fleet.hpp"
+
+namespace p2p {
+
+/// Who orders a change, and when (RFC 3339).
+struct Author {
+  std::string by, at;
+};
+
+/// `current` is null when the table does not have the service.
+[[nodiscard]] Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
+                                                 const FleetNodes& fleet, const Author& author);
+/// If a request without selectors widens the deployment to `next`: the nodes that it adds. The list is empty when only
+/// nodes that join later are affected.
+[[nodiscard]] std::optional<std::vector<std::string>> widening(const Deployment* current,
+                                                               const DeploymentRequest& request,
+                                                               const Deployment& next,
+                                                               const FleetNodes& fleet);
+/// Undoes an unfinished rollout if there is one, else the canaries, else the last deployment with its selection.
+[[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
+                                               const Author& author);
+[[nodiscard]] Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet,
+                                              const Author& author);
+
+/// For a service whose row this release cannot read.
+[[nodiscard]] Deployment plan_skipped_removal(const std::string& service, const FleetNodes& fleet,
+                                              const Author& author);
+
+/// What to know about the nodes to which `next` adds copies.
+[[nodiscard]] std::vector<std::string> placement_warnings(const Deployment* current, const Deployment& next,
+                                                          const FleetNodes& fleet);
+
+[[nodiscard]] Error no_deployment(const std::string& service);
+
+}  // namespace p2p

@@ -1,0 +1,337 @@
+#include "deploy/plans/deployment_plan.hpp"
+
+#include <random>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "deploy/plans/deployment_rights.hpp"
+#include "deploy/rollouts/rollout.hpp"
+#include "deploy/routes/deployment_page.hpp"
+
+namespace p2p {
+namespace {
+
+using testing::ElementsAre;
+
+/// Nodes that do at once what the table wants of them. Versions are single hexadecimal digits.
+struct PlannedCluster {
+  explicit PlannedCluster(std::string_view names) {
+    for (const char name : names) {
+      fleet.push_back({.id = std::string(1, name)});
+      fleet.back().row = {.id = fleet.back().id, .metadata = {.protocol_level = 2}};
+      set_off(fleet.back(), false);
+    }
+  }
+  static void set_off(FleetNode& node, bool is_off) {
+    node.is_off = is_off;
+    node.row.status = is_off ? "left" : "alive";
+  }
+
+  [[nodiscard]] Result<Deployment> plan(char version, std::string_view names,
+                                        Value body = Value::object()) const {
+    Value ids = Value::array();
+    for (const char name : names) ids.push_back(std::string(1, name));
+    if (!names.empty()) body.set("select", Value{{"nodes", ids}});
+    body.set("service", "web").set("package", std::string(64, version)).set("healthy_for_ms", 0);
+    const Result<DeploymentRequest> request = from_request<DeploymentRequest>(body);
+    if (!request) return fail(request.error());
+    return plan_deployment(current ? &*current : nullptr, *request, fleet, {"ann", "today"});
+  }
+  [[nodiscard]] Result<Deployment> canary(char version, std::string_view names) const {
+    return plan(version, names, Value{{"canary", true}});
+  }
+  [[nodiscard]] Result<Deployment> rollback() const {
+    return plan_rollback(*current, fleet, {"ann", "today"});
+  }
+
+  /// Runs the rollout to its end, from a table that was written and read. Version 'f' does not start.
+  std::string run(const Result<Deployment>& planned) {
+    if (!planned) return planned.error().message();
+    current = from_stored<Deployment>(to_stored(*planned)).value();
+    RolloutWatch watch;
+    const auto look = [&](const std::string& id) {
+      const FleetNode& node = *find_node(fleet, id);
+      if (node.is_off) return NodeProgress{NodeProgress::Presence::gone};
+      return NodeProgress{NodeProgress::Presence::alive, true, *node.report("web")};
+    };
+    for (int turn = 0; follow(), current->is_rolling() && turn < 100; ++turn)
+      (void)watch.advance(*current, look, {});
+    return versions();
+  }
+  void follow() {
+    for (FleetNode& node : fleet) {
+      if (node.is_off) continue;
+      ServiceReport& report = node.reports["web"];
+      const Wanted wanted = node.wanted(*current);
+      if (wanted.kind == Wanted::Kind::package) report.package = report.wanted = wanted.package;
+      if (wanted.kind == Wanted::Kind::nothing ||
+          (wanted.kind == Wanted::Kind::own_before && report.package == wanted.package))
+        report = {};
+      report.healthy_for = std::chrono::seconds(1);
+      report.state = report.package.empty()            ? ServiceState::absent
+                     : report.package.starts_with('f') ? ServiceState::failed
+                                                       : ServiceState::running;
+    }
+  }
+  /// "12-": the version on each node.
+  [[nodiscard]] std::string versions() const {
+    std::string all;
+    for (const FleetNode& node : fleet) all += (node.installed("web") + '-').front();
+    return all;
+  }
+
+  FleetNodes fleet;
+  std::optional<Deployment> current;
+};
+
+TEST(DeploymentPlan, remembers_machines_that_were_chosen_by_their_own_tags) {
+  const Value by_tag{{"tags", Value::array({"kind=shop"})}};
+  const Value by_tag_and_status = Value(by_tag).set("status", Value::array({"alive"}));
+  for (const Value& body :
+       {Value{{"select", by_tag}, {"canary", true}}, Value{{"select", by_tag_and_status}}}) {
+    PlannedCluster cluster("ab");
+    cluster.fleet[1].row.tags = {{"kind", "shop"}};
+    cluster.run(cluster.plan('1', "a"));
+    EXPECT_FALSE(cluster.current.value().can_be_claimed());
+    cluster.run(cluster.plan('2', "", body));
+    EXPECT_TRUE(cluster.current.value().can_be_claimed());
+    cluster.run(cluster.plan('3', "a"));
+    EXPECT_FALSE(cluster.current.value().can_be_claimed());
+    cluster.run(cluster.rollback());
+    EXPECT_EQ(cluster.current.value().can_be_claimed(), body["canary"].is_null());
+    cluster.run(cluster.plan('4', "ab"));
+    EXPECT_FALSE(cluster.current.value().can_be_claimed());
+  }
+}
+
+TEST(DeploymentPlan, nodes_that_would_refuse_the_settings_are_named) {
+  PlannedCluster cluster("abc");
+  cluster.fleet[0].row.metadata.protocol_level = 9;
+  cluster.fleet[1].row.metadata.protocol_level = 8;
+  PlannedCluster::set_off(cluster.fleet[2], true);
+  const Value health{{"settings", Value::array({"health"})}};
+  EXPECT_EQ(cluster.run(cluster.plan('1', "", health)),
+            "service.toml: p2p_admin on b, c is too old for 'health'; nothing was changed");
+  EXPECT_TRUE(cluster.plan('1', "", Value{{"settings", Value::array({"config"})}}));
+  EXPECT_TRUE(cluster.plan('1', "a", health));
+  cluster.fleet[0].folder = cluster.fleet[1].folder = "shared";
+  EXPECT_FALSE(cluster.plan('1', "a", health));
+}
+
+TEST(DeploymentPlan, the_same_nodes_are_kept_even_if_one_of_them_was_removed) {
+  PlannedCluster cluster("abc");
+  const Value same{{"same_nodes", true}};
+  EXPECT_EQ(cluster.plan('1', "", same).error().code(), Errc::not_found);
+  cluster.run(cluster.plan('1', "bc"));
+  cluster.fleet.pop_back();
+  EXPECT_EQ(cluster.run(cluster.plan('2', "", same)), "-2");
+  cluster.fleet.pop_back();
+  EXPECT_EQ(cluster.plan('3', "", same).error().code(), Errc::node_not_found);
+}
+
+TEST(DeploymentPlan, dropping_a_selection_of_all_present_nodes_widens_it_to_later_ones) {
+  const PlannedCluster cluster("ab");
+  const Deployment named = cluster.plan('1', "ab").value(), all = cluster.plan('1', "*").value();
+  Deployment next = cluster.plan('2', "").value();
+  EXPECT_THAT(widening(&named, {}, next, cluster.fleet), testing::Optional(testing::IsEmpty()));
+  EXPECT_FALSE(widening(&all, {}, next, cluster.fleet));
+  pin_to_planned_nodes(next);
+  EXPECT_FALSE(widening(&named, {}, next, cluster.fleet));
+}
+
+TEST(DeploymentPlan, machines_that_get_the_labels_later_are_named_as_long_as_the_selection_lasts) {
+  PlannedCluster cluster("abcd");
+  const auto label = [&](std::size_t at) { cluster.fleet[at].row.labels = {{"env", "prod"}}; };
+  const auto uncovered_after = [&](const Result<Deployment>& planned) {
+    cluster.run(planned.value());
+    return Value(
+        to_response(deployment_page(cluster.current.value_or(Deployment{}), cluster.fleet))["uncovered"]);
+  };
+  label(0);
+  label(1);  // but its facts do not match
+  const Result<Deployment> first =
+      cluster.plan('1', "", Value{{"select", Value{{"labels", "env=prod"}, {"among", "a"}}}});
+  EXPECT_EQ(selector_value(first.value().select), selector_value({.nodes = {"a"}}))
+      << "what earlier releases read";
+  EXPECT_EQ(uncovered_after(first), Value::array());
+  label(2);
+  const Value later = Value::array({"c"});
+  EXPECT_EQ(uncovered_after(cluster.canary('2', "a")), later);
+  EXPECT_EQ(uncovered_after(cluster.plan('2', "", Value{{"same_nodes", true}})), later);
+  EXPECT_EQ(uncovered_after(cluster.plan('f', "d")), later);
+  EXPECT_EQ(uncovered_after(cluster.plan('3', "d")), Value::array());
+  EXPECT_EQ(uncovered_after(cluster.rollback()), later);
+}
+
+TEST(DeploymentPlan, names_the_nodes_that_lose_the_service_and_a_rollback_brings_it_back) {
+  PlannedCluster cluster("abcd");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "abc")), "111-");
+  EXPECT_THAT(cluster.plan('1', "ad")->rollout.removes, ElementsAre("b", "c"));
+  EXPECT_EQ(cluster.run(cluster.plan('1', "ad")), "1--1");
+  EXPECT_THAT(cluster.rollback()->rollout.removes, ElementsAre("d"));
+  EXPECT_EQ(cluster.run(cluster.rollback()), "111-");
+}
+
+TEST(DeploymentPlan, a_rule_must_cover_the_nodes_that_get_or_lose_the_service) {
+  PlannedCluster cluster("abcd");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "ab")), "11--");
+  const Deployment current = cluster.current.value_or(Deployment());
+  const auto affected = [&](const Result<Deployment>& next) {
+    return affected_nodes(&current, next.value(), cluster.fleet);
+  };
+  EXPECT_THAT(affected(cluster.plan('2', "c")), ElementsAre("a", "b", "c"));
+  EXPECT_THAT(affected(cluster.canary('2', "a")), ElementsAre("a"));
+  EXPECT_THAT(affected(plan_removal(current, cluster.fleet, {})), ElementsAre("a", "b"));
+  Deployment everywhere = cluster.plan('2', "").value();
+  pin_to_planned_nodes(everywhere);
+  EXPECT_FALSE(everywhere.select.matches({.id = "joins-later"}));
+  EXPECT_TRUE(is_package_of_other_service({1, {{current}}}, "mine", current.package));
+  EXPECT_FALSE(is_package_of_other_service({1, {{current}}}, "web", current.package));
+}
+
+TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_return_to) {
+  PlannedCluster cluster("abc");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "ab")), "11-");
+  EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21-");
+  EXPECT_EQ(cluster.run(cluster.canary('3', "c")), "213");
+  EXPECT_EQ(cluster.run(cluster.canary('f', "ab")), "213");
+  EXPECT_EQ(cluster.run(cluster.rollback()), "11-");
+  EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21-");
+  EXPECT_EQ(cluster.run(cluster.plan('2', "")), "222");
+  EXPECT_EQ(cluster.run(cluster.rollback()), "11-");
+}
+
+TEST(DeploymentPlan, a_canary_is_refused_for_a_node_that_would_misread_it) {
+  PlannedCluster cluster("ab");
+  cluster.fleet[1].row.metadata = {};
+  EXPECT_EQ(cluster.run(cluster.plan('1', "")), "11");
+  EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("on b is too old"));
+  EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21");
+}
+
+TEST(DeploymentPlan, machines_that_are_off_are_pending_and_count_neither_for_batches_nor_for_failures) {
+  PlannedCluster cluster("abcde");
+  for (const std::size_t off : {0U, 1U, 4U}) PlannedCluster::set_off(cluster.fleet[off], true);
+  cluster.fleet[4].row.in_inventory = false;
+  const Result<Deployment> planned = cluster.plan('1', "", Value{{"batch", "50%"}, {"max_failures", "25%"}});
+  EXPECT_EQ(planned->rollout.steps, 2U);
+  EXPECT_EQ(planned->rollout.max_failures, 0U);
+  EXPECT_EQ(cluster.run(planned), "--11-");
+  const Value page = to_response(deployment_page(*cluster.current, cluster.fleet));
+  EXPECT_EQ(page["rollout"]["status"], Value("done"));
+  EXPECT_EQ(page["nodes"].size(), 4U);
+  EXPECT_EQ(page["nodes"][0]["pending"], Value(true));
+  EXPECT_THAT(plan_removal(*cluster.current, cluster.fleet, {})->rollout.removes,
+              ElementsAre("a", "b", "c", "d"));
+}
+
+TEST(DeploymentPlan, a_node_whose_retry_has_succeeded_is_not_shown_as_failed) {
+  PlannedCluster cluster("a");
+  (void)cluster.run(cluster.plan('f', "", Value{{"rollback", false}}));
+  EXPECT_EQ(to_response(deployment_page(*cluster.current, cluster.fleet))["nodes"][0]["state"],
+            Value("failed"));
+  cluster.fleet[0].reports["web"].state = ServiceState::running;
+  EXPECT_EQ(to_response(deployment_page(*cluster.current, cluster.fleet))["nodes"][0]["state"],
+            Value("running"));
+}
+
+TEST(DeploymentPlan, a_node_that_has_stopped_responding_is_shown_as_unresponsive) {
+  PlannedCluster cluster("ab");
+  (void)cluster.run(cluster.plan('1', ""));
+  cluster.fleet[1].is_silent = true;
+  const Value nodes = to_response(deployment_page(*cluster.current, cluster.fleet))["nodes"];
+  EXPECT_EQ(nodes[0]["unresponsive"], Value(false));
+  EXPECT_EQ(nodes[1]["unresponsive"], Value(true));
+  EXPECT_EQ(nodes[1]["unready_reason"], Value("the node does not respond"));
+}
+
+TEST(DeploymentPlan, a_live_node_does_not_lose_the_service_to_machines_that_are_all_off) {
+  PlannedCluster cluster("ab");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "b")), "-1");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "a")), "1-");
+  const Result<Deployment> planned_while_on = cluster.plan('2', "b");
+  PlannedCluster::set_off(cluster.fleet[1], true);
+  EXPECT_THAT(cluster.run(cluster.plan('2', "b")),
+              testing::HasSubstr("off (b), and a would lose the service"));
+  EXPECT_THAT(cluster.run(cluster.rollback()), testing::HasSubstr("a would lose the service"));
+  EXPECT_EQ(cluster.run(planned_while_on), "1-");
+  EXPECT_EQ(cluster.current->rollout.status, RolloutStatus::rolled_back);
+}
+
+TEST(DeploymentPlan, a_canary_needs_a_live_node_and_no_older_one_even_if_that_is_off) {
+  PlannedCluster cluster("ab");
+  EXPECT_EQ(cluster.run(cluster.plan('1', "")), "11");
+  PlannedCluster::set_off(cluster.fleet[1], true);
+  EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("nothing would be tested"));
+  EXPECT_EQ(cluster.run(cluster.canary('2', "ab")), "21");
+  cluster.fleet[1].row.metadata.protocol_level = 1;
+  EXPECT_THAT(cluster.run(cluster.canary('3', "ab")), testing::HasSubstr("on b is too old"));
+}
+
+TEST(DeploymentPlan, a_version_that_ran_nowhere_removes_nothing_and_is_not_one_to_return_to) {
+  for (const bool may_roll_back : {true, false}) {
+    PlannedCluster cluster("abc");
+    PlannedCluster::set_off(cluster.fleet[2], true);
+    EXPECT_EQ(cluster.run(cluster.plan('1', "a")), "1--");
+    EXPECT_EQ(cluster.run(cluster.plan('f', "bc", Value{{"max_failures", 1}, {"rollback", may_roll_back}})),
+              may_roll_back ? "1--" : "1f-");
+    EXPECT_EQ(cluster.run(cluster.plan('2', "ab")), "22-");
+    EXPECT_THAT(cluster.current->previous(), ElementsAre(std::string(64, '1')));
+  }
+}
+
+TEST(DeploymentPlan, replace_applies_only_to_the_nodes_that_it_was_given_for) {
+  PlannedCluster cluster("ab");
+  (void)cluster.run(cluster.plan('1', ""));
+  (void)cluster.run(cluster.plan('2', "a", Value{{"canary", true}, {"replace", true}}));
+  EXPECT_TRUE(cluster.current->may_replace("a"));
+  EXPECT_FALSE(cluster.current->may_replace("b"));
+  EXPECT_EQ(cluster.run(cluster.plan('f', "a", Value{{"replace", true}})), "21");
+  EXPECT_FALSE(cluster.current->may_replace("b"));
+  EXPECT_EQ(cluster.run(cluster.plan('3', "a", Value{{"replace", true}})), "3-");
+  EXPECT_EQ(cluster.run(cluster.rollback()), "11");
+  EXPECT_FALSE(cluster.current->may_replace("b"));
+}
+
+/// One random change. Checks that exactly the nodes that the plan names get the version or lose the service.
+void check_random_change(PlannedCluster& cluster, std::minstd_rand& random) {
+  std::string names;
+  for (const char name : std::string_view("abcde"))
+    if (random() % 2 == 0) names += name;
+  const char version = "1234f"[random() % 5];
+  const auto kind = random() % 4;
+  const Result<Deployment> planned = kind == 0   ? cluster.rollback()
+                                     : kind == 1 ? cluster.canary(version, names)
+                                                 : cluster.plan(version, names);
+  if (!planned) return;
+  std::string expected = cluster.versions();
+  if (!planned->rollout.package.starts_with('f')) {
+    for (const RolloutNode& node : planned->rollout.nodes)
+      expected[static_cast<std::size_t>(node.id[0] - 'a')] = planned->rollout.package[0];
+    for (const std::string& id : planned->rollout.removes)
+      expected[static_cast<std::size_t>(id[0] - 'a')] = '-';
+  }
+  EXPECT_EQ(cluster.run(planned), expected);
+  EXPECT_LE(cluster.current->previous().size(), Deployment::max_previous);
+}
+
+TEST(DeploymentPlan, any_sequence_of_changes_does_what_its_plans_say_and_nothing_else) {
+  for (unsigned seed = 1; seed <= 200 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    std::minstd_rand random(seed);
+    PlannedCluster cluster("abcde");
+    (void)cluster.run(cluster.plan('1', "abc"));
+    for (int change = 0; change < 20; ++change) check_random_change(cluster, random);
+  }
+}
+
+TEST(DeploymentRequestBody, an_unknown_member_is_refused_unless_it_is_null) {
+  const PlannedCluster cluster("a");
+  EXPECT_TRUE(cluster.plan('1', "", Value{{"zone", nullptr}, {"batch", nullptr}}));
+  EXPECT_THAT(cluster.plan('1', "", Value{{"zone", 1}}).error().message(),
+              testing::StartsWith("zone: unknown field"));
+}
+
+}  // namespace
+}  // namespace p2p

@@ -1,0 +1,118 @@
+#include "deploy/plans/new_settings.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "archive/package.hpp"
+#include "base/toml.hpp"
+#include "hosting/service_toml.hpp"
+#include "hosting/vars_toml.hpp"
+#include "model/protocol_level.hpp"
+
+namespace p2p {
+namespace {
+
+/// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key, and * is any key.
+constexpr std::pair<std::string_view, int> new_setting_keys[] = {{"interchangeable", 9},
+                                                                 {"health", 9},
+                                                                 {"vars", 10},
+                                                                 {"events", 10},
+                                                                 {"exclusive", 10},
+                                                                 {"health.warm_up", 11},
+                                                                 {"limits.tasks", 12},
+                                                                 {"isolation=account", 12},
+                                                                 {"isolation=auto", 12},
+                                                                 {"program", programs_level},
+                                                                 {"nodejs", 15},
+                                                                 {"vars.*.type", 15},
+                                                                 {"promote_late_calls", late_calls_level},
+                                                                 {"start=debug", late_calls_level}};
+
+bool has_setting(const TomlNode& table, std::string_view key) {
+  if (const std::size_t equals = key.find('='); equals != std::string_view::npos) {
+    const TomlNode* const given = table.find(key.substr(0, equals));
+    return given != nullptr && given->value == Value(key.substr(equals + 1));
+  }
+  const std::size_t dot = key.find('.');
+  const std::string_view first = key.substr(0, dot);
+  return std::ranges::any_of(table.members, [&](const TomlNode& member) {
+    return (first == "*" || member.key == first) &&
+           (dot == std::string_view::npos || has_setting(member, key.substr(dot + 1)));
+  });
+}
+
+std::string packaged_service_toml(const ArchiveFile& archive) {
+  return read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or("");
+}
+
+}  // namespace
+
+std::vector<std::string> new_settings_of(std::string_view service_toml) {
+  std::vector<std::string> used;
+  const Result<TomlNode> settings = read_toml(service_toml);
+  for (const auto& [key, level] : new_setting_keys)
+    if (settings && has_setting(*settings, key)) used.emplace_back(key);
+  if (const TomlNode* const flag = settings ? settings->find("exclusive") : nullptr;
+      flag != nullptr && flag->value == Value(true))
+    used.emplace_back(exclusive_setting);
+  return used;
+}
+
+std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
+  std::vector<std::string> used = new_settings_of(packaged_service_toml(archive));
+  if (is_large_package(archive).value_or(false)) used.emplace_back(large_package_setting);
+  return used;
+}
+
+std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive) {
+  return ProgramFacts::of(packaged_service_toml(archive));
+}
+
+std::vector<std::string> settings_warnings_in(const ArchiveFile& archive) {
+  return untyped_var_warnings_of(packaged_service_toml(archive));
+}
+
+std::vector<std::string> later_settings(const std::vector<std::string>& keys) {
+  std::vector<std::string> later;
+  for (const auto& [key, level] : new_setting_keys)
+    if (level > new_settings_level && std::ranges::count(keys, key) > 0) later.emplace_back(key);
+  if (std::ranges::count(keys, large_package_setting) > 0) later.emplace_back(large_package_setting);
+  return later;
+}
+
+Result<void> check_package_fits(const std::vector<std::string>& keys, const NodeRows& rows) {
+  std::vector<std::string_view> older;
+  for (const NodeRow& row : rows)
+    if (row.level() < programs_level) older.emplace_back(row.id);
+  if (older.empty() || std::ranges::count(keys, large_package_setting) == 0) return {};
+  return fail(
+      Error(
+          Errc::conflict,
+          fmt::format(
+              "package: p2p_admin on {} is too old for more than 64 MiB or 10000 files; nothing was changed",
+              fmt::join(older, ", ")))
+          .with("hint", "upgrade p2p_admin on those nodes, or list unneeded files in .deployignore"));
+}
+
+Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows) {
+  std::vector<std::string_view> used, older;
+  int needed = 0;
+  for (const auto& [key, level] : new_setting_keys) {
+    if (std::ranges::count(keys, key) == 0) continue;
+    if (std::ranges::all_of(rows, [&](const NodeRow& row) { return row.level() >= level; })) continue;
+    used.push_back(key);
+    needed = std::max(needed, level);
+  }
+  for (const NodeRow& row : rows)
+    if (row.level() < needed) older.emplace_back(row.id);
+  if (used.empty() || older.empty()) return check_package_fits(keys, rows);
+  return fail(
+      Error(Errc::conflict,
+            fmt::format("service.toml: p2p_admin on {} is too old for '{}'; nothing was changed",
+                        fmt::join(older, ", "), fmt::join(used, "' and '")))
+          .with("hint", "upgrade p2p_admin on those nodes, select other nodes, or remove the settings"));
+}
+
+}  // namespace p2p

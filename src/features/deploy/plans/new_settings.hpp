@@ -1,0 +1,41 @@
+// The keys of service.toml that earlier releases refuse. A deployment checks them before its rollout starts, which would
+// otherwise fail at the first such node.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/archive_file.hpp"
+#include "base/result.hpp"
+#include "deploy/plans/program_facts.hpp"
+#include "model/node_row.hpp"
+
+namespace p2p {
+
+inline constexpr int new_settings_level = 10;  ///< the protocol level from which coordinators check them
+
+/// Listed beside the key if its value is true.
+inline constexpr std::string_view exclusive_setting = "exclusive=true";
+/// No key: listed if the package exceeds the limits of earlier releases.
+inline constexpr std::string_view large_package_setting = "large_package";
+
+/// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
+[[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
+[[nodiscard]] std::vector<std::string> new_settings_of(std::string_view service_toml);
+[[nodiscard]] std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive);
+/// About settings that every node accepts, but that hardly do what was meant.
+[[nodiscard]] std::vector<std::string> settings_warnings_in(const ArchiveFile& archive);
+
+/// Those that came after `new_settings_level`. A coordinator that is too old for one ignores it, so the client checks them too.
+[[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);
+
+/// conflict if `keys` say that the package is large, and some of these nodes cannot store it.
+[[nodiscard]] Result<void> check_package_fits(const std::vector<std::string>& keys, const NodeRows& rows);
+
+/// conflict, naming the nodes that would refuse one of these keys.
+[[nodiscard]] Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows);
+
+}  // namespace p2p

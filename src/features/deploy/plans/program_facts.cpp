@@ -1,0 +1,32 @@
+#include "deploy/plans/program_facts.hpp"
+
+#include "framework/program_times.hpp"
+#include "hosting/service_toml.hpp"
+#include "model/documents/fields.hpp"
+
+namespace p2p {
+
+constexpr std::array program_facts_fields{field<&ProgramFacts::has_port>("has_port"),
+                                          field<&ProgramFacts::is_http>("http"),
+                                          field<&ProgramFacts::stops_first>("stops_first"),
+                                          field<&ProgramFacts::relay>("relay").range(0, 65535),
+                                          field<&ProgramFacts::fixed_port>("fixed_port").range(0, 65535),
+                                          field<&ProgramFacts::linger>("linger_ms"),
+                                          field<&ProgramFacts::longest_change>("longest_change_ms")};
+constinit const DocumentType ProgramFacts::document = document_type<ProgramFacts>(program_facts_fields);
+
+std::optional<ProgramFacts> ProgramFacts::of(std::string_view service_toml) {
+  const HostingResult<ServiceSettings> settings = read_service_toml("package", service_toml);
+  if (!settings) return std::nullopt;
+  const std::optional<ProgramSettings>& program = settings->process.program;
+  if (!program) return std::nullopt;
+  return ProgramFacts{.has_port = program->has_port(),
+                      .is_http = !program->check_path.empty(),
+                      .stops_first = settings->reload == ReloadMode::stop_first,
+                      .relay = program->relay,
+                      .fixed_port = program->fixed_port,
+                      .linger = program->linger,
+                      .longest_change = longest_program_change(*settings)};
+}
+
+}  // namespace p2p

@@ -1,0 +1,150 @@
+#include "deploy/plans/program_plan.hpp"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+std::string gap_warning(const Deployment& next, bool has_port) {
+  if (next.is_exclusive())
+    return next.service + " is unavailable during each update, because it is exclusive";
+  const bool is_single = next.rollout.nodes.size() == 1;
+  return fmt::format(
+      "{} has {}, so its old version stops before the new one starts, and {} leaves a gap; "
+      "to avoid that, use {}{}",
+      next.service, has_port ? "a fixed port" : "no port",
+      is_single ? "updating its only copy" : "updating all copies at once",
+      has_port ? "port = \"auto\" or " : "", is_single ? "a second copy" : "a smaller --batch");
+}
+
+/// The ready copies, if one batch stops them all while no other copy can take over. One that is merely not ready can,
+/// since it is updated first.
+std::vector<std::string> last_ready_copies(const Deployment& next, const FleetNodes& fleet) {
+  const bool must_be_direct = needs_direct_nodes(next, fleet);
+  std::vector<std::string> ready;
+  std::set<std::size_t> steps;
+  for (const FleetNode& node : fleet) {
+    const bool is_leaving = node.row.state == "draining" || node.claim == FleetNode::Claim::down;
+    if (node.is_off || node.is_silent || is_leaving || (must_be_direct && node.row.dials_out)) continue;
+    const RolloutNode* const planned = next.rollout.find(node.id);
+    if (planned != nullptr) steps.insert(planned->step);
+    if (!next.is_placed_on(node.row) || !node.has_ready(next.service)) continue;
+    if (planned == nullptr) return {};
+    ready.push_back(node.id);
+  }
+  return steps.size() == 1 ? ready : std::vector<std::string>();
+}
+
+}  // namespace
+
+void forget_unused_programs(Deployment& next) {
+  std::vector<std::string> needed = next.live_packages();
+  for (const Deployment::Release& release : next.history) needed.push_back(release.package);
+  if (next.before)
+    for (const Deployment::Release& release : next.before->history) needed.push_back(release.package);
+  std::erase_if(next.programs, [&](const auto& each) { return std::ranges::count(needed, each.first) == 0; });
+}
+
+bool needs_direct_nodes(const Deployment& deployment, const FleetNodes& fleet) {
+  return std::ranges::any_of(deployment.live_programs(), &ProgramFacts::has_port) &&
+         std::ranges::any_of(fleet, [&](const FleetNode& node) {
+           return !node.row.dials_out && node.is_expected() && deployment.candidates().matches(node.row);
+         });
+}
+
+Result<void> check_relay_is_free(const Deployment& next, const DeploymentTable& table) {
+  const auto own = next.programs.find(next.rollout.package);
+  if (own == next.programs.end() || own->second.relay == 0 || next.rollout.is_rolling_back) return {};
+  const std::int64_t port = own->second.relay;
+  for (const Deployment& other : table.deployments)
+    if (other.service != next.service &&
+        std::ranges::count(other.live_programs(), port, &ProgramFacts::relay) > 0)
+      return fail(
+          Error(Errc::conflict, fmt::format("{}: relay port {} already belongs to {}; nothing was changed",
+                                            next.service, port, other.service))
+              .with("hint", "deploy one of them with another program.relay in its service.toml"));
+  return {};
+}
+
+std::vector<std::string> port_warnings(const Deployment& next, const DeploymentTable& table) {
+  const auto own = next.programs.find(next.rollout.package);
+  if (own == next.programs.end() || next.rollout.is_rolling_back) return {};
+  std::vector<std::string> warnings;
+  const auto warn = [&](std::int64_t port, const Deployment& relayed, const Deployment& fixed) {
+    warnings.push_back(
+        fmt::format("relay port {0} of {1} is also the fixed port of {2}; they collide where {2} listens on "
+                    "127.0.0.1 or all "
+                    "addresses beside a relay, so change one of them",
+                    port, relayed.service, fixed.service));
+  };
+  for (const Deployment& other : table.deployments) {
+    if (other.service == next.service) continue;
+    const auto has = [&](std::int64_t port, auto member) {
+      return port != 0 && std::ranges::count(other.live_programs(), port, member) > 0;
+    };
+    if (has(own->second.relay, &ProgramFacts::fixed_port)) warn(own->second.relay, next, other);
+    if (has(own->second.fixed_port, &ProgramFacts::relay)) warn(own->second.fixed_port, other, next);
+  }
+  return warnings;
+}
+
+std::vector<std::string> proxy_problems(const Deployment& deployment, const FleetNodes& fleet) {
+  if (std::ranges::none_of(deployment.live_programs(), &ProgramFacts::has_port)) return {};
+  std::map<std::string, std::string> causes;
+  for (const FleetNode& node : fleet) {
+    if (node.is_off) continue;
+    // What a node says about itself wins. That it has not confirmed matters only to the reporter's own copies.
+    for (const auto& [id, cause] : node.stale_proxies)
+      if (id == node.id || (!causes.contains(id) && deployment.is_placed_on(node.row))) causes[id] = cause;
+  }
+  std::vector<std::string> problems;
+  problems.reserve(causes.size());
+  for (const auto& [id, cause] : causes)
+    problems.push_back(
+        fmt::format("proxies on {} may not reach {}, because their endpoints are out of date: {}", id,
+                    deployment.service, cause));
+  return problems;
+}
+
+std::vector<std::string> program_warnings(const Deployment* current, const Deployment& next,
+                                          const FleetNodes& fleet) {
+  const auto found = next.programs.find(next.rollout.package);
+  if (found == next.programs.end() || next.rollout.is_rolling_back) return {};
+  const ProgramFacts& program = found->second;
+  std::vector<std::string> warnings, unlisted;
+  std::size_t holders = 0, candidates = 0;
+  for (const FleetNode& node : fleet) {
+    if (!node.is_expected() || (!next.candidates().matches(node.row) && !next.is_placed_on(node.row)))
+      continue;
+    ++candidates;
+    if (next.is_placed_on(node.row)) ++holders;
+    if (node.row.dials_out && program.has_port) unlisted.push_back(node.id);
+  }
+  const bool is_first = current == nullptr || current->package.empty();
+  if (program.stops_first && next.rollout.steps == 1 && next.rollout.nodes.size() >= holders &&
+      (holders == 1 || !is_first))
+    warnings.push_back(gap_warning(next, program.has_port));
+  else if (const auto last = last_ready_copies(next, fleet); program.stops_first && !last.empty())
+    warnings.push_back(
+        fmt::format("{} can serve only from {} at present, where its old version stops before the new one "
+                    "starts; to avoid a gap, "
+                    "wait until another copy is ready",
+                    next.service, names_text(last)));
+  if (!unlisted.empty())
+    warnings.push_back(
+        fmt::format("{}: copies on machines that dial out ({}) are never listed as endpoints{}", next.service,
+                    names_text(unlisted),
+                    next.has_number() && needs_direct_nodes(next, fleet) ? ", so none is placed there" : ""));
+  if (next.has_number() && candidates > holders && (is_first || !current->has_number()))
+    warnings.push_back(
+        next.service +
+        ": a copy that moves to another machine starts with an empty DATA_DIR; if it keeps data "
+        "there, select only its machines with --node");
+  return warnings;
+}
+
+}  // namespace p2p

@@ -1,0 +1,68 @@
+// ServiceReport: how a deployed service is on one node. Nodes tell it each other in this form.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.hpp"
+#include "deploy/reports/readiness.hpp"
+
+namespace p2p {
+
+enum class ServiceState {
+  absent,
+  waiting,   ///< the package could not be installed yet; `error` says why
+  fetching,  ///< or being unpacked
+  starting,
+  running,
+  failed
+};
+[[nodiscard]] std::string_view service_state_name(ServiceState state) noexcept;
+
+/// A node that is `leaving` wants its copies moved. An `idle` one also refuses calls, and runs none.
+enum class DrainStage { none, leaving, idle };
+
+/// The message about a failed program has the cause in its first line, and then the program's last lines.
+[[nodiscard]] inline std::string lines_after_cause(const std::string& message) {
+  const std::size_t end = message.find('\n');
+  return end == std::string::npos ? std::string() : message.substr(end + 1);
+}
+
+struct ServiceReport {
+  std::string service;
+  std::string package{};  ///< that is installed; empty: none
+  std::string
+      wanted{};  ///< that this node tries to run, as far as it knows; empty: none, or it keeps what it has
+  ServiceState state = ServiceState::absent;
+  std::string error{};  ///< one line
+  /// How long it has been running without a problem in its `health_check`. Only known during a rollout.
+  std::chrono::milliseconds healthy_for{0};
+  bool is_by_hand = false;  ///< its folder was put there by hand
+  std::string edits{};      ///< the files that were edited on the node, as one line
+  /// `Deployment::at` of the deployment that this report is about. Nodes of protocol level 1 do not say.
+  std::string attempt{};
+  bool is_up = false;                           ///< some deployed version runs, healthy or not
+  std::optional<Readiness> stated_readiness{};  ///< none from a node of an earlier release
+  std::string readiness_detail{};
+  std::string name{};               ///< by which it is called, if that differs from `service`, its folder
+  std::string why_shared{};         ///< as in Confinement
+  std::int64_t fetch_progress = 0;  ///< as in ServiceVersions
+  bool waits_for_calls = false;     ///< the previous version finishes long calls, which `error` names
+  // Only of programs.
+  std::string output{};         ///< the last lines of one that has failed
+  bool is_stopping = false;     ///< some version still lingers or stops
+  bool ends_with_node = false;  ///< it runs, and would not survive a restart of its node
+  bool is_program = false;
+
+  /// For an earlier release, as far as its other members tell.
+  [[nodiscard]] Readiness readiness() const;
+  /// "it is unhealthy: no database"; empty if it is ready.
+  [[nodiscard]] std::string unready_reason() const;
+  [[nodiscard]] Value to_value() const;
+  /// invalid_params when it is not one.
+  [[nodiscard]] static Result<ServiceReport> parse(const Value& value);
+};
+
+}  // namespace p2p

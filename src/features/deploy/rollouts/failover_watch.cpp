@@ -1,0 +1,36 @@
+#include "deploy/rollouts/failover_watch.hpp"
+
+namespace p2p {
+
+bool FailoverWatch::has_lapsed(const Deployment& deployment, Instant now) const {
+  const auto known = shortened_.find(deployment.service);
+  return known != shortened_.end() && known->second.setting == deployment.failover().setting &&
+         now - known->second.since >= default_failover;
+}
+
+bool FailoverWatch::observe(const DeploymentTable& table, Instant now) {
+  bool is_due = false;
+  for (const Deployment& deployment : table.deployments) {
+    if (!deployment.earlier_failover) {
+      shortened_.erase(deployment.service);
+      continue;
+    }
+    const Shortened current{deployment.failover().setting, now};
+    Shortened& known = shortened_.try_emplace(deployment.service, current).first->second;
+    if (known.setting != current.setting) known = current;
+    is_due = is_due || has_lapsed(deployment, now);
+  }
+  return is_due;
+}
+
+void FailoverWatch::carry_over(const DeploymentTable& before, DeploymentTable& after, Instant now) const {
+  for (Deployment& next : after.deployments) {
+    next.earlier_failover.reset();
+    const Deployment* const old = next.has_short_failover() ? before.find(next.service) : nullptr;
+    if (old == nullptr) continue;
+    const auto longest = has_lapsed(*old, now) ? old->failover().setting : old->failover().longest;
+    if (longest > next.failover().setting) next.earlier_failover = longest;
+  }
+}
+
+}  // namespace p2p
