@@ -5,9 +5,9 @@
 #include <cstdlib>
 
 #include "base/json.hpp"
-#include "jobs/job_intake.hpp"
-#include "jobs/job_text.hpp"
-#include "jobs/patch_report.hpp"
+#include "jobs/planning/job_intake.hpp"
+#include "jobs/routes/patch_report.hpp"
+#include "jobs/saved/job_text.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace p2p;

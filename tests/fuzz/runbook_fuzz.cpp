@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "base/json.hpp"
-#include "jobs/job_request.hpp"
+#include "jobs/planning/job_request.hpp"
 #include "jobs/runbooks/runbook_change.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

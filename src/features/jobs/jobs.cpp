@@ -4,8 +4,8 @@
 #include <ranges>
 
 #include "base/json.hpp"
-#include "jobs/job_failure.hpp"
-#include "jobs/job_reading.hpp"
+#include "jobs/output/job_reading.hpp"
+#include "jobs/running/job_failure.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {

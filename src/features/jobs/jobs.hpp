@@ -20,9 +20,9 @@
 
 #include "base/log.hpp"
 #include "base/random.hpp"
-#include "jobs/job_plan.hpp"
-#include "jobs/job_run.hpp"
-#include "jobs/output_handover.hpp"
+#include "jobs/output/output_handover.hpp"
+#include "jobs/planning/job_plan.hpp"
+#include "jobs/running/job_run.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

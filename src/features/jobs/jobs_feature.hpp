@@ -2,8 +2,8 @@
 // on disk, and drives the commands through the methods of the service `system` on the selected nodes.
 #pragma once
 
-#include "jobs/job_intake.hpp"
 #include "jobs/jobs_context.hpp"
+#include "jobs/planning/job_intake.hpp"
 
 namespace p2p {
 

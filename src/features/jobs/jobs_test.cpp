@@ -4,7 +4,7 @@
 
 #include "base/json.hpp"
 #include "bridge/bridge_harness_test.hpp"
-#include "jobs/job_intake.hpp"
+#include "jobs/planning/job_intake.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"

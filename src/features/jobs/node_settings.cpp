@@ -11,7 +11,7 @@
 #include "config/config_text.hpp"
 #include "config/live_config.hpp"
 #include "config/shown_values.hpp"
-#include "jobs/job_request.hpp"
+#include "jobs/planning/job_request.hpp"
 #include "jobs/settings_preview.hpp"
 
 namespace p2p {

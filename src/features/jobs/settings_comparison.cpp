@@ -1,6 +1,6 @@
 // POST /cluster/config: the settings of running nodes, grouped by value. Each node masks its own passwords.
-#include "jobs/job_plan.hpp"
 #include "jobs/node_settings.hpp"
+#include "jobs/planning/job_plan.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/node_view.hpp"
 

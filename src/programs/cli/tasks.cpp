@@ -5,7 +5,7 @@
 #include "exec/exec_task.hpp"
 #include "files/files_task.hpp"
 #include "gateway/forward_task.hpp"
-#include "jobs/command_task.hpp"
+#include "jobs/machine/command_task.hpp"
 #include "shell/shell_task.hpp"
 
 namespace p2p {

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "deploy/maintenance/drain.hpp"
-#include "jobs/reboot.hpp"
+#include "jobs/restarts/reboot.hpp"
 #include "leases/lease_router.hpp"
 
 namespace p2p::sim {

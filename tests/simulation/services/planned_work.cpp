@@ -2,8 +2,8 @@
 
 #include <fmt/ranges.h>
 
-#include "jobs/job_plan.hpp"
-#include "jobs/service_plan.hpp"
+#include "jobs/planning/job_plan.hpp"
+#include "jobs/planning/service_plan.hpp"
 
 namespace p2p::sim {
 namespace {

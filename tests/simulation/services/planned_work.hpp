@@ -4,8 +4,8 @@
 
 #include <list>
 
-#include "jobs/restart_rule.hpp"
-#include "jobs/service_guard.hpp"
+#include "jobs/restarts/restart_rule.hpp"
+#include "jobs/running/service_guard.hpp"
 #include "tests/simulation/services/cluster.hpp"
 
 namespace p2p::sim {

@@ -3,7 +3,7 @@
 // No I/O. Threads: any.
 #pragma once
 
-#include "jobs/job_summary.hpp"
+#include "jobs/routes/job_summary.hpp"
 
 namespace p2p {
 

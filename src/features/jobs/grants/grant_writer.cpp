@@ -6,7 +6,7 @@
 
 #include "feature/placements.hpp"
 #include "framework/service_registry.hpp"
-#include "jobs/job_keepers.hpp"
+#include "jobs/saved/job_keepers.hpp"
 #include "model/trace_context.hpp"
 #include "model/value_text.hpp"
 

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "jobs/grants/grant_request.hpp"
-#include "jobs/job_intake.hpp"
+#include "jobs/planning/job_intake.hpp"
 #include "jobs/runbooks/runbooks.hpp"
 
 namespace p2p {

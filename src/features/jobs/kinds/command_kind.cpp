@@ -4,9 +4,9 @@
 #include <p2p/detail/base64.hpp>
 
 #include "channel/login_user.hpp"
-#include "jobs/job_kind.hpp"
-#include "jobs/job_vars.hpp"
-#include "jobs/remote_command.hpp"
+#include "jobs/kinds/job_kind.hpp"
+#include "jobs/running/job_vars.hpp"
+#include "jobs/running/remote_command.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {

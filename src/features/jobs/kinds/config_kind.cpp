@@ -1,6 +1,6 @@
 // The kind of job that changes settings of nodes, with one request to each. node_settings.hpp has the machine's side.
 #include "config/shown_values.hpp"
-#include "jobs/job_kind.hpp"
+#include "jobs/kinds/job_kind.hpp"
 #include "jobs/node_settings.hpp"
 
 namespace p2p {

@@ -1,9 +1,9 @@
 // The kind of job that installs the machines' own updates. packaging/patch does that, and reboot.hpp has the steps around it.
 #include <array>
 
-#include "jobs/job_kind.hpp"
-#include "jobs/remote_command.hpp"
-#include "jobs/restart_findings.hpp"
+#include "jobs/kinds/job_kind.hpp"
+#include "jobs/restarts/restart_findings.hpp"
+#include "jobs/running/remote_command.hpp"
 
 namespace p2p {
 namespace {

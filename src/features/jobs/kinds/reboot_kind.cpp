@@ -1,5 +1,5 @@
 // The kind of job that reboots machines. reboot.hpp has the steps on each of them.
-#include "jobs/job_kind.hpp"
+#include "jobs/kinds/job_kind.hpp"
 
 namespace p2p {
 namespace {

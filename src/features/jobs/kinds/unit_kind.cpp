@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "jobs/job_kind.hpp"
+#include "jobs/kinds/job_kind.hpp"
 #include "model/failure_rule.hpp"
 #include "model/may_have_run.hpp"
 

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <array>
 
-#include "jobs/job_kind.hpp"
-#include "jobs/job_plan.hpp"
+#include "jobs/kinds/job_kind.hpp"
 #include "jobs/kinds/upgrade_command.hpp"
-#include "jobs/remote_command.hpp"
-#include "jobs/restart_rule.hpp"
+#include "jobs/planning/job_plan.hpp"
+#include "jobs/restarts/restart_rule.hpp"
+#include "jobs/running/remote_command.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

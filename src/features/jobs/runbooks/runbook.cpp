@@ -7,7 +7,7 @@
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "fleet/broadcast_options.hpp"
-#include "jobs/job_request.hpp"
+#include "jobs/planning/job_request.hpp"
 #include "jobs/runbooks/param_pattern.hpp"
 #include "model/documents/fields.hpp"
 #include "model/rule.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "jobs/job_request.hpp"
+#include "jobs/planning/job_request.hpp"
 #include "jobs/schedules/scheduler.hpp"
 #include "model/definition_digest.hpp"
 #include "model/documents/fields.hpp"

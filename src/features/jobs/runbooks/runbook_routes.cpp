@@ -1,5 +1,5 @@
 // The routes of /runbooks. Running one is a request to POST /jobs.
-#include "jobs/job_kind.hpp"
+#include "jobs/kinds/job_kind.hpp"
 #include "jobs/runbooks/runbooks.hpp"
 #include "model/documents/fields.hpp"
 #include "model/rights.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "jobs/job_request.hpp"
+#include "jobs/planning/job_request.hpp"
 #include "model/documents/fields.hpp"
 
 namespace p2p {

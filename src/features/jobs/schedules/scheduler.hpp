@@ -9,8 +9,8 @@
 #pragma once
 
 #include "fleet/coordinator_table.hpp"
-#include "jobs/job_summary.hpp"
 #include "jobs/jobs_context.hpp"
+#include "jobs/routes/job_summary.hpp"
 #include "jobs/schedules/schedule_state.hpp"
 #include "jobs/schedules/schedule_status.hpp"
 #include "model/differences.hpp"

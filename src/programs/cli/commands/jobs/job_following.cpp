@@ -6,13 +6,13 @@
 
 #include "base/json.hpp"
 #include "base/random.hpp"
-#include "cli/commands/jobs/job_summary.hpp"
+#include "cli/commands/jobs/routes/job_summary.hpp"
 #include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "client/own_token.hpp"
 #include "client/response_error.hpp"
-#include "jobs/job_watcher.hpp"
+#include "jobs/running/job_watcher.hpp"
 #include "model/byte_rows.hpp"
 
 namespace p2p {

@@ -9,9 +9,9 @@
 #include "cli/commands/jobs/run.hpp"
 #include "cli/output/lists.hpp"
 #include "fleet/broadcast.hpp"
-#include "jobs/job_kind.hpp"
-#include "jobs/job_plan.hpp"
-#include "jobs/restart_rule.hpp"
+#include "jobs/kinds/job_kind.hpp"
+#include "jobs/planning/job_plan.hpp"
+#include "jobs/restarts/restart_rule.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {

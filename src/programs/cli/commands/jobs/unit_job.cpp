@@ -5,14 +5,14 @@
 
 #include "base/json.hpp"
 #include "cli/commands/jobs/job_following.hpp"
-#include "cli/commands/jobs/job_summary.hpp"
+#include "cli/commands/jobs/routes/job_summary.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "client/response_error.hpp"
 #include "fleet/broadcast.hpp"
-#include "jobs/job_request.hpp"
-#include "jobs/unit_broadcast.hpp"
+#include "jobs/planning/job_request.hpp"
+#include "jobs/routes/unit_broadcast.hpp"
 
 namespace p2p {
 namespace {

@@ -1,0 +1,79 @@
+#include "jobs/restarts/restart_findings.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <system/text_scan.hpp>
+
+#include "jobs/output/job_output_rows.hpp"
+#include "jobs/planning/job_request.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+OutagePolicy outage_policy(bool keeps_available, bool ignores_services) {
+  if (keeps_available) return OutagePolicy::refuse;
+  return ignores_services ? OutagePolicy::ignore : OutagePolicy::avoid;
+}
+
+}  // namespace
+
+Value RestartOptions::to_value() const {
+  Value options{{"force", is_forced}, {"wait_jobs", waits_for_jobs}};
+  if (policy == OutagePolicy::refuse) options.set("keep_available", true);
+  if (policy == OutagePolicy::ignore) options.set("ignore_services", true);
+  return options;
+}
+
+RestartOptions RestartOptions::of(const Value& options) {
+  const auto has = [&](const char* member) { return options[member] == Value(true); };
+  return {has("force"), has("wait_jobs"), outage_policy(has("keep_available"), has("ignore_services"))};
+}
+
+RestartOptions RestartOptions::of(const JobSpec& spec) {
+  return {spec.is_forced, spec.waits_for_jobs, outage_policy(spec.keeps_available, spec.ignores_services)};
+}
+
+std::string RestartVerdict::forecast() const {
+  return (kind == Kind::wait ? "would wait: " : kind == Kind::refuse ? "would be refused: " : "") + text;
+}
+
+void RestartFindings::add_lines(std::string_view output) {
+  constexpr std::size_t max_finding = 200;
+  while (!output.empty()) {
+    const std::string_view line = system_service::next_line(output);
+    const bool is_manager = line.starts_with("packages ");
+    if (!is_manager && !line.starts_with("wait ") && !line.starts_with("refuse ")) continue;
+    is_changing_packages |= is_manager;
+    std::vector<std::string>& list = line.starts_with("refuse ") ? refusals : locks;
+    std::string text = shortened(std::string(line.substr(line.find(' ') + 1)), max_finding);
+    if (std::ranges::count(list, text) == 0) list.push_back(std::move(text));
+  }
+}
+
+RestartVerdict RestartFindings::verdict(const RestartOptions& options) const {
+  using Kind = RestartVerdict::Kind;
+  constexpr std::size_t max_named = 5;
+  std::vector<std::string> reasons;
+  if (!error.empty()) reasons.push_back("the machine could not be checked: " + error);
+  if (!refusals.empty())
+    reasons.push_back("its node would not start again: " + names_text(refusals, max_named));
+  Kind kind = !reasons.empty() ? Kind::refuse : locks.empty() ? Kind::proceed : Kind::wait;
+  if (!locks.empty()) reasons.push_back(names_text(locks, max_named));
+  if (options.is_forced) {
+    kind = Kind::proceed;
+    for (std::string& reason : reasons) reason += " (ignored because of --force)";
+  }
+  if (!jobs.empty()) {
+    if (options.waits_for_jobs && kind == Kind::proceed) kind = Kind::wait;
+    reasons.push_back((options.waits_for_jobs ? "other jobs are running: "
+                                              : "without --wait-jobs, the restart ends these jobs: ") +
+                      names_text(jobs, 4 * max_named));
+  }
+  if (kind == Kind::refuse) reasons.emplace_back("fix that, or use --force");
+  return {kind, fmt::to_string(fmt::join(reasons, "; ")), is_changing_packages && !options.is_forced};
+}
+
+}  // namespace p2p
