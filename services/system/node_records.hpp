@@ -3,7 +3,7 @@
 // methods with which other nodes get at these records.
 //
 // Each row has a `position`, a text that only its node understands. `before` reads on behind a page that may have rows
-// of other nodes too: it is the text of PageEnd (src/features/records/cluster_cursor.hpp), empty for the first page.
+// of other nodes too: it is the text of PageEnd (src/features/records/paging/cluster_cursor.hpp), empty for the first page.
 //
 // Threads: the main loop, unless a function says otherwise.
 #pragma once

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/json.hpp"
-#include "records/journal_query.hpp"
+#include "records/journal/journal_query.hpp"
 
 namespace {
 

@@ -8,7 +8,7 @@
 
 #include <p2p/convert.hpp>
 
-#include "records/log_query.hpp"
+#include "records/logs/log_query.hpp"
 #include "service_layer/lists/list_query.hpp"
 #include "service_layer/lists/node_filter.hpp"
 

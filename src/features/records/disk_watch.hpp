@@ -9,7 +9,7 @@
 
 #include "audit/log_growth.hpp"
 #include "feature/feature.hpp"
-#include "records/audit_copies.hpp"
+#include "records/audit/audit_copies.hpp"
 #include "state/disk_space.hpp"
 
 namespace p2p {

@@ -11,12 +11,12 @@
 #include "audit/exec_actions.hpp"
 #include "base/json.hpp"
 #include "base/lower_case.hpp"
-#include "records/audit_match.hpp"
-#include "records/cluster_cursor.hpp"
-#include "records/journal_readers.hpp"
-#include "records/log_query.hpp"
-#include "records/log_reading.hpp"
-#include "records/trace_rows.hpp"
+#include "records/audit/audit_match.hpp"
+#include "records/journal/journal_readers.hpp"
+#include "records/logs/log_query.hpp"
+#include "records/logs/log_reading.hpp"
+#include "records/paging/cluster_cursor.hpp"
+#include "records/traces/trace_rows.hpp"
 #include "service_layer/lists/list_query.hpp"
 
 namespace p2p {

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "records/cluster_cursor.hpp"
+#include "records/paging/cluster_cursor.hpp"
 #include "testing/manual_clock.hpp"
 
 namespace p2p {

@@ -1,14 +1,14 @@
 #include "records/records.hpp"
 
 #include "pki/certificate.hpp"
-#include "records/audit_copies.hpp"
-#include "records/cluster_follow.hpp"
+#include "records/audit/audit_copies.hpp"
 #include "records/disk_watch.hpp"
-#include "records/event_follow.hpp"
-#include "records/journal_readers.hpp"
-#include "records/log_follow.hpp"
+#include "records/events/event_follow.hpp"
+#include "records/journal/journal_readers.hpp"
+#include "records/logs/log_follow.hpp"
 #include "records/own_records.hpp"
-#include "records/trace_exporter.hpp"
+#include "records/paging/cluster_follow.hpp"
+#include "records/traces/trace_exporter.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {

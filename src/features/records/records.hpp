@@ -3,7 +3,7 @@
 #pragma once
 
 #include "feature/feature.hpp"
-#include "records/audit_checks.hpp"
+#include "records/audit/audit_checks.hpp"
 
 namespace p2p {
 
