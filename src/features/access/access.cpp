@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "access/rule_texts.hpp"
-#include "access/token_keys.hpp"
-#include "access/user_texts.hpp"
+#include "access/tokens/token_keys.hpp"
+#include "access/users/rule_texts.hpp"
+#include "access/users/user_texts.hpp"
 #include "net/host_port.hpp"
 
 namespace p2p {

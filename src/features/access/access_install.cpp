@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "access/access.hpp"
-#include "access/claim_check.hpp"
-#include "access/network_mode.hpp"
-#include "access/rule_routes.hpp"
+#include "access/certificates/claim_check.hpp"
+#include "access/joining/network_mode.hpp"
+#include "access/users/rule_routes.hpp"
 #include "base/pool_job.hpp"
 #include "config/managed_settings.hpp"
 #include "net/host_port.hpp"

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "access/access_control.hpp"
+#include "access/users/access_control.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/sso_admission.hpp"
 #include "auth/token_endpoint.hpp"

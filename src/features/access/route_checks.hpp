@@ -3,11 +3,11 @@
 // Threads: the main loop.
 #pragma once
 
-#include "access/access_control.hpp"
-#include "access/change_outcome.hpp"
 #include "access/documents/users.hpp"
-#include "access/login_guard.hpp"
-#include "access/user_texts.hpp"
+#include "access/table/change_outcome.hpp"
+#include "access/tokens/login_guard.hpp"
+#include "access/users/access_control.hpp"
+#include "access/users/user_texts.hpp"
 #include "model/definition_digest.hpp"
 #include "service_layer/dry_run.hpp"
 

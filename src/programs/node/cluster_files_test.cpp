@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "access/parting_tables.hpp"
+#include "access/coordinators/parting_tables.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/joined_cluster.hpp"
 #include "state/state_test_kit.hpp"

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <cmath>
 
-#include "access/token_keys.hpp"
+#include "access/tokens/token_keys.hpp"
 #include "node/machine_usage.hpp"
 #include "node/node_state.hpp"
 #include "node/own_problems.hpp"

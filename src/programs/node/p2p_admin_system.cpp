@@ -5,7 +5,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "access/certificate_files.hpp"
+#include "access/certificates/certificate_files.hpp"
 #include "auth/secret_check.hpp"
 #include "base/disk_wait.hpp"
 #include "base/write_queue.hpp"

@@ -10,8 +10,8 @@
 #include <memory>
 #include <vector>
 
-#include "access/change_outcome.hpp"
 #include "access/sso/oidc_messages.hpp"
+#include "access/table/change_outcome.hpp"
 #include "feature/feature.hpp"
 
 namespace p2p {

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "access/access_preview.hpp"
 #include "access/cluster_files.hpp"
-#include "access/user_texts.hpp"
+#include "access/table/access_preview.hpp"
+#include "access/users/user_texts.hpp"
 #include "base/digest.hpp"
 #include "fleet/format_permit.hpp"
 #include "fleet/table_preview.hpp"

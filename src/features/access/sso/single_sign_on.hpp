@@ -4,9 +4,9 @@
 // Lifetime: the constructor's arguments outlive it.
 #pragma once
 
-#include "access/access_control.hpp"
 #include "access/sso/oidc_client.hpp"
 #include "access/sso/sso_documents.hpp"
+#include "access/users/access_control.hpp"
 #include "fleet/coordinator_table.hpp"
 
 namespace p2p {

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "access/access_preview.hpp"
-#include "access/rule_texts.hpp"
-#include "access/user_texts.hpp"
+#include "access/table/access_preview.hpp"
+#include "access/users/rule_texts.hpp"
+#include "access/users/user_texts.hpp"
 #include "auth/key_ring.hpp"
 #include "base/digest.hpp"
 #include "state/cluster_keys.hpp"

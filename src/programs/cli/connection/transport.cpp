@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "access/node_tls.hpp"
+#include "access/certificates/node_tls.hpp"
 #include "base/read_text.hpp"
 #include "net/host_port.hpp"
 #include "pki/certificate_identity.hpp"

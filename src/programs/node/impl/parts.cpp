@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <system/cgroup_limits.hpp>
 
-#include "access/network_mode.hpp"
+#include "access/joining/network_mode.hpp"
 #include "base/staged_file.hpp"
 #include "base/units.hpp"
 #include "endpoints/endpoints_feature.hpp"

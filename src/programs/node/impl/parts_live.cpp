@@ -1,6 +1,6 @@
 #include <unistd.h>
 
-#include "access/network_mode.hpp"
+#include "access/joining/network_mode.hpp"
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
 #include "base/transient_error.hpp"

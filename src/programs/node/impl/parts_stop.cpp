@@ -1,6 +1,6 @@
 #include <charconv>
 
-#include "access/access_sync.hpp"
+#include "access/table/access_sync.hpp"
 #include "base/units.hpp"
 #include "node/impl/parts.hpp"
 

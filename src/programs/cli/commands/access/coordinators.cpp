@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "access/recovery_notice.hpp"
+#include "access/coordinators/recovery_notice.hpp"
 #include "base/interrupted.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "access/node_tls.hpp"
+#include "access/certificates/node_tls.hpp"
 #include "base/json.hpp"
 #include "base/log_line.hpp"
 #include "cli/output/cells.hpp"

@@ -1,5 +1,5 @@
 // keys rotate: replaces a key of the cluster while it runs. ca: prints the certificate of its CA.
-#include "access/node_tls.hpp"
+#include "access/certificates/node_tls.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/access/rotate_ca.hpp"

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "access/access_store.hpp"
+#include "access/table/access_store.hpp"
 #include "base/file_io.hpp"
 #include "base/json.hpp"
 #include "base/random.hpp"

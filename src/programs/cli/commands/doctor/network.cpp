@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "access/certificate_files.hpp"
+#include "access/certificates/certificate_files.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "net/host_port.hpp"

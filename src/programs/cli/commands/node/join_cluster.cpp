@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "access/access_store.hpp"
-#include "access/node_tls.hpp"
+#include "access/certificates/node_tls.hpp"
+#include "access/table/access_store.hpp"
 #include "base/digest.hpp"
 #include "base/json.hpp"
 #include "cli/output/cells.hpp"

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "access/access_store.hpp"
-#include "access/network_mode.hpp"
+#include "access/joining/network_mode.hpp"
+#include "access/table/access_store.hpp"
 #include "base/lower_case.hpp"
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/connection/secret_file.hpp"
