@@ -11,8 +11,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "hosting/compile_command.hpp"
-#include "hosting/compile_error.hpp"
+#include "hosting/compiling/compile_command.hpp"
+#include "hosting/compiling/compile_error.hpp"
 #include "net/child_process.hpp"
 
 namespace p2p {

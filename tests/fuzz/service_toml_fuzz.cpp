@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "hosting/service_toml.hpp"
-#include "hosting/vars_toml.hpp"
+#include "hosting/settings/service_toml.hpp"
+#include "hosting/settings/vars_toml.hpp"
 
 namespace {
 

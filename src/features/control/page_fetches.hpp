@@ -12,7 +12,7 @@
 
 #include "bridge/catalogue_view.hpp"
 #include "fleet/peers.hpp"
-#include "hosting/service_page.hpp"
+#include "hosting/folder/service_page.hpp"
 
 namespace p2p {
 

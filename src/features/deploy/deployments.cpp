@@ -19,7 +19,7 @@
 #include "deploy/table/deployment_definition.hpp"
 #include "deploy/table/kept_options.hpp"
 #include "framework/service_registry.hpp"
-#include "hosting/vars_toml.hpp"
+#include "hosting/settings/vars_toml.hpp"
 #include "model/definition_digest.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "framework/overridden_hooks.hpp"
-#include "hosting/service_toml.hpp"
-#include "hosting/vars_toml.hpp"
+#include "hosting/settings/service_toml.hpp"
+#include "hosting/settings/vars_toml.hpp"
 #include "vars/var_reload.hpp"
 
 namespace p2p {

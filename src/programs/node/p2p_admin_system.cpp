@@ -11,7 +11,7 @@
 #include "base/write_queue.hpp"
 #include "config/gossip_timing.hpp"
 #include "config/written_path.hpp"
-#include "hosting/crash_line.hpp"
+#include "hosting/libraries/crash_line.hpp"
 #include "jobs/node_settings.hpp"
 #include "node/impl/parts.hpp"
 #include "node/listening.hpp"

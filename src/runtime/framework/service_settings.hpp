@@ -27,7 +27,7 @@ enum class ReloadMode {
   pause  ///< new calls wait while the new generation starts, so it finds all that the old one has written
 };
 
-/// The account that a service asks for. hosting/account_choice.hpp decides which one it gets.
+/// The account that a service asks for. hosting/accounts/account_choice.hpp decides which one it gets.
 enum class Isolation {
   shared,    ///< the node's
   account,   ///< its own

@@ -1,4 +1,4 @@
-p2p_folder(hosting EXCEPT describer_test.cpp)
+p2p_folder(hosting EXCEPT lint/describer_test.cpp)
 target_link_libraries(p2p_hosting PUBLIC ${CMAKE_DL_LIBS})
 set(templates ${PROJECT_SOURCE_DIR}/services/templates)
 set(shared ${templates}/shared/README.md ${templates}/shared/ui/index.html ${templates}/shared/ui/page.js)
@@ -22,7 +22,7 @@ target_compile_definitions(p2p_hosting PRIVATE "P2P_PLUGIN_FLAGS=\"${sanitizers}
 
 if(BUILD_TESTING)
   # Stands for the program with its hidden verb.
-  add_executable(p2p_hosting_describer describer_test.cpp)
+  add_executable(p2p_hosting_describer lint/describer_test.cpp)
   target_link_libraries(p2p_hosting_describer PRIVATE p2p_hosting)
   add_dependencies(p2p_hosting_test p2p_hosting_describer)
   target_compile_definitions(p2p_hosting_test PRIVATE

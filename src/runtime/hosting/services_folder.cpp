@@ -9,8 +9,8 @@
 #include "base/text_encoding.hpp"
 #include "base/transient_error.hpp"
 #include "base/trimmed.hpp"
-#include "hosting/folder_check.hpp"
-#include "hosting/new_service.hpp"
+#include "hosting/folder/folder_check.hpp"
+#include "hosting/templates/new_service.hpp"
 
 namespace p2p {
 namespace {

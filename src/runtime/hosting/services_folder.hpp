@@ -31,13 +31,13 @@
 
 #include "base/log.hpp"
 #include "framework/service_registry.hpp"
-#include "hosting/compiler.hpp"
-#include "hosting/examination.hpp"
-#include "hosting/folder_watch.hpp"
-#include "hosting/host_launch.hpp"
-#include "hosting/sdk_header_maker.hpp"
-#include "hosting/start_queue.hpp"
-#include "hosting/surviving_programs.hpp"
+#include "hosting/compiling/compiler.hpp"
+#include "hosting/compiling/sdk_header_maker.hpp"
+#include "hosting/folder/examination.hpp"
+#include "hosting/folder/folder_watch.hpp"
+#include "hosting/processes/host_launch.hpp"
+#include "hosting/processes/start_queue.hpp"
+#include "hosting/processes/surviving_programs.hpp"
 
 namespace p2p {
 

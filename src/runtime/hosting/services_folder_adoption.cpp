@@ -6,8 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "host/launcher_client.hpp"
-#include "hosting/service_toml.hpp"
 #include "hosting/services_folder.hpp"
+#include "hosting/settings/service_toml.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/pool_job.hpp"
 #include "base/read_text.hpp"
 #include "framework/program_times.hpp"
-#include "hosting/account_data.hpp"
+#include "hosting/accounts/account_data.hpp"
 #include "hosting/services_folder.hpp"
 
 namespace p2p {

@@ -10,13 +10,13 @@
 
 #include "base/pool_job.hpp"
 #include "base/transient_error.hpp"
-#include "hosting/compile_error.hpp"
-#include "hosting/library.hpp"
-#include "hosting/main_files.hpp"
-#include "hosting/misnamed_files.hpp"
-#include "hosting/misplaced_settings.hpp"
+#include "hosting/compiling/compile_error.hpp"
+#include "hosting/folder/main_files.hpp"
+#include "hosting/folder/misnamed_files.hpp"
+#include "hosting/libraries/library.hpp"
 #include "hosting/services_folder.hpp"
-#include "hosting/vars_toml.hpp"
+#include "hosting/settings/misplaced_settings.hpp"
+#include "hosting/settings/vars_toml.hpp"
 
 namespace p2p {
 namespace {

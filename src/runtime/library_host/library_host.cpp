@@ -7,7 +7,7 @@
 #include "base/returned_memory.hpp"
 #include "framework/declared_methods.hpp"
 #include "host/declared_service.hpp"
-#include "hosting/library.hpp"
+#include "hosting/libraries/library.hpp"
 #include "model/trace_context.hpp"
 #include "net/unix_socket.hpp"
 

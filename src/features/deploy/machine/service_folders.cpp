@@ -22,8 +22,8 @@
 #include "base/read_text.hpp"
 #include "base/user_name.hpp"
 #include "deploy/plans/new_settings.hpp"
-#include "hosting/account_package.hpp"
-#include "hosting/remove_tree.hpp"
+#include "hosting/accounts/account_package.hpp"
+#include "hosting/folder/remove_tree.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {

@@ -7,8 +7,8 @@
 
 #include "archive/package.hpp"
 #include "base/toml.hpp"
-#include "hosting/service_toml.hpp"
-#include "hosting/vars_toml.hpp"
+#include "hosting/settings/service_toml.hpp"
+#include "hosting/settings/vars_toml.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {

@@ -1,7 +1,7 @@
 #include "deploy/plans/program_facts.hpp"
 
 #include "framework/program_times.hpp"
-#include "hosting/service_toml.hpp"
+#include "hosting/settings/service_toml.hpp"
 #include "model/documents/fields.hpp"
 
 namespace p2p {

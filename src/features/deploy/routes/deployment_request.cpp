@@ -5,7 +5,7 @@
 #include "archive/package.hpp"
 #include "deploy/table/deployment.hpp"
 #include "fleet/broadcast_options.hpp"
-#include "hosting/service_toml.hpp"
+#include "hosting/settings/service_toml.hpp"
 #include "model/documents/fields.hpp"
 #include "model/method_path.hpp"
 

@@ -5,7 +5,7 @@
 #include "config/config_values.hpp"
 #include "config/guarded_file.hpp"
 #include "config/written_path.hpp"
-#include "hosting/folder_check.hpp"
+#include "hosting/folder/folder_check.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 #include "files/files_feature.hpp"
 #include "gateway/gateway_feature.hpp"
 #include "history/history_feature.hpp"
-#include "hosting/builtin_instance.hpp"
+#include "hosting/libraries/builtin_instance.hpp"
 #include "hubs/hubs_feature.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "leases/leases_feature.hpp"

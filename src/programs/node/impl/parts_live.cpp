@@ -6,7 +6,7 @@
 #include "base/transient_error.hpp"
 #include "base/units.hpp"
 #include "config/config_text.hpp"
-#include "hosting/crash_line.hpp"
+#include "hosting/libraries/crash_line.hpp"
 #include "net/local_address.hpp"
 #include "net/port_holder.hpp"
 #include "net/systemd.hpp"

@@ -1,4 +1,4 @@
-// The JSON Schema of service.toml, which runtime/hosting/service_toml.cpp reads.
+// The JSON Schema of service.toml, which runtime/hosting/settings/service_toml.cpp reads.
 #include "cli/commands/apply/file_schemas.hpp"
 #include "model/event_name.hpp"
 #include "model/var_type.hpp"

@@ -24,7 +24,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/settings/config_sources.hpp"
 #include "config/written_path.hpp"
-#include "hosting/account_data.hpp"
+#include "hosting/accounts/account_data.hpp"
 #include "state/network_files.hpp"
 #include "state/ownership.hpp"
 

@@ -14,8 +14,8 @@
 #include "auth/secret_check.hpp"
 #include "base/user_name.hpp"
 #include "cli/output/cells.hpp"
-#include "hosting/folder_check.hpp"
-#include "hosting/folder_listing.hpp"
+#include "hosting/folder/folder_check.hpp"
+#include "hosting/folder/folder_listing.hpp"
 #include "net/port_holder.hpp"
 #include "state/state_dir.hpp"
 

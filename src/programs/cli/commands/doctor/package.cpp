@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/read_text.hpp"
-#include "hosting/account_choice.hpp"
-#include "hosting/folder_check.hpp"
+#include "hosting/accounts/account_choice.hpp"
+#include "hosting/folder/folder_check.hpp"
 #include "launcher/launch_request.hpp"
 
 namespace p2p {

@@ -17,7 +17,7 @@
 #include "cli/settings/config_sources.hpp"
 #include "config/config_text.hpp"
 #include "config/guarded_file.hpp"
-#include "hosting/folder_check.hpp"
+#include "hosting/folder/folder_check.hpp"
 #include "node/p2p_admin_system.hpp"
 #include "state/network_files.hpp"
 

@@ -7,11 +7,11 @@
 #include "cli/output/errors.hpp"
 #include "cli/settings/config_sources.hpp"
 #include "config/written_path.hpp"
-#include "hosting/folder_check.hpp"
-#include "hosting/lint.hpp"
-#include "hosting/new_service.hpp"
-#include "hosting/service_description.hpp"
-#include "hosting/service_template.hpp"
+#include "hosting/folder/folder_check.hpp"
+#include "hosting/lint/lint.hpp"
+#include "hosting/lint/service_description.hpp"
+#include "hosting/templates/new_service.hpp"
+#include "hosting/templates/service_template.hpp"
 
 namespace p2p {
 namespace {

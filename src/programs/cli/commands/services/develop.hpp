@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "hosting/lint_report.hpp"
+#include "hosting/lint/lint_report.hpp"
 
 namespace p2p {
 
@@ -17,7 +17,7 @@ namespace p2p {
 /// commands, because users do not type it.
 inline constexpr std::string_view describe_verb = "__describe";
 
-/// `words`: its name, and the arguments in hosting/service_description.hpp.
+/// `words`: its name, and the arguments in hosting/lint/service_description.hpp.
 int describe_library(const std::vector<std::string>& words);
 
 }  // namespace p2p

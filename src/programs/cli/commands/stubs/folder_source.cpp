@@ -6,10 +6,10 @@
 #include "base/read_text.hpp"
 #include "cli/commands/services/develop.hpp"
 #include "cli/commands/stubs/sources.hpp"
-#include "hosting/builtin_instance.hpp"
-#include "hosting/folder_listing.hpp"
-#include "hosting/service_description.hpp"
-#include "hosting/service_toml.hpp"
+#include "hosting/folder/folder_listing.hpp"
+#include "hosting/libraries/builtin_instance.hpp"
+#include "hosting/lint/service_description.hpp"
+#include "hosting/settings/service_toml.hpp"
 #include "model/method_path.hpp"
 
 extern const p2p::PluginEntry p2p_builtin_system;

@@ -1,0 +1,32 @@
+// ProgramCopy: the private copy of its folder in which a program runs under the node's account, as it would in a unit.
+// The old version thus keeps its files during an update, and what a program writes there is not a new version.
+//
+// Threads:  any; creating and destroying it block.
+// Lifetime: destroying it deletes the files.
+#pragma once
+
+#include <string>
+
+#include "hosting/accounts/account_package.hpp"
+
+namespace p2p {
+
+class ProgramCopy {
+ public:
+  /// Takes over the folder `work`.
+  explicit ProgramCopy(std::string work) : work_(std::move(work)) {}
+  ProgramCopy(const ProgramCopy&) = delete;
+  ProgramCopy& operator=(const ProgramCopy&) = delete;
+  ~ProgramCopy();
+
+  [[nodiscard]] HostingResult<void> unpack(const AccountPackage& package);
+  [[nodiscard]] const std::string& directory() const noexcept { return directory_; }
+  /// As in Package.
+  [[nodiscard]] const std::vector<std::string>& left_out() const noexcept { return left_out_; }
+
+ private:
+  std::string work_, directory_;
+  std::vector<std::string> left_out_;
+};
+
+}  // namespace p2p

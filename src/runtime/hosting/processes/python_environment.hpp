@@ -1,0 +1,58 @@
+// PythonEnvironment: a virtual environment with the packages in a service's requirements.txt. Its folder is
+// named by a digest of all that pip reads, so that services with the same requirements share one.
+//
+// Threads: any; used on the pool.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "hosting/compiling/compile_command.hpp"
+#include "hosting/processes/pip_inputs.hpp"
+
+namespace p2p {
+
+struct PythonEnvironment {
+  static constexpr std::chrono::minutes setup_timeout{
+      10};  ///< time limit for creating it, or for waiting while another node does
+  static constexpr std::chrono::hours unused_for{
+      365 * 24};  ///< it is removed when no service has used it for this time
+
+  std::string folder;
+  std::vector<Arguments> commands;  ///< the commands that create it
+  std::set<std::string> variables;  ///< of the node's environment, besides those that pip always gets
+
+  [[nodiscard]] std::string python() const { return folder + "/bin/python"; }
+  /// Whether it is complete. Also records that it is in use.
+  [[nodiscard]] bool ready() const;
+};
+
+/// None when no packages are asked for. `inputs`: what else pip reads; `root`: folder for all environments;
+/// `directory`: folder of the service, in which pip runs. If it has a folder `wheels`, packages are installed from
+/// there instead of the network.
+[[nodiscard]] std::optional<PythonEnvironment> environment_for(
+    std::string_view requirements, const PipInputs& inputs, const std::string& python,
+    const std::string& path, const std::string& directory, const std::string& root);
+
+/// The same under the service's own account. `folder` is relative to the account's cache folder. The single command runs
+/// in the unit's copy of the service, with the cache folder as HOME, and ends at once if the environment is complete.
+[[nodiscard]] std::optional<PythonEnvironment> account_environment_for(std::string_view requirements,
+                                                                       PipInputs inputs,
+                                                                       const std::string& python,
+                                                                       const std::string& path,
+                                                                       const std::string& directory);
+
+/// "NAME=value" for pip: what it needs to find the user's pip.conf, .netrc, proxies and certificates, and the
+/// variables that requirements.txt names. `node`: the node's environment.
+[[nodiscard]] std::vector<std::string> variables_for_pip(
+    const std::map<std::string, std::string, std::less<>>& node, const std::set<std::string>& named);
+
+/// Removes environments that were not used for `unused_for`.
+void remove_unused_environments(const std::string& root, std::filesystem::file_time_type now);
+
+}  // namespace p2p
