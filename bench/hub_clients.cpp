@@ -11,9 +11,9 @@
 #include <fmt/format.h>
 
 #include "base/json.hpp"
-#include "net/byte_stream.hpp"
-#include "net/dial_host.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/sockets/byte_stream.hpp"
+#include "net/sockets/dial_host.hpp"
 #include "peer/frame.hpp"
 #include "pki/certificate_request.hpp"
 #include "pki/cluster_ca.hpp"

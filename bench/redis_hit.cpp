@@ -11,7 +11,7 @@
 #include <hiredis/hiredis.h>
 
 #include "cache/redis_cache.hpp"
-#include "net/blocking_pool.hpp"
+#include "net/loop/blocking_pool.hpp"
 
 namespace p2p::bench {
 namespace {

@@ -10,7 +10,7 @@ set(P2P_HEADERS_std
   <fmt/format.h>)
 set(P2P_HEADERS_calls ${P2P_HEADERS_std} <p2p/convert.hpp> <p2p/method.hpp>
   core/base/digest.hpp core/base/endpoint.hpp core/base/file_io.hpp core/base/json.hpp core/base/log.hpp core/base/random.hpp
-  core/model/call.hpp core/model/rule.hpp core/net/http_fetch.hpp core/net/http_server.hpp core/net/loop.hpp
+  core/model/call.hpp core/model/rule.hpp core/net/http_client/http_fetch.hpp core/net/http_server/http_server.hpp core/net/loop/loop.hpp
   core/state/state_dir.hpp
   calls/bridge/catalogue_view.hpp calls/bridge/node_selector.hpp calls/registry/call_runner.hpp calls/registry/rpc_methods.hpp)
 set(P2P_HEADERS_features ${P2P_HEADERS_calls} <p2p/service.hpp>

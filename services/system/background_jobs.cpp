@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "net/child_exit.hpp"
+#include "net/processes/child_exit.hpp"
 #include "proc_reader.hpp"
 #include "process_texts.hpp"
 #include "spawned_process.hpp"

@@ -7,7 +7,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "net/child_exit.hpp"
+#include "net/processes/child_exit.hpp"
 #include "proc_reader.hpp"
 
 namespace system_service {

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/spawn.hpp"
-#include "net/child_exit.hpp"
+#include "net/processes/child_exit.hpp"
 
 namespace system_service {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "hosting/compiling/compile_command.hpp"
 #include "hosting/compiling/compile_error.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 namespace {

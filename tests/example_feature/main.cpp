@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "feature/feature.hpp"
-#include "net/detached_thread.hpp"
-#include "net/openssl_exit.hpp"
+#include "net/loop/detached_thread.hpp"
+#include "net/tls/openssl_exit.hpp"
 #include "node/p2p_admin_system.hpp"
 
 namespace p2p {

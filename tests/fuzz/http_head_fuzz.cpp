@@ -1,12 +1,12 @@
-// Bytes to HTTP requests, by the code the server runs (net/http_request_reader.hpp). What must hold besides
+// Bytes to HTTP requests, by the code the server runs (net/http_server/http_request_reader.hpp). What must hold besides
 // not crashing: however the bytes are cut into reads, the same requests come out.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 
-#include "net/beast_oracle_test.hpp"
-#include "net/http_request_reader.hpp"
+#include "net/http/beast_oracle_test.hpp"
+#include "net/http_server/http_request_reader.hpp"
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/json.hpp"
-#include "net/http_proxy.hpp"
+#include "net/http_client/http_proxy.hpp"
 #include "tunnel/member_feed.hpp"
 #include "tunnel/relayed_members.hpp"
 #include "tunnel/stream_joins.hpp"

@@ -22,8 +22,8 @@
 #include "base/json.hpp"
 #include "base/log.hpp"
 #include "cluster/gossip_driver.hpp"
-#include "net/http_server.hpp"
-#include "net/loop.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 namespace {

@@ -14,7 +14,7 @@
 #include "base/log.hpp"
 #include "base/secret.hpp"
 #include "cache/cache_settings.hpp"
-#include "net/http_limits.hpp"
+#include "net/http/http_limits.hpp"
 
 namespace p2p {
 

@@ -8,7 +8,7 @@
 #include "cluster/cluster_view.hpp"
 #include "cluster/degraded_state.hpp"
 #include "gossip/tags.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

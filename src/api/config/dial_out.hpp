@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "config/config.hpp"
-#include "net/http_proxy.hpp"
+#include "net/http_client/http_proxy.hpp"
 
 namespace p2p {
 

@@ -1,7 +1,7 @@
 #include "config/live_config.hpp"
 
 #include "base/pool_job.hpp"
-#include "net/systemd.hpp"
+#include "net/processes/systemd.hpp"
 
 namespace p2p {
 namespace {

@@ -1,7 +1,7 @@
 #include "feature/task_socket.hpp"
 
 #include "base/transient_error.hpp"
-#include "net/unix_socket.hpp"
+#include "net/sockets/unix_socket.hpp"
 #include "state/spare_files.hpp"
 
 namespace p2p {

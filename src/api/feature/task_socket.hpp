@@ -8,7 +8,7 @@
 
 namespace p2p {
 
-/// As listen_on_path. On a full disk, one of the folder's SpareFiles stands in for the socket (net/socket_stand_in.hpp), so
+/// As listen_on_path. On a full disk, one of the folder's SpareFiles stands in for the socket (net/sockets/socket_stand_in.hpp), so
 /// the task must accept with accept_connection, which checks the user.
 [[nodiscard]] Result<UniqueFd> listen_for_task(const std::filesystem::path& path, int backlog);
 

@@ -25,7 +25,7 @@
 #include "base/tally.hpp"
 #include "bridge/target.hpp"
 #include "fleet/leadership.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 #include "registry/rpc_methods.hpp"
 #include "service_layer/http/cross_origin.hpp"
 #include "service_layer/http/followed_stream.hpp"

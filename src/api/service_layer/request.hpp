@@ -16,8 +16,8 @@
 #include "base/clock.hpp"
 #include "model/call.hpp"
 #include "model/trace_context.hpp"
-#include "net/http_copy.hpp"
-#include "net/http_server.hpp"
+#include "net/http/http_copy.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p {
 

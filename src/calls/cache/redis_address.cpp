@@ -8,7 +8,7 @@
 #include <charconv>
 
 #include "base/lower_case.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

@@ -3,7 +3,7 @@
 #include <hiredis/hiredis.h>
 
 #include "cache/redis_servers.hpp"
-#include "net/blocking_pool.hpp"
+#include "net/loop/blocking_pool.hpp"
 
 namespace p2p {
 namespace {

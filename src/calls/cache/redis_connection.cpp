@@ -8,8 +8,8 @@
 
 #include "base/backoff.hpp"
 #include "base/read_text.hpp"
-#include "net/connect.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/sockets/connect.hpp"
 
 namespace p2p {
 namespace {

@@ -33,8 +33,8 @@
 #include "base/log.hpp"
 #include "cache/redis_address.hpp"
 #include "cache/redis_troubles.hpp"
-#include "net/byte_stream.hpp"
-#include "net/loop.hpp"
+#include "net/loop/loop.hpp"
+#include "net/sockets/byte_stream.hpp"
 
 struct redisReply;
 struct redisReader;

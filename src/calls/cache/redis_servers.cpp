@@ -4,7 +4,7 @@
 
 #include <hiredis/hiredis.h>
 
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "net/blocking_pool.hpp"
+#include "net/loop/blocking_pool.hpp"
 #include "testing/capture_log.hpp"
 
 namespace p2p {

@@ -8,7 +8,7 @@
 #include "base/memory_budget.hpp"
 #include "bridge/remote_caller.hpp"
 #include "model/may_have_run.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p {
 namespace {

@@ -15,7 +15,7 @@
 #include <string_view>
 
 #include "bridge/remote_caller.hpp"
-#include "net/byte_stream.hpp"
+#include "net/sockets/byte_stream.hpp"
 #include "peer/incoming_calls.hpp"
 
 namespace p2p {

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 
 #include "bridge/bridge_harness_test.hpp"
-#include "net/loop_thread.hpp"
+#include "net/loop/loop_thread.hpp"
 #include "peer/peer_links.hpp"
 
 namespace p2p {

@@ -7,7 +7,7 @@
 #include "access/tokens/token_keys.hpp"
 #include "access/users/rule_texts.hpp"
 #include "access/users/user_texts.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 #include "access/users/rule_routes.hpp"
 #include "base/pool_job.hpp"
 #include "config/managed_settings.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "state/network_files.hpp"
 #include "state/saved_start.hpp"
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "feature/feature.hpp"
-#include "net/loop.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 

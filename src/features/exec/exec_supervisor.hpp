@@ -16,7 +16,7 @@
 #include "channel/channel_host.hpp"
 #include "exec/exec_steps.hpp"
 #include "feature/feature.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 

@@ -11,7 +11,7 @@
 
 #include "base/json.hpp"
 #include "base/returned_memory.hpp"
-#include "net/detached_thread.hpp"
+#include "net/loop/detached_thread.hpp"
 
 namespace p2p {
 namespace {

@@ -11,7 +11,7 @@
 #include <system/mounts.hpp>
 
 #include "facts/collector.hpp"
-#include "net/detached_thread.hpp"
+#include "net/loop/detached_thread.hpp"
 
 namespace p2p {
 namespace {

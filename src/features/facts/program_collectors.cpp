@@ -11,7 +11,7 @@
 #include "base/file_io.hpp"
 #include "base/read_text.hpp"
 #include "base/trimmed.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 namespace {

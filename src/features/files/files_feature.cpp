@@ -5,7 +5,7 @@
 #include "files/copy_request.hpp"
 #include "files/piece_links.hpp"
 #include "model/rights.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/digest.hpp"
 #include "channel/channel_frame.hpp"
 #include "channel/websocket.hpp"
-#include "net/http_head.hpp"
+#include "net/http/http_head.hpp"
 
 namespace p2p {
 namespace {

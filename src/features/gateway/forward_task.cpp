@@ -5,8 +5,8 @@
 #include <fnmatch.h>
 
 #include "gateway/forwarded_bytes.hpp"
-#include "net/connect.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/sockets/connect.hpp"
 
 namespace p2p {
 namespace {

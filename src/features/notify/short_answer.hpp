@@ -5,7 +5,7 @@
 
 #include <span>
 
-#include "net/outside_http.hpp"
+#include "net/http_client/outside_http.hpp"
 
 namespace p2p {
 

@@ -3,7 +3,7 @@
 // Threads: that of the loop.
 #pragma once
 
-#include "net/outside_http.hpp"
+#include "net/http_client/outside_http.hpp"
 #include "notify/message_format.hpp"
 
 namespace p2p {

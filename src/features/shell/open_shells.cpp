@@ -5,7 +5,7 @@
 #include "channel/channel.hpp"
 #include "feature/task_socket.hpp"
 #include "model/rights.hpp"
-#include "net/try_connect_unix.hpp"
+#include "net/sockets/try_connect_unix.hpp"
 #include "state/spare_files.hpp"
 
 namespace p2p {

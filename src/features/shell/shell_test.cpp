@@ -6,7 +6,7 @@
 
 #include "base/read_text.hpp"
 #include "channel/sockets.hpp"
-#include "net/unix_socket.hpp"
+#include "net/sockets/unix_socket.hpp"
 #include "shell/cast_events.hpp"
 #include "shell/recording_files.hpp"
 #include "shell/running_shell.hpp"

@@ -17,7 +17,7 @@
 #include <string>
 
 #include "channel/channel_frame.hpp"
-#include "net/stream_socket.hpp"
+#include "net/sockets/stream_socket.hpp"
 
 namespace p2p {
 

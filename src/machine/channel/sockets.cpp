@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 
 #include "base/file_io.hpp"
-#include "net/socket_stand_in.hpp"
+#include "net/sockets/socket_stand_in.hpp"
 
 namespace p2p {
 namespace {

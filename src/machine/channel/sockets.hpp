@@ -7,7 +7,7 @@
 
 #include "base/result.hpp"
 #include "base/unique_fd.hpp"
-#include "net/stream_socket.hpp"
+#include "net/sockets/stream_socket.hpp"
 
 namespace p2p {
 

@@ -13,7 +13,7 @@
 #include <functional>
 #include <string>
 
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p {
 

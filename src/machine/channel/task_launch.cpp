@@ -14,7 +14,7 @@
 #include "base/spawn.hpp"
 #include "channel/sockets.hpp"
 #include "channel/task.hpp"
-#include "net/child_exit.hpp"
+#include "net/processes/child_exit.hpp"
 
 namespace p2p {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster/impl/gossip_loop.hpp"
-#include "net/loop_thread.hpp"
+#include "net/loop/loop_thread.hpp"
 
 namespace p2p {
 

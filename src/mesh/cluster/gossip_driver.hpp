@@ -26,8 +26,8 @@
 #include "cluster/gossip_counters.hpp"
 #include "gossip/action.hpp"
 #include "gossip/config.hpp"
-#include "net/blocking_pool.hpp"
-#include "net/udp_socket.hpp"
+#include "net/loop/blocking_pool.hpp"
+#include "net/sockets/udp_socket.hpp"
 
 namespace p2p {
 

@@ -15,8 +15,8 @@
 #include "gossip/codec.hpp"
 #include "gossip/keyring.hpp"
 #include "gossip/serf_message.hpp"
-#include "net/http_server.hpp"
-#include "net/udp_socket.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/sockets/udp_socket.hpp"
 #include "testing/capture_log.hpp"
 
 namespace p2p {

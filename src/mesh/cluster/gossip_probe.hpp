@@ -17,8 +17,8 @@
 #include "base/secret.hpp"
 #include "cluster/stream_transport.hpp"
 #include "gossip/keyring.hpp"
-#include "net/loop.hpp"
-#include "net/udp_socket.hpp"
+#include "net/loop/loop.hpp"
+#include "net/sockets/udp_socket.hpp"
 
 namespace p2p {
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "gossip/codec.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 #include "testing/capture_log.hpp"
 
 namespace p2p {

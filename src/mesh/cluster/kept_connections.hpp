@@ -11,7 +11,7 @@
 #include <string>
 
 #include "base/executor.hpp"
-#include "net/connect.hpp"
+#include "net/sockets/connect.hpp"
 
 namespace p2p {
 

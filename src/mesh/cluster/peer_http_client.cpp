@@ -7,8 +7,8 @@
 #include "base/json.hpp"
 #include "model/absent_machines.hpp"
 #include "model/error_table.hpp"
-#include "net/http_client_connection.hpp"
-#include "net/server_clock.hpp"
+#include "net/http_client/http_client_connection.hpp"
+#include "net/http_client/server_clock.hpp"
 
 namespace p2p {
 namespace {

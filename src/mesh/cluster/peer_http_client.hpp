@@ -24,9 +24,9 @@
 
 #include "cluster/cluster_view.hpp"
 #include "cluster/kept_connections.hpp"
-#include "net/http_fetch.hpp"
-#include "net/http_server.hpp"
-#include "net/loop.hpp"
+#include "net/http_client/http_fetch.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 

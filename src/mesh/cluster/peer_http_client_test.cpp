@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
-#include "net/http_server.hpp"
-#include "net/tls_kit_test.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/tls/tls_kit_test.hpp"
 #include "testing/manual_clock.hpp"
 
 namespace p2p {

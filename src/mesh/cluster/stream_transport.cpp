@@ -11,7 +11,7 @@
 
 #include "base/empty_buffer.hpp"
 #include "gossip/stream_framer.hpp"
-#include "net/native.hpp"
+#include "net/loop/native.hpp"
 
 namespace p2p {
 namespace {

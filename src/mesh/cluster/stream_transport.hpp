@@ -21,7 +21,7 @@
 #include "base/result.hpp"
 #include "base/unique_fd.hpp"
 #include "gossip/action.hpp"
-#include "net/loop.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 

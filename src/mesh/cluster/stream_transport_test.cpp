@@ -8,7 +8,7 @@
 
 #include "gossip/codec.hpp"
 #include "gossip/stream_framer.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 #include "testing/capture_log.hpp"
 
 namespace p2p {

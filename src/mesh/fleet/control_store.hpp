@@ -23,7 +23,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "net/http_fetch.hpp"
+#include "net/http_client/http_fetch.hpp"
 
 namespace p2p {
 

@@ -27,7 +27,7 @@
 #include "cluster/peer_http_client.hpp"
 #include "fleet/broadcast.hpp"
 #include "model/audit_event.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 #include "registry/rpc_methods.hpp"
 
 namespace p2p {

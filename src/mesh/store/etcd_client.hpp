@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "fleet/peers.hpp"
-#include "net/http_fetch.hpp"
-#include "net/loop.hpp"
+#include "net/http_client/http_fetch.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/log.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 #include "store/etcd_client.hpp"
 #include "store/etcd_folder.hpp"
 #include "store/etcd_program.hpp"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 namespace {

@@ -8,8 +8,8 @@
 #include <fmt/ranges.h>
 
 #include "base/disk_wait.hpp"
-#include "net/http_client_connection.hpp"
-#include "net/server_clock.hpp"
+#include "net/http_client/http_client_connection.hpp"
+#include "net/http_client/server_clock.hpp"
 #include "store/etcd_store.hpp"
 #include "store/writer_key.hpp"
 

@@ -4,8 +4,8 @@
 
 #include "base/json.hpp"
 #include "channel/sockets.hpp"
-#include "net/http_fetch.hpp"
-#include "net/unix_socket.hpp"
+#include "net/http_client/http_fetch.hpp"
+#include "net/sockets/unix_socket.hpp"
 
 namespace p2p {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "channel/channel_host.hpp"
 #include "fleet/peers.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 #include "store/etcd_folder.hpp"
 
 namespace p2p {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "base/log.hpp"
-#include "net/tls_port.hpp"
+#include "net/tls/tls_port.hpp"
 #include "tunnel/member_feed.hpp"
 #include "tunnel/switchboard.hpp"
 #include "tunnel/tunnel_plan.hpp"

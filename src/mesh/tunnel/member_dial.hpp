@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cluster/cluster_view.hpp"
-#include "net/connect.hpp"
+#include "net/sockets/connect.hpp"
 #include "tunnel/tunnel.hpp"
 
 namespace p2p {

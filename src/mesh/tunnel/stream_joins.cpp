@@ -3,8 +3,8 @@
 #include <array>
 #include <cerrno>
 
-#include "net/loop_socket.hpp"
-#include "net/memory_socket.hpp"
+#include "net/sockets/loop_socket.hpp"
+#include "net/sockets/memory_socket.hpp"
 
 namespace p2p {
 namespace {

@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "base/unique_fd.hpp"
-#include "net/loop.hpp"
-#include "net/stream_socket.hpp"
+#include "net/loop/loop.hpp"
+#include "net/sockets/stream_socket.hpp"
 #include "tunnel/multiplexer.hpp"
 
 namespace p2p {

@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "net/loop_socket.hpp"
+#include "net/sockets/loop_socket.hpp"
 #include "tunnel/multiplexer.hpp"
 #include "tunnel/tunnel_message.hpp"
 

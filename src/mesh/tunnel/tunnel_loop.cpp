@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "net/local_address.hpp"
+#include "net/addresses/local_address.hpp"
 #include "tunnel/member_dial.hpp"
 
 namespace p2p {

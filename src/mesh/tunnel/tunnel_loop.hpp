@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/published.hpp"
-#include "net/connect.hpp"
+#include "net/sockets/connect.hpp"
 #include "tunnel/hub.hpp"
 #include "tunnel/relayed_members.hpp"
 #include "tunnel/uplink.hpp"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "net/http_proxy.hpp"
-#include "net/tls_context.hpp"
+#include "net/http_client/http_proxy.hpp"
+#include "net/tls/tls_context.hpp"
 #include "pki/certificate_identity.hpp"
 
 namespace p2p {

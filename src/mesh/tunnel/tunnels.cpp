@@ -1,7 +1,7 @@
 #include "tunnel/tunnels.hpp"
 
-#include "net/blocking_pool.hpp"
-#include "net/loop_thread.hpp"
+#include "net/loop/blocking_pool.hpp"
+#include "net/loop/loop_thread.hpp"
 
 namespace p2p {
 

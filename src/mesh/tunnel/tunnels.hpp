@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "net/connect.hpp"
+#include "net/sockets/connect.hpp"
 #include "tunnel/tunnel_loop.hpp"
 
 namespace p2p {

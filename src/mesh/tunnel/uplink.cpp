@@ -1,7 +1,7 @@
 #include "tunnel/uplink.hpp"
 
-#include "net/dial_host.hpp"
-#include "net/local_address.hpp"
+#include "net/addresses/local_address.hpp"
+#include "net/sockets/dial_host.hpp"
 #include "pki/serial_number.hpp"
 #include "tunnel/member_feed.hpp"
 #include "tunnel/stream_joins.hpp"

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "config/written_path.hpp"
-#include "net/local_login.hpp"
+#include "net/addresses/local_login.hpp"
 
 namespace p2p {
 namespace {

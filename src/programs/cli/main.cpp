@@ -16,8 +16,8 @@
 #include "cli/command_line/corrected_line.hpp"
 #include "cli/process_1.hpp"
 #include "cli/program.hpp"
-#include "net/detached_thread.hpp"
-#include "net/openssl_exit.hpp"
+#include "net/loop/detached_thread.hpp"
+#include "net/tls/openssl_exit.hpp"
 
 namespace {
 

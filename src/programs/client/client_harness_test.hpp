@@ -10,7 +10,7 @@
 
 #include "base/json.hpp"
 #include "client/p2p_client.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p::test {
 

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "net/http_fetch.hpp"
+#include "net/http_client/http_fetch.hpp"
 
 namespace p2p {
 

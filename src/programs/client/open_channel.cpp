@@ -7,10 +7,10 @@
 #include "client/own_token.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
-#include "net/fd_watch.hpp"
-#include "net/http_client_connection.hpp"
-#include "net/http_fetch.hpp"
-#include "net/http_server.hpp"
+#include "net/http_client/http_client_connection.hpp"
+#include "net/http_client/http_fetch.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 namespace {

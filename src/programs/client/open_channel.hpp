@@ -10,7 +10,7 @@
 #include <string>
 
 #include "channel/channel.hpp"
-#include "net/connect.hpp"
+#include "net/sockets/connect.hpp"
 
 namespace p2p {
 

@@ -10,9 +10,9 @@
 #include "client/own_token.hpp"
 #include "client/query_builder.hpp"
 #include "client/response_error.hpp"
-#include "net/dial_host.hpp"
-#include "net/host_port.hpp"
-#include "net/server_clock.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/http_client/server_clock.hpp"
+#include "net/sockets/dial_host.hpp"
 
 namespace p2p {
 namespace {

@@ -27,8 +27,8 @@
 #include "base/result.hpp"
 #include "base/secret.hpp"
 #include "client/open_channel.hpp"
-#include "net/http_client_connection.hpp"
-#include "net/http_proxy.hpp"
+#include "net/http_client/http_client_connection.hpp"
+#include "net/http_client/http_proxy.hpp"
 
 namespace p2p {
 

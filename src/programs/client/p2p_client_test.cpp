@@ -2,7 +2,7 @@
 
 #include "client/client_harness_test.hpp"
 #include "client/response_error.hpp"
-#include "net/tls_kit_test.hpp"
+#include "net/tls/tls_kit_test.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/json.hpp"
 #include "client/own_token.hpp"
 #include "model/error_table.hpp"
-#include "net/server_clock.hpp"
+#include "net/http_client/server_clock.hpp"
 
 namespace p2p {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <poll.h>
 
-#include "net/port_holder.hpp"
+#include "net/addresses/port_holder.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {

@@ -6,8 +6,8 @@
 #include "base/clock.hpp"
 #include "base/log.hpp"
 #include "config/config.hpp"
-#include "net/http_server.hpp"
-#include "net/udp_socket.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/sockets/udp_socket.hpp"
 
 namespace p2p {
 

@@ -10,8 +10,8 @@
 #include "config/dial_out.hpp"
 #include "config/gossip_timing.hpp"
 #include "model/protocol_level.hpp"
-#include "net/host_port.hpp"
-#include "net/local_address.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/addresses/local_address.hpp"
 
 namespace p2p {
 namespace {

@@ -21,9 +21,9 @@
 #include "cluster/peer_http_client.hpp"
 #include "config/config.hpp"
 #include "feature/node_facts.hpp"
-#include "net/http_server.hpp"
-#include "net/loop.hpp"
-#include "net/udp_socket.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/loop/loop.hpp"
+#include "net/sockets/udp_socket.hpp"
 #include "node/loop_pulse.hpp"
 #include "tunnel/tunnels.hpp"
 

@@ -18,7 +18,7 @@
 #include "feature/node_facts.hpp"
 #include "framework/health_checker.hpp"
 #include "framework/service_registry.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/node_cluster.hpp"
 #include "node/node_counters.hpp"

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/loop_thread.hpp"
+#include "net/loop/loop_thread.hpp"
 #include "testing/manual_executor.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/pool_job.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

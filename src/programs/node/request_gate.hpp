@@ -8,7 +8,7 @@
 #include <list>
 #include <string>
 
-#include "net/http_copy.hpp"
+#include "net/http/http_copy.hpp"
 
 namespace p2p {
 

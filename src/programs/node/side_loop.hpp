@@ -11,8 +11,8 @@
 
 #include "audit/node_audit.hpp"
 #include "auth/authenticator.hpp"
-#include "net/http_relay.hpp"
-#include "net/loop_thread.hpp"
+#include "net/http_server/http_relay.hpp"
+#include "net/loop/loop_thread.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/request_gate.hpp"
 #include "registry/rpc_methods.hpp"

@@ -25,8 +25,8 @@
 
 #include "base/log.hpp"
 #include "cluster/degraded_state.hpp"
-#include "net/loop_thread.hpp"
-#include "net/signals.hpp"
+#include "net/loop/loop_thread.hpp"
+#include "net/loop/signals.hpp"
 #include "node/headroom.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/loop_stall.hpp"

@@ -17,8 +17,8 @@
 #include "host/runner_message.hpp"
 #include "host/service_unit.hpp"
 #include "host/unit_cgroup.hpp"
-#include "net/fd_watch.hpp"
-#include "net/unix_socket.hpp"
+#include "net/loop/fd_watch.hpp"
+#include "net/sockets/unix_socket.hpp"
 
 namespace p2p {
 namespace {

@@ -17,7 +17,7 @@
 #include "base/unique_fd.hpp"
 #include "framework/confinement.hpp"
 #include "framework/service_settings.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "net/byte_stream.hpp"
+#include "net/sockets/byte_stream.hpp"
 
 namespace p2p {
 

@@ -15,7 +15,7 @@
 #include "host/account_process.hpp"
 #include "host/group_usage.hpp"
 #include "host/line_pipe.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

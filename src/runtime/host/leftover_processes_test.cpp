@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "net/blocking_pool.hpp"
-#include "net/child_process.hpp"
+#include "net/loop/blocking_pool.hpp"
+#include "net/processes/child_process.hpp"
 #include "testing/capture_log.hpp"
 
 namespace p2p {

@@ -30,7 +30,7 @@
 #include "host/host_process.hpp"
 #include "host/leftover_processes.hpp"
 #include "host/nested_call.hpp"
-#include "net/one_shot_unix_listener.hpp"
+#include "net/sockets/one_shot_unix_listener.hpp"
 
 namespace p2p {
 

@@ -12,8 +12,8 @@
 
 #include "hosting/services_folder.hpp"
 #include "hosting/temp_folder_kit_test.hpp"
-#include "net/blocking_pool.hpp"
-#include "net/loop.hpp"
+#include "net/loop/blocking_pool.hpp"
+#include "net/loop/loop.hpp"
 #include "testing/capture_log.hpp"
 
 namespace p2p {

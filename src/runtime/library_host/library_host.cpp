@@ -9,7 +9,7 @@
 #include "host/declared_service.hpp"
 #include "hosting/libraries/library.hpp"
 #include "model/trace_context.hpp"
-#include "net/unix_socket.hpp"
+#include "net/sockets/unix_socket.hpp"
 
 namespace p2p {
 namespace {

@@ -18,7 +18,7 @@
 #include "library_host/forwarding_log.hpp"
 #include "library_host/incoming_call.hpp"
 #include "library_host/node_results.hpp"
-#include "net/blocking_pool.hpp"
+#include "net/loop/blocking_pool.hpp"
 #include "telemetry/call_stats.hpp"
 
 namespace p2p {

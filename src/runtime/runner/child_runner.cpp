@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 
 #include "base/file_io.hpp"
-#include "net/try_connect_unix.hpp"
+#include "net/sockets/try_connect_unix.hpp"
 #include "runner/descendants.hpp"
 #include "runner/program_host.hpp"
 

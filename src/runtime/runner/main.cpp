@@ -12,7 +12,7 @@
 #include "archive/package.hpp"
 #include "base/clock.hpp"
 #include "base/file_io.hpp"
-#include "net/unix_socket.hpp"
+#include "net/sockets/unix_socket.hpp"
 #include "runner/child_runner.hpp"
 #include "runner/runner.hpp"
 

@@ -9,8 +9,8 @@
 #include "base/signal_text.hpp"
 #include "base/trimmed.hpp"
 #include "host/try_bind.hpp"
-#include "net/host_port.hpp"
-#include "net/port_holder.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/addresses/port_holder.hpp"
 #include "runner/descendants.hpp"
 
 namespace p2p {

@@ -6,8 +6,8 @@
 #include <functional>
 
 #include "base/secret_mask.hpp"
-#include "net/child_process.hpp"
-#include "net/http_fetch.hpp"
+#include "net/http_client/http_fetch.hpp"
+#include "net/processes/child_process.hpp"
 #include "runner/program_command.hpp"
 
 namespace p2p {

@@ -13,7 +13,7 @@
 #include "base/result.hpp"
 #include "base/secret_mask.hpp"
 #include "base/unique_fd.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 

@@ -15,7 +15,7 @@
 #include "base/signal_text.hpp"
 #include "base/spawn.hpp"
 #include "host/group_usage.hpp"
-#include "net/unix_socket.hpp"
+#include "net/sockets/unix_socket.hpp"
 
 namespace p2p {
 namespace {

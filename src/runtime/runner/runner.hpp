@@ -9,9 +9,9 @@
 #include <string>
 
 #include "host/runner_message.hpp"
-#include "net/child_process.hpp"
-#include "net/fd_watch.hpp"
-#include "net/one_shot_unix_listener.hpp"
+#include "net/loop/fd_watch.hpp"
+#include "net/processes/child_process.hpp"
+#include "net/sockets/one_shot_unix_listener.hpp"
 #include "runner/program_host.hpp"
 
 namespace p2p {

@@ -19,7 +19,7 @@
 #include "base/executor.hpp"
 #include "base/result.hpp"
 #include "model/revocations.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p {
 

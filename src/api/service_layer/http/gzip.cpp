@@ -3,7 +3,7 @@
 #include <zlib.h>
 
 #include "base/trimmed.hpp"
-#include "net/http_head.hpp"
+#include "net/http/http_head.hpp"
 
 namespace p2p {
 namespace {

@@ -20,7 +20,7 @@
 
 #include "base/clock.hpp"
 #include "base/digest.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p {
 

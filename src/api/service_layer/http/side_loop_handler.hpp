@@ -7,7 +7,7 @@
 // Lifetime: as P2PServiceLayer; the relay outlives it, too.
 #pragma once
 
-#include "net/http_relay.hpp"
+#include "net/http_server/http_relay.hpp"
 #include "service_layer/p2p_service_layer.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 #include "base/digest.hpp"
 #include "fleet/availability.hpp"
 #include "model/rights.hpp"
-#include "net/http_client_connection.hpp"
+#include "net/http_client/http_client_connection.hpp"
 #include "service_layer/http/query.hpp"
 
 namespace p2p {

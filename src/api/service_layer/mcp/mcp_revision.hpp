@@ -9,7 +9,7 @@
 
 #include <p2p/value.hpp>
 
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p::mcp {
 

@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "base/trimmed.hpp"
-#include "net/http_head.hpp"
+#include "net/http/http_head.hpp"
 
 namespace p2p {
 namespace {

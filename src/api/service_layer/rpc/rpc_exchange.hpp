@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "net/client_name.hpp"
+#include "net/addresses/client_name.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/rpc/envelope.hpp"
 #include "service_layer/rpc/response_format.hpp"

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/endpoint.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

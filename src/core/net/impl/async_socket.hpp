@@ -11,10 +11,10 @@
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 
-#include "net/byte_buffer.hpp"
-#include "net/memory_socket.hpp"
-#include "net/native.hpp"
-#include "net/stream_socket.hpp"
+#include "net/loop/native.hpp"
+#include "net/sockets/byte_buffer.hpp"
+#include "net/sockets/memory_socket.hpp"
+#include "net/sockets/stream_socket.hpp"
 
 namespace p2p {
 

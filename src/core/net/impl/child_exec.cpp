@@ -16,7 +16,7 @@
 
 #include "base/process_limits.hpp"
 #include "base/spawn.hpp"
-#include "net/child_exit.hpp"
+#include "net/processes/child_exit.hpp"
 
 namespace p2p {
 

@@ -12,7 +12,7 @@
 #include <sys/types.h>
 
 #include "base/unique_fd.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "net/http_head.hpp"
+#include "net/http/http_head.hpp"
 
 namespace p2p {
 

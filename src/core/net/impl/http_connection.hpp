@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/unique_fd.hpp"
-#include "net/http_request_reader.hpp"
+#include "net/http_server/http_request_reader.hpp"
 #include "net/impl/http_server_context.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 #include <boost/beast/http/basic_parser.hpp>
 
 #include "base/lower_case.hpp"
-#include "net/byte_buffer.hpp"
-#include "net/http_client_connection.hpp"
+#include "net/http_client/http_client_connection.hpp"
+#include "net/sockets/byte_buffer.hpp"
 
 namespace p2p {
 

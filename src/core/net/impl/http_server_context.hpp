@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "base/memory_budget.hpp"
-#include "net/connection_limiter.hpp"
-#include "net/http_response_writer.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_response_writer.hpp"
+#include "net/http_server/http_server.hpp"
 #include "net/impl/poller.hpp"
+#include "net/sockets/connection_limiter.hpp"
 
 namespace p2p {
 

@@ -10,8 +10,8 @@
 
 #include "base/endpoint.hpp"
 #include "base/unique_fd.hpp"
-#include "net/fd_watch.hpp"
 #include "net/impl/sockaddr.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 

@@ -3,7 +3,7 @@
 
 #include <atomic>
 
-#include "net/outside_http.hpp"
+#include "net/http_client/outside_http.hpp"
 
 namespace p2p {
 

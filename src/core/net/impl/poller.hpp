@@ -11,7 +11,7 @@
 #include <sys/epoll.h>
 
 #include "base/unique_fd.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "net/impl/tls_session.hpp"
-#include "net/tls_context.hpp"
+#include "net/tls/tls_context.hpp"
 
 namespace p2p {
 

@@ -9,7 +9,7 @@
 #include <openssl/ssl.h>
 
 #include "net/impl/tls_wire.hpp"
-#include "net/stream_socket.hpp"
+#include "net/sockets/stream_socket.hpp"
 
 namespace p2p {
 

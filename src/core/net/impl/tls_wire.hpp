@@ -12,7 +12,7 @@
 
 #include <openssl/bio.h>
 
-#include "net/memory_socket.hpp"
+#include "net/sockets/memory_socket.hpp"
 
 namespace p2p {
 

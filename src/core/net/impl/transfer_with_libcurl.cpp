@@ -5,10 +5,10 @@
 
 #include "base/lower_case.hpp"
 #include "base/trimmed.hpp"
-#include "net/dial_host.hpp"
 #include "net/impl/libcurl.hpp"
 #include "net/impl/machine_trust.hpp"
 #include "net/impl/outside_transfer.hpp"
+#include "net/sockets/dial_host.hpp"
 
 namespace p2p {
 namespace {

@@ -1,9 +1,9 @@
 #include <charconv>
 
 #include "base/clock.hpp"
-#include "net/dial_host.hpp"
-#include "net/http_client_connection.hpp"
+#include "net/http_client/http_client_connection.hpp"
 #include "net/impl/outside_transfer.hpp"
+#include "net/sockets/dial_host.hpp"
 
 namespace p2p {
 namespace {

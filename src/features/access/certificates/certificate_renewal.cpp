@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "net/http_client_connection.hpp"
-#include "net/server_clock.hpp"
+#include "net/http_client/http_client_connection.hpp"
+#include "net/http_client/server_clock.hpp"
 
 namespace p2p {
 namespace {

@@ -5,8 +5,8 @@
 #include "access/certificates/certificate_renewal.hpp"
 #include "base/lower_case.hpp"
 #include "base/pool_job.hpp"
-#include "net/host_port.hpp"
-#include "net/local_address.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/addresses/local_address.hpp"
 #include "state/machine_traits.hpp"
 
 namespace p2p {

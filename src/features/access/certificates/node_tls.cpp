@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "base/transient_error.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
 #include "state/machine_traits.hpp"

@@ -13,7 +13,7 @@
 #include "base/clock.hpp"
 #include "base/result.hpp"
 #include "base/write_queue.hpp"
-#include "net/connect.hpp"
+#include "net/sockets/connect.hpp"
 #include "pki/certificate.hpp"
 #include "pki/cluster_ca.hpp"
 #include "pki/host_claim.hpp"

@@ -8,7 +8,7 @@
 #include "access/coordinators/parting_tables.hpp"
 #include "access/tokens/peer_identity.hpp"
 #include "model/value_text.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "pki/serial_number.hpp"
 #include "state/joined_cluster.hpp"
 #include "state/superseded.hpp"

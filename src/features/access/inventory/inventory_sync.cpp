@@ -10,7 +10,7 @@
 #include "audit/audit_reader.hpp"
 #include "base/json.hpp"
 #include "base/pool_job.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/node_id.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "access/table/access_store.hpp"
-#include "net/host_port.hpp"
-#include "net/unix_socket.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/sockets/unix_socket.hpp"
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"
 #include "state/running_node.hpp"

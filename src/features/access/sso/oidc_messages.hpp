@@ -9,7 +9,7 @@
 #include "access/sso/provider_url.hpp"
 #include "access/sso/sso_table.hpp"
 #include "auth/sso_admission.hpp"
-#include "net/outside_http.hpp"
+#include "net/http_client/outside_http.hpp"
 
 namespace p2p {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 

@@ -2,8 +2,8 @@
 
 #include "auth/bearer.hpp"
 #include "auth/local_trust.hpp"
-#include "net/local_login.hpp"
-#include "net/socket_owner.hpp"
+#include "net/addresses/local_login.hpp"
+#include "net/addresses/socket_owner.hpp"
 
 namespace p2p {
 

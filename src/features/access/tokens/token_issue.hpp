@@ -12,7 +12,7 @@ namespace p2p {
 /// Whether the request meets the conditions of local trust (auth/local_trust.hpp).
 [[nodiscard]] Result<void> check_local_trust(ApiContext& api, const Request& request);
 
-/// The person behind a request with local trust (net/local_login.hpp). `body`: of the request, which may name who has
+/// The person behind a request with local trust (net/addresses/local_login.hpp). `body`: of the request, which may name who has
 /// logged in.
 [[nodiscard]] std::string name_local_user(const Request& request, const Value& body);
 

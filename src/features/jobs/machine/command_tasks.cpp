@@ -12,7 +12,7 @@
 #include "channel/channel.hpp"
 #include "feature/task_socket.hpp"
 #include "jobs/planning/job_request.hpp"
-#include "net/unix_socket.hpp"
+#include "net/sockets/unix_socket.hpp"
 
 namespace p2p {
 namespace {

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/unique_fd.hpp"
-#include "net/child_process.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
+#include "net/processes/child_process.hpp"
 #include "records/journal/journal_scan.hpp"
 
 namespace p2p {

@@ -12,7 +12,7 @@
 
 #include <system/node_records.hpp>
 
-#include "net/loop.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/secret.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "telemetry/trace_sampler.hpp"
 
 namespace p2p {

@@ -17,8 +17,8 @@
 
 #include "base/log.hpp"
 #include "base/random.hpp"
-#include "net/loop_thread.hpp"
-#include "net/outside_http.hpp"
+#include "net/http_client/outside_http.hpp"
+#include "net/loop/loop_thread.hpp"
 #include "records/traces/otlp_document.hpp"
 #include "records/traces/otlp_settings.hpp"
 #include "telemetry/span_queue.hpp"

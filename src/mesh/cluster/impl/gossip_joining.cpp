@@ -5,7 +5,7 @@
 #include "cluster/impl/gossip_loop.hpp"
 #include "gossip/codec.hpp"
 #include "gossip/tags.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

@@ -22,7 +22,7 @@
 #include "cluster/stream_transport.hpp"
 #include "gossip/keyring.hpp"
 #include "gossip/serf_core.hpp"
-#include "net/udp_socket.hpp"
+#include "net/sockets/udp_socket.hpp"
 
 namespace p2p {
 

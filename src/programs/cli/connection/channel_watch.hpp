@@ -14,7 +14,7 @@
 #include <thread>
 
 #include "client/open_channel.hpp"
-#include "net/http_fetch.hpp"
+#include "net/http_client/http_fetch.hpp"
 
 namespace p2p {
 

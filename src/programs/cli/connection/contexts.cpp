@@ -9,7 +9,7 @@
 #include "base/toml.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/connection/secret_file.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

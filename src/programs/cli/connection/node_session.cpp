@@ -15,7 +15,7 @@
 #include "cli/connection/transport.hpp"
 #include "client/own_token.hpp"
 #include "model/may_have_run.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {

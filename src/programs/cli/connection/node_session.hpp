@@ -11,7 +11,7 @@
 #include "cli/connection/credential.hpp"
 #include "client/p2p_client.hpp"
 #include "client/query_builder.hpp"
-#include "net/signals.hpp"
+#include "net/loop/signals.hpp"
 
 namespace p2p {
 

@@ -11,7 +11,7 @@
 
 #include "base/clock.hpp"
 #include "base/secret.hpp"
-#include "net/tls_context.hpp"
+#include "net/tls/tls_context.hpp"
 
 namespace p2p {
 

@@ -4,7 +4,7 @@
 
 #include "access/certificates/node_tls.hpp"
 #include "base/read_text.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "pki/certificate_identity.hpp"
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"

@@ -12,7 +12,7 @@
 #include "base/json.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 namespace {

@@ -3,7 +3,7 @@
 #include "base/write_queue.hpp"
 #include "feature/placements.hpp"
 #include "fleet/routed_broadcast.hpp"
-#include "net/http_head.hpp"
+#include "net/http/http_head.hpp"
 #include "node/impl/parts.hpp"
 
 namespace p2p {

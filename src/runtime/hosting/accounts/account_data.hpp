@@ -10,7 +10,7 @@
 #include "base/log.hpp"
 #include "host/hosted_service.hpp"
 #include "hosting/accounts/account_choice.hpp"
-#include "net/loop.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 

@@ -18,7 +18,7 @@
 #include "hosting/compiling/compile_command.hpp"
 #include "hosting/compiling/compiler_room.hpp"
 #include "hosting/hosting_result.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

@@ -16,7 +16,7 @@
 
 #include "base/log.hpp"
 #include "base/unique_fd.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 

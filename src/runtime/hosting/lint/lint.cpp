@@ -31,7 +31,7 @@
 #include "hosting/settings/service_toml.hpp"
 #include "hosting/settings/vars_toml.hpp"
 #include "hosting/templates/new_service.hpp"
-#include "net/signals.hpp"
+#include "net/loop/signals.hpp"
 
 namespace p2p {
 namespace {

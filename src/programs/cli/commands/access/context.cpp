@@ -11,7 +11,7 @@
 #include "cli/output/lists.hpp"
 #include "cli/output/one_row.hpp"
 #include "config/written_path.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 
 namespace p2p {
 namespace {

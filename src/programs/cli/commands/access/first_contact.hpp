@@ -8,8 +8,8 @@
 
 #include "cli/cli_context.hpp"
 #include "cli/connection/user_login.hpp"
-#include "net/loop.hpp"
-#include "net/tls_context.hpp"
+#include "net/loop/loop.hpp"
+#include "net/tls/tls_context.hpp"
 
 namespace p2p {
 

@@ -27,7 +27,7 @@
 #include "cli/output/details.hpp"
 #include "client/own_token.hpp"
 #include "client/p2p_client.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/enrolment_token.hpp"
 #include "state/network_files.hpp"

@@ -13,8 +13,8 @@
 #include "base/log.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/commands/access/sso_callback.hpp"
-#include "net/http_server.hpp"
-#include "net/signals.hpp"
+#include "net/http_server/http_server.hpp"
+#include "net/loop/signals.hpp"
 
 namespace p2p {
 

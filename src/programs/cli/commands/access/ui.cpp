@@ -18,7 +18,7 @@
 #include "cli/connection/node_session.hpp"
 #include "cli/output/cells.hpp"
 #include "model/error_table.hpp"
-#include "net/socket_owner.hpp"
+#include "net/addresses/socket_owner.hpp"
 
 namespace p2p {
 namespace {

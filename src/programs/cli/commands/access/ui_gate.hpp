@@ -18,7 +18,7 @@
 #include "base/clock.hpp"
 #include "base/random.hpp"
 #include "base/secret.hpp"
-#include "net/http_server.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p {
 

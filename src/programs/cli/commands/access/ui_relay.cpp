@@ -9,8 +9,8 @@
 #include "channel/sockets.hpp"
 #include "channel/splice.hpp"
 #include "cli/commands/access/ui_headers.hpp"
-#include "net/http_copy.hpp"
-#include "net/http_fetch.hpp"
+#include "net/http/http_copy.hpp"
+#include "net/http_client/http_fetch.hpp"
 
 namespace p2p {
 namespace {

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "base/unique_fd.hpp"
-#include "net/http_client_connection.hpp"
-#include "net/http_server.hpp"
+#include "net/http_client/http_client_connection.hpp"
+#include "net/http_server/http_server.hpp"
 
 namespace p2p {
 

@@ -17,7 +17,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
 #include "client/response_error.hpp"
-#include "net/blocking_pool.hpp"
+#include "net/loop/blocking_pool.hpp"
 
 namespace p2p {
 namespace {

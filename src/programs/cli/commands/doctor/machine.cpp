@@ -16,7 +16,7 @@
 #include "cli/output/cells.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/folder/folder_listing.hpp"
-#include "net/port_holder.hpp"
+#include "net/addresses/port_holder.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

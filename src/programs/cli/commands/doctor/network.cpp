@@ -8,7 +8,7 @@
 #include "access/certificates/certificate_files.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
 #include "node/reachability.hpp"
 #include "pki/certificate.hpp"
 

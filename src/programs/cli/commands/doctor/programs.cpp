@@ -8,8 +8,8 @@
 #include "base/clock.hpp"
 #include "cache/redis_check.hpp"
 #include "cli/output/cells.hpp"
-#include "net/child_process.hpp"
-#include "net/outside_http.hpp"
+#include "net/http_client/outside_http.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/result.hpp"
 #include "cli/commands/doctor/report.hpp"
-#include "net/loop.hpp"
+#include "net/loop/loop.hpp"
 
 namespace p2p {
 

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "cli/output/cells.hpp"
-#include "net/host_port.hpp"
-#include "net/stream_socket.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/sockets/stream_socket.hpp"
 
 namespace p2p {
 namespace {

@@ -18,7 +18,7 @@
 #include "files/file_names.hpp"
 #include "files/tree_receiver.hpp"
 #include "files/tree_sender.hpp"
-#include "net/fd_watch.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 namespace {

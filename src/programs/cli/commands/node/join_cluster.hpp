@@ -11,7 +11,7 @@
 #include "base/secret.hpp"
 #include "cli/cli_context.hpp"
 #include "config/config.hpp"
-#include "net/http_proxy.hpp"
+#include "net/http_client/http_proxy.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

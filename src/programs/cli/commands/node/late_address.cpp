@@ -3,9 +3,9 @@
 #include <chrono>
 
 #include "cli/output/terminal.hpp"
-#include "net/host_port.hpp"
-#include "net/loop.hpp"
-#include "net/udp_socket.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/loop/loop.hpp"
+#include "net/sockets/udp_socket.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {

@@ -20,7 +20,7 @@
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/log_lines.hpp"
-#include "net/local_address.hpp"
+#include "net/addresses/local_address.hpp"
 
 namespace p2p {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "base/result.hpp"
-#include "net/signals.hpp"
+#include "net/loop/signals.hpp"
 
 namespace p2p {
 

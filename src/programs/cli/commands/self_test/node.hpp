@@ -7,7 +7,7 @@
 
 #include "cli/commands/self_test/environment.hpp"
 #include "client/method_call.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

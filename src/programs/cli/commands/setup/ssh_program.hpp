@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cli/commands/setup/ssh_hosts.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

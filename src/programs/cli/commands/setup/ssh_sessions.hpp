@@ -11,7 +11,7 @@
 #include "base/unique_fd.hpp"
 #include "cli/cli_context.hpp"
 #include "client/p2p_client.hpp"
-#include "net/child_process.hpp"
+#include "net/processes/child_process.hpp"
 
 namespace p2p {
 

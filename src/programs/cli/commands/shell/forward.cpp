@@ -20,8 +20,8 @@
 #include "cli/output/errors.hpp"
 #include "client/own_token.hpp"
 #include "gateway/forwarded_bytes.hpp"
-#include "net/fd_watch.hpp"
-#include "net/host_port.hpp"
+#include "net/addresses/host_port.hpp"
+#include "net/loop/fd_watch.hpp"
 
 namespace p2p {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/backoff.hpp"
 #include "base/interrupted.hpp"
-#include "net/detached_thread.hpp"
+#include "net/loop/detached_thread.hpp"
 
 namespace p2p {
 namespace {
