@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/sockets/byte_stream.hpp"
 #include "net/sockets/dial_host.hpp"

@@ -12,6 +12,6 @@ if(simdjson_VERSION VERSION_GREATER_EQUAL 3.2 AND simdjson_VERSION VERSION_LESS 
 endif()
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 
-set(P2P_JSON_SOURCES json.cpp json_assembler.cpp json_builder.cpp json_index.cpp json_reader.cpp json_repeated_keys.cpp
-  json_write.cpp memory_budget.cpp returned_memory.cpp utf8.cpp)
+set(P2P_JSON_SOURCES json/json.cpp json/json_assembler.cpp json/json_builder.cpp json/json_index.cpp json/json_reader.cpp
+  json/json_repeated_keys.cpp json/json_write.cpp memory/memory_budget.cpp memory/returned_memory.cpp text/utf8.cpp)
 list(TRANSFORM P2P_JSON_SOURCES PREPEND ${p2p_admin_SOURCE_DIR}/src/core/base/)

@@ -9,12 +9,12 @@ set(P2P_HEADERS_std
   <optional> <ranges> <set> <string> <thread> <unordered_map> <variant> <vector> <boost/unordered/unordered_flat_map.hpp>
   <fmt/format.h>)
 set(P2P_HEADERS_calls ${P2P_HEADERS_std} <p2p/convert.hpp> <p2p/method.hpp>
-  core/base/digest.hpp core/base/endpoint.hpp core/base/file_io.hpp core/base/json.hpp core/base/log.hpp core/base/random.hpp
+  core/base/secrets/digest.hpp core/base/endpoint.hpp core/base/files/file_io.hpp core/base/json/json.hpp core/base/log/log.hpp core/base/secrets/random.hpp
   core/model/call.hpp core/model/rule.hpp core/net/http_client/http_fetch.hpp core/net/http_server/http_server.hpp core/net/loop/loop.hpp
   core/state/state_dir.hpp
   calls/bridge/catalogue_view.hpp calls/bridge/node_selector.hpp calls/registry/call_runner.hpp calls/registry/rpc_methods.hpp)
 set(P2P_HEADERS_features ${P2P_HEADERS_calls} <p2p/service.hpp>
-  api/feature/feature.hpp api/feature/job_spec.hpp api/service_layer/change_route.hpp core/base/pool_job.hpp
+  api/feature/feature.hpp api/feature/job_spec.hpp api/service_layer/change_route.hpp core/base/threads/pool_job.hpp
   core/model/documents/fields.hpp core/model/rights.hpp mesh/fleet/coordinator_table.hpp)
 set(P2P_HEADERS_cli ${P2P_HEADERS_calls}
   programs/cli/cli_context.hpp programs/cli/command_line/invocation.hpp programs/cli/connection/node_selection.hpp

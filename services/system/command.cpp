@@ -11,7 +11,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/secret_mask.hpp"
+#include "base/secrets/secret_mask.hpp"
 #include "spawned_process.hpp"
 #include "steady.hpp"
 

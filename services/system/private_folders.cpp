@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/read_text.hpp"
-#include "base/trimmed.hpp"
+#include "base/files/read_text.hpp"
+#include "base/text/trimmed.hpp"
 #include "text_scan.hpp"
 
 namespace system_service {

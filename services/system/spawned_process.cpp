@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/spawn.hpp"
+#include "base/processes/spawn.hpp"
 #include "net/processes/child_exit.hpp"
 
 namespace system_service {

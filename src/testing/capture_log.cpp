@@ -4,7 +4,7 @@
 
 #include <p2p/detail/runtime.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 

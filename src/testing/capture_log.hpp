@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 
 namespace p2p {
 

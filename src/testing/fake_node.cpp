@@ -1,6 +1,6 @@
 #include "testing/fake_node.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 

@@ -10,7 +10,7 @@
 
 #include <p2p/detail/runtime.hpp>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "registry/call_runner.hpp"
 
 namespace p2p {

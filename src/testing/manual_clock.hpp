@@ -3,7 +3,7 @@
 // Threads: the test's.
 #pragma once
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

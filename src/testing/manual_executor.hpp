@@ -14,7 +14,7 @@
 #include <map>
 #include <utility>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "testing/manual_clock.hpp"
 
 namespace p2p {

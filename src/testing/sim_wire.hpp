@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "gossip/keyring.hpp"
 #include "gossip/message.hpp"
 #include "gossip/prng.hpp"

@@ -1,7 +1,7 @@
 // What a document takes from the heap once the thread has handled one like it.
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bench/allocations.hpp"
 
 namespace p2p {

@@ -13,7 +13,7 @@
 #include <system/api.hpp>
 #include <unistd.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bench/allocations.hpp"
 #include "node/p2p_admin_system.hpp"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "audit/audit_heads.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const auto document = p2p::json::parse(std::string_view(reinterpret_cast<const char*>(data), size));

@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "cli/commands/backup/contents.hpp"
 #include "cli/commands/backup/layout.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/settings/config_reader.hpp"
 #include "config/config_text.hpp"
 #include "config/shown_values.hpp"

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <string>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "files/copy_message.hpp"
 #include "files/copy_request.hpp"
 #include "files/file_names.hpp"

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "cli/commands/vars/env_file.hpp"
 #include "model/var_name.hpp"
 

@@ -5,7 +5,7 @@
 #include <sstream>
 #include <string>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "facts/collector.hpp"
 #include "facts/fact_query.hpp"
 #include "facts/fact_report.hpp"

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "pki/host_claim.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/planning/job_intake.hpp"
 #include "jobs/routes/patch_report.hpp"
 #include "jobs/saved/job_text.hpp"

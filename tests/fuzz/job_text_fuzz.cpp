@@ -5,7 +5,7 @@
 
 #include <p2p/detail/base64.hpp>
 
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/command_line/node_files.hpp"
 #include "cli/commands/jobs/saved/job_text.hpp"
 

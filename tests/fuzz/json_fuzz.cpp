@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/json.hpp"
-#include "base/json_reader.hpp"
+#include "base/json/json.hpp"
+#include "base/json/json_reader.hpp"
 
 namespace {
 

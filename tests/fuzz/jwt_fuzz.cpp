@@ -12,7 +12,7 @@
 #include "auth/bearer.hpp"
 #include "auth/jwt.hpp"
 #include "auth/key_ring.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace {
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "fleet/table_document.hpp"
 #include "notify/delivery_order.hpp"
 #include "notify/notify_table.hpp"

@@ -8,8 +8,8 @@
 #include "access/sso/id_token_signature.hpp"
 #include "access/sso/oidc_messages.hpp"
 #include "auth/unreadable_rows.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

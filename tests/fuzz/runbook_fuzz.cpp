@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/planning/job_request.hpp"
 #include "jobs/runbooks/runbook_change.hpp"
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "base/text_encoding.hpp"
+#include "base/text/text_encoding.hpp"
 #include "cli/commands/access/sso_callback.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

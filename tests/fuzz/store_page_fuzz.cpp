@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_store/etcd_keys.hpp"
 #include "service_store/store_ancestry.hpp"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "net/http_client/http_proxy.hpp"
 #include "tunnel/member_feed.hpp"
 #include "tunnel/relayed_members.hpp"

@@ -19,8 +19,8 @@
 
 #include <unistd.h>
 
-#include "base/json.hpp"
-#include "base/log.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log.hpp"
 #include "cluster/gossip_driver.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/loop/loop.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "auth/jwt_test_kit.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bench/local_call_services.hpp"
 
 namespace p2p {

@@ -1,5 +1,5 @@
 // Value's JSON text: the node's parser and writer, which are compiled into this library too.
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 #include <p2p/error.hpp>
 #include <p2p/value.hpp>

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <p2p/testing_cluster.hpp>
 
-#include "base/toml.hpp"
-#include "base/utf8.hpp"
+#include "base/text/toml.hpp"
+#include "base/text/utf8.hpp"
 #include "model/error_table.hpp"
 #include "model/event_name.hpp"
 #include "simulated_fleet.hpp"

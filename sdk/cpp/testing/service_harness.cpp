@@ -7,7 +7,7 @@
 
 #include <p2p/testing_vars.hpp>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "model/var_type.hpp"
 #include "simulated_node.hpp"
 

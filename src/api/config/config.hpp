@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "base/json.hpp"
-#include "base/log.hpp"
-#include "base/secret.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log.hpp"
+#include "base/secrets/secret.hpp"
 #include "cache/cache_settings.hpp"
 #include "net/http/http_limits.hpp"
 

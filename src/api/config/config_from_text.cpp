@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/lower_case.hpp"
-#include "base/text_encoding.hpp"
-#include "base/trimmed.hpp"
-#include "base/utf8.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/trimmed.hpp"
+#include "base/text/utf8.hpp"
 #include "config/config_keys.hpp"
 #include "config/written_path.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "config/config_text.hpp"
 
 namespace p2p {

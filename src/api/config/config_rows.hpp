@@ -8,8 +8,8 @@
 #include <optional>
 #include <utility>
 
-#include "base/lower_case.hpp"
-#include "base/units.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/time/units.hpp"
 #include "config/config_keys.hpp"
 
 namespace p2p::rows {

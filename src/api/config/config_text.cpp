@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 
 namespace p2p {
 namespace {

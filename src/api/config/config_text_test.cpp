@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 
 namespace p2p {
 namespace {

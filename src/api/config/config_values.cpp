@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "cache/redis_address.hpp"
 #include "cluster/cluster_view.hpp"
 #include "cluster/degraded_state.hpp"

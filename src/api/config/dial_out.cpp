@@ -1,7 +1,7 @@
 #include "config/dial_out.hpp"
 
-#include "base/lower_case.hpp"
-#include "base/trimmed.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/read_only_mount.hpp"
-#include "base/unique_fd.hpp"
-#include "base/user_name.hpp"
+#include "base/files/read_only_mount.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/processes/user_name.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 #include "config/live_config.hpp"
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "net/processes/systemd.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 #include <functional>
 #include <memory>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "config/config_change.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 #include "config/managed_settings.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "config/config_values.hpp"
 #include "config/guarded_file.hpp"
 #include "model/value_text.hpp"

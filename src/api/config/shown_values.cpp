@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/json.hpp"
-#include "base/toml.hpp"
-#include "base/trimmed.hpp"
+#include "base/json/json.hpp"
+#include "base/text/toml.hpp"
+#include "base/text/trimmed.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

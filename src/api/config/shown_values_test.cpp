@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "config/config_text.hpp"
 #include "config/managed_settings.hpp"
 #include "model/value_text.hpp"

@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
-#include "base/trimmed.hpp"
-#include "base/user_name.hpp"
+#include "base/processes/user_name.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

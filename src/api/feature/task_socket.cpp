@@ -1,6 +1,6 @@
 #include "feature/task_socket.hpp"
 
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
 #include "net/sockets/unix_socket.hpp"
 #include "state/spare_files.hpp"
 

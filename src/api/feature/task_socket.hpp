@@ -3,8 +3,8 @@
 
 #include <filesystem>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 
 namespace p2p {
 

@@ -1,6 +1,6 @@
 #include "service_layer/api_context.hpp"
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 #include "model/error_table.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/mcp/kept_results.hpp"

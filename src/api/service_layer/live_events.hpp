@@ -19,7 +19,7 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "bridge/node_selector.hpp"
 
 namespace p2p {

@@ -10,7 +10,7 @@
 
 #include <string>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "service_layer/api_context.hpp"
 
 namespace p2p {

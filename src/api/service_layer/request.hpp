@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "auth/session.hpp"
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "model/call.hpp"
 #include "model/trace_context.hpp"
 #include "net/http/http_copy.hpp"

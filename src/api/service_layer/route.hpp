@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "auth/policy.hpp"
-#include "base/tally.hpp"
+#include "base/threads/tally.hpp"
 
 namespace p2p {
 

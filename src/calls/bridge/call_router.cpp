@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/deployed_services.hpp"
 #include "bridge/routed_remote_call.hpp"
 #include "model/error_table.hpp"

@@ -15,7 +15,7 @@
 #include <memory>
 #include <string>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "bridge/catalogue_view.hpp"
 #include "bridge/held_call.hpp"
 #include "bridge/mapping_report.hpp"

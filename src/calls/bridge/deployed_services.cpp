@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/offered_events.hpp"
 #include "model/may_have_run.hpp"
 

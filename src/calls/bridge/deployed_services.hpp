@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/published.hpp"
+#include "base/threads/published.hpp"
 #include "bridge/catalogue_view.hpp"
 
 namespace p2p {

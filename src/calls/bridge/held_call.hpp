@@ -3,7 +3,7 @@
 // Threads: the home loop.
 #pragma once
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

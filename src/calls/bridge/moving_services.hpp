@@ -7,7 +7,7 @@
 // Threads: `update` the home loop; the rest any.
 #pragma once
 
-#include "base/published.hpp"
+#include "base/threads/published.hpp"
 #include "bridge/catalogue_view.hpp"
 
 namespace p2p {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/text_encoding.hpp"
-#include "base/trimmed.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 

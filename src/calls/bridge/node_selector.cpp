@@ -5,7 +5,7 @@
 
 #include <fnmatch.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "bridge/name_ranges.hpp"
 #include "model/labels.hpp"
 

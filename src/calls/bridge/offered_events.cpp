@@ -1,6 +1,6 @@
 #include "bridge/offered_events.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/event_name.hpp"
 
 namespace p2p {

@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/deployed_services.hpp"
 #include "model/may_have_run.hpp"
 #include "model/rights.hpp"

@@ -1,5 +1,5 @@
 // RoutedRemoteCall: waiting for the next copy of an exclusive service. Only calls that have certainly not run are held.
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/deployed_services.hpp"
 #include "bridge/routed_remote_call.hpp"
 

@@ -9,7 +9,7 @@
 
 #include <p2p/detail/runtime.hpp>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "bridge/target.hpp"
 #include "registry/call_runner.hpp"
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/published.hpp"
 #include "base/result.hpp"
+#include "base/threads/published.hpp"
 
 namespace p2p {
 

@@ -17,7 +17,7 @@
 #include <algorithm>
 #include <new>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 
 namespace p2p {
 namespace {

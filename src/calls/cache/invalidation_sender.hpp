@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

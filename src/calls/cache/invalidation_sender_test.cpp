@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "testing/manual_clock.hpp"
 #include "testing/manual_executor.hpp"
 

@@ -18,8 +18,8 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "base/clock.hpp"
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
+#include "base/time/clock.hpp"
 #include "cache/cache_settings.hpp"
 
 namespace p2p {

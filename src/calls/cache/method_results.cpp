@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 
 namespace p2p {
 namespace {

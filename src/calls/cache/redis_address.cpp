@@ -7,7 +7,7 @@
 #include <cctype>
 #include <charconv>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "net/addresses/host_port.hpp"
 
 namespace p2p {

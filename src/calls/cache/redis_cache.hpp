@@ -30,9 +30,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/digest.hpp"
-#include "base/random.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
 #include "cache/redis_servers.hpp"
 #include "cache/redis_troubles.hpp"
 #include "cache/result_seal.hpp"

@@ -6,8 +6,8 @@
 
 #include <hiredis/hiredis.h>
 
-#include "base/backoff.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/time/backoff.hpp"
 #include "net/addresses/host_port.hpp"
 #include "net/sockets/connect.hpp"
 

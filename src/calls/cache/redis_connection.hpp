@@ -30,7 +30,7 @@
 #include <vector>
 
 #include "base/endpoint.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "cache/redis_address.hpp"
 #include "cache/redis_troubles.hpp"
 #include "net/loop/loop.hpp"

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/clock.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "cache/cache_settings.hpp"
 #include "cache/cached_method.hpp"
 

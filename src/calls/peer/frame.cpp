@@ -6,7 +6,7 @@
 
 #include <p2p/detail/attachment.hpp>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "model/trace_context.hpp"
 
 namespace p2p {

@@ -4,8 +4,8 @@
 #include <cmath>
 #include <new>
 
-#include "base/json.hpp"
-#include "base/memory_budget.hpp"
+#include "base/json/json.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "bridge/remote_caller.hpp"
 #include "model/may_have_run.hpp"
 #include "net/http_server/http_server.hpp"

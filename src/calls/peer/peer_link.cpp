@@ -1,7 +1,7 @@
 #include "peer/peer_link.hpp"
 
-#include "base/json.hpp"
-#include "base/memory_budget.hpp"
+#include "base/json/json.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "model/error_table.hpp"
 
 namespace p2p {

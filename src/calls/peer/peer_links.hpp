@@ -26,7 +26,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "bridge/remote_caller.hpp"
 #include "peer/peer_link.hpp"
 

@@ -1,7 +1,7 @@
 #include "registry/built_in_methods.hpp"
 
-#include "base/known_secrets.hpp"
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
+#include "base/secrets/known_secrets.hpp"
 #include "model/service_health.hpp"
 #include "registry/call_runner.hpp"
 

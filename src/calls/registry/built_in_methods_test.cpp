@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "base/known_secrets.hpp"
+#include "base/secrets/known_secrets.hpp"
 #include "testing/fake_node.hpp"
 
 namespace p2p {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 

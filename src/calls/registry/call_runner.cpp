@@ -22,9 +22,9 @@
 #include <limits>
 #include <new>
 
-#include "base/json.hpp"
-#include "base/known_secrets.hpp"
-#include "base/memory_budget.hpp"
+#include "base/json/json.hpp"
+#include "base/memory/memory_budget.hpp"
+#include "base/secrets/known_secrets.hpp"
 #include "model/may_have_run.hpp"
 #include "model/service_health.hpp"
 #include "registry/node_call.hpp"

@@ -19,8 +19,8 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "model/revocations.hpp"
 #include "registry/call_audit.hpp"
 #include "registry/call_record.hpp"

@@ -16,7 +16,7 @@
 #include <p2p/error.hpp>
 #include <p2p/stream.hpp>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

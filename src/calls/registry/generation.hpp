@@ -19,7 +19,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "model/failure_rule.hpp"
 #include "registry/concurrency_limiter.hpp"
 #include "registry/method_override.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -20,8 +20,8 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "model/method_path.hpp"
 #include "registry/generation.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <new>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "model/rights.hpp"
 #include "registry/call_runner.hpp"
 #include "registry/home_loop_call.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <new>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "model/maintenance.hpp"
 #include "model/may_have_run.hpp"
 #include "model/record_methods.hpp"

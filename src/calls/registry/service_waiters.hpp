@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 

@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 
 namespace p2p {
 

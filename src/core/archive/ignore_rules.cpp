@@ -11,10 +11,10 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 
-#include "base/file_io.hpp"
-#include "base/text_encoding.hpp"
-#include "base/unique_fd.hpp"
-#include "base/utf16.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/utf16.hpp"
 
 namespace p2p {
 namespace {

@@ -14,10 +14,10 @@
 
 #include "archive/ignore_rules.hpp"
 #include "archive/libarchive.hpp"
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
-#include "base/returned_memory.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/memory/returned_memory.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

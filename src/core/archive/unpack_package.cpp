@@ -17,11 +17,11 @@
 
 #include "archive/libarchive.hpp"
 #include "archive/package.hpp"
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
-#include "base/returned_memory.hpp"
-#include "base/text_encoding.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/memory/returned_memory.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/text_encoding.hpp"
 
 namespace p2p {
 namespace {

@@ -7,8 +7,8 @@
 #include <dlfcn.h>
 #include <sqlite3.h>
 
-#include "base/disk_wait.hpp"
-#include "base/process_limits.hpp"
+#include "base/files/disk_wait.hpp"
+#include "base/processes/process_limits.hpp"
 
 // clang-format off
 #define P2P_SQLITE_FUNCTIONS(X) \

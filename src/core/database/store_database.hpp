@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "database/sqlite.hpp"
 #include "database/store_rows.hpp"
 

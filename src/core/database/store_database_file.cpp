@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
 #include "database/store_database.hpp"
 
 namespace p2p {

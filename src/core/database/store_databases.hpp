@@ -11,7 +11,7 @@
 #include <mutex>
 #include <thread>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "database/store_folder.hpp"
 
 namespace p2p {

@@ -6,7 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/staged_file.hpp"
+#include "base/files/staged_file.hpp"
 #include "model/method_path.hpp"
 #include "state/ownership.hpp"
 

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include "base/staged_file.hpp"
+#include "base/files/staged_file.hpp"
 #include "model/method_path.hpp"
 #include "state/disk_space.hpp"
 

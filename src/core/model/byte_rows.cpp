@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

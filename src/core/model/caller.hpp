@@ -12,7 +12,7 @@
 
 #include <p2p/context.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "model/method_path.hpp"
 #include "model/token_origin.hpp"
 

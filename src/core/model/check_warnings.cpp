@@ -4,7 +4,7 @@
 #include <bit>
 #include <initializer_list>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

@@ -1,7 +1,7 @@
 #include "model/failure_rule.hpp"
 
-#include "base/json.hpp"
-#include "base/json_parts.hpp"
+#include "base/json/json.hpp"
+#include "base/json/json_parts.hpp"
 
 namespace p2p {
 namespace {

@@ -16,8 +16,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "model/action.hpp"
 #include "model/method_path.hpp"
 #include "model/selection.hpp"

@@ -7,8 +7,8 @@
 #include <span>
 #include <utility>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/random.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "base/random.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
 #include "state/cluster_file.hpp"
 #include "state/state_dir.hpp"
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/json.hpp"
-#include "base/trimmed.hpp"
+#include "base/files/file_io.hpp"
+#include "base/json/json.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

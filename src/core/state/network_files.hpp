@@ -20,7 +20,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

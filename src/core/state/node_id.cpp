@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "base/text_encoding.hpp"
-#include "base/trimmed.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

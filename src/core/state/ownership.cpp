@@ -11,9 +11,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/unique_fd.hpp"
-#include "base/user_name.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/processes/user_name.hpp"
 
 namespace p2p {
 namespace {

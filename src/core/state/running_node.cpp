@@ -13,7 +13,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

@@ -10,8 +10,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <filesystem>
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {

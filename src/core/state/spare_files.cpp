@@ -12,9 +12,9 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/transient_error.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/files/unique_fd.hpp"
 #include "state/disk_space.hpp"
 
 namespace p2p {

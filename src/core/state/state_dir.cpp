@@ -7,10 +7,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/disk_wait.hpp"
-#include "base/file_io.hpp"
-#include "base/staged_file.hpp"
-#include "base/write_queue.hpp"
+#include "base/files/disk_wait.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/files/write_queue.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

@@ -23,10 +23,10 @@
 
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
-#include "base/unique_fd.hpp"
+#include "base/secrets/secret.hpp"
 
 namespace p2p {
 

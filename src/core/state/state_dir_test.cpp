@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/ownership.hpp"
 #include "state/state_test_kit.hpp"

@@ -17,8 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/clock.hpp"
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p::test_state {
 

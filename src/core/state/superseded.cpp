@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

@@ -8,9 +8,9 @@
 #include <cstdint>
 #include <utility>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/file_io.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/transient_error.hpp"
 #include "state/state_dir.hpp"
 #include "state/state_test_kit.hpp"
 

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "telemetry/call_stats.hpp"
 
 namespace p2p {

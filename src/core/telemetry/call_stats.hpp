@@ -19,7 +19,7 @@
 
 #include <p2p/error.hpp>
 
-#include "base/tally.hpp"
+#include "base/threads/tally.hpp"
 
 namespace p2p {
 

@@ -11,7 +11,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 
 namespace p2p {
 

@@ -15,8 +15,8 @@
 #include <mutex>
 #include <vector>
 
-#include "base/clock.hpp"
-#include "base/tally.hpp"
+#include "base/threads/tally.hpp"
+#include "base/time/clock.hpp"
 #include "telemetry/span_queue.hpp"
 #include "telemetry/traced_call.hpp"
 

@@ -5,7 +5,7 @@
 #include "access/certificates/claim_check.hpp"
 #include "access/joining/network_mode.hpp"
 #include "access/users/rule_routes.hpp"
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "config/managed_settings.hpp"
 #include "net/addresses/host_port.hpp"
 #include "state/network_files.hpp"

@@ -1,7 +1,7 @@
 #include "access/route_checks.hpp"
 
 #include "access/access.hpp"
-#include "base/percent_encoding.hpp"
+#include "base/text/percent_encoding.hpp"
 #include "feature/service_impact.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"

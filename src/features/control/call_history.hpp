@@ -14,7 +14,7 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "telemetry/call_stats.hpp"
 
 namespace p2p {

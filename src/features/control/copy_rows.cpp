@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 
 namespace p2p {
 namespace {

@@ -23,8 +23,8 @@
 #include <string>
 #include <utility>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 #include "feature/placements.hpp"
 #include "fleet/peers.hpp"
 #include "model/differences.hpp"

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "testing/manual_executor.hpp"
 
 namespace p2p {

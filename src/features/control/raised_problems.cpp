@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/digest.hpp"
-#include "base/known_secrets.hpp"
-#include "base/utf8.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/secrets/known_secrets.hpp"
+#include "base/text/utf8.hpp"
 #include "control/cluster_files.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/services_folder.hpp"

@@ -4,7 +4,7 @@
 // Threads: the main loop.
 #pragma once
 
-#include "base/write_queue.hpp"
+#include "base/files/write_queue.hpp"
 #include "bridge/node_methods.hpp"
 #include "feature/feature.hpp"
 #include "model/documents/document.hpp"

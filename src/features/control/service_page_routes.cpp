@@ -5,8 +5,8 @@
 // the page around it (web/p2p.js). A form gets its `submit` event, but `form-action` lets it send nothing.
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
-#include "base/pool_job.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/threads/pool_job.hpp"
 #include "bridge/deployed_services.hpp"
 #include "control/control.hpp"
 #include "framework/service_registry.hpp"

@@ -1,6 +1,6 @@
 #include "control/superseded_report.hpp"
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "state/superseded.hpp"
 
 namespace p2p {

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 
 #include "archive/package.hpp"
-#include "base/digest.hpp"
-#include "base/pool_job.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/threads/pool_job.hpp"
 #include "deploy/cluster_files.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/deployment_rights.hpp"

@@ -3,11 +3,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/json.hpp"
-#include "base/pool_job.hpp"
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/json/json.hpp"
+#include "base/threads/pool_job.hpp"
 #include "endpoints/endpoint_formats.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "endpoints/endpoint_list.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 #include "events/emit.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/error_table.hpp"
 #include "model/event_name.hpp"
 

@@ -1,6 +1,6 @@
 #include "events/live_reader.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 

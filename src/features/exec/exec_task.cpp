@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "channel/blocked_signals.hpp"
 #include "exec/exec_steps.hpp"
 #include "exec/running_command.hpp"

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "channel/channel.hpp"
 #include "exec/exec_process.hpp"
 

@@ -9,8 +9,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/returned_memory.hpp"
+#include "base/json/json.hpp"
+#include "base/memory/returned_memory.hpp"
 #include "net/loop/detached_thread.hpp"
 
 namespace p2p {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "facts/collector.hpp"
 #include "facts/machine_facts.hpp"
 

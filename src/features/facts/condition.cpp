@@ -8,9 +8,9 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
-#include "base/trimmed.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 #include "bridge/node_selector.hpp"
 
 namespace p2p {

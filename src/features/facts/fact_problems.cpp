@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 

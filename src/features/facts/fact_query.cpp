@@ -5,7 +5,7 @@
 #include <ranges>
 #include <set>
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/backoff.hpp"
+#include "base/time/backoff.hpp"
 #include "facts/fact_report.hpp"
 
 namespace p2p {

@@ -11,8 +11,8 @@
 #include <memory>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "facts/machine_facts.hpp"
 #include "fleet/fan_out.hpp"
 

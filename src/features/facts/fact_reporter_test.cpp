@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "facts/fact_report.hpp"
 #include "facts/facts_kit_test.hpp"
 #include "testing/capture_log.hpp"

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/utf8.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/utf8.hpp"
 
 namespace p2p {
 namespace {

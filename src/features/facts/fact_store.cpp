@@ -8,10 +8,10 @@
 #include <system/text_scan.hpp>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/pool_job.hpp"
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/threads/pool_job.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {

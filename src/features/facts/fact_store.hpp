@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "facts/machine_facts.hpp"
 
 namespace p2p {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "facts/facts_kit_test.hpp"
 #include "testing/capture_log.hpp"
 #include "testing/manual_executor.hpp"

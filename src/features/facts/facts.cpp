@@ -6,7 +6,7 @@
 
 #include <system/text_scan.hpp>
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "facts/fact_problems.hpp"
 #include "facts/fact_report.hpp"
 #include "state/node_id.hpp"

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/json.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/json/json.hpp"
 #include "facts/collector.hpp"
 
 namespace p2p {

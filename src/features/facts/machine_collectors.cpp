@@ -16,10 +16,10 @@
 #include <system/text_scan.hpp>
 #include <unistd.h>
 
-#include "base/clock.hpp"
-#include "base/file_io.hpp"
-#include "base/read_text.hpp"
-#include "base/trimmed.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/text/trimmed.hpp"
+#include "base/time/clock.hpp"
 #include "facts/collector.hpp"
 #include "facts/system_texts.hpp"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "facts/fact_set.hpp"
 
 namespace p2p {

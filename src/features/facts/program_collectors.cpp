@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/read_text.hpp"
-#include "base/trimmed.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/text/trimmed.hpp"
 #include "net/processes/child_process.hpp"
 
 namespace p2p {

@@ -10,7 +10,7 @@
 #include <system/host_facts.hpp>
 #include <system/text_scan.hpp>
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 #include "facts/versions.hpp"
 
 namespace p2p {

@@ -4,7 +4,7 @@
 
 #include <fcntl.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "files/file_names.hpp"
 
 namespace p2p {

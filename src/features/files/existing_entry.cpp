@@ -7,7 +7,7 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "files/file_names.hpp"
 #include "files/piece_reader.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <charconv>
 
-#include "base/digest.hpp"
-#include "base/utf8.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/utf8.hpp"
 
 namespace p2p {
 namespace {

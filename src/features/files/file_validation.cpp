@@ -11,8 +11,8 @@
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 
-#include "base/spawn.hpp"
-#include "base/trimmed.hpp"
+#include "base/processes/spawn.hpp"
+#include "base/text/trimmed.hpp"
 #include "files/confined_folder.hpp"
 #include "files/file_names.hpp"
 

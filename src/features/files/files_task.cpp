@@ -5,7 +5,7 @@
 
 #include <pwd.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "files/copy_report.hpp"
 #include "files/copy_request.hpp"
 #include "files/file_names.hpp"

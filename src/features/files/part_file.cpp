@@ -10,7 +10,7 @@
 #include <sys/file.h>
 #include <sys/random.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "files/file_names.hpp"
 #include "files/piece_reader.hpp"
 

@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "files/direct_writer.hpp"
 
 namespace p2p {

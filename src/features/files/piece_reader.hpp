@@ -9,7 +9,7 @@
 #include <string>
 #include <tuple>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "files/confined_folder.hpp"
 
 namespace p2p {

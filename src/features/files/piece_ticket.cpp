@@ -1,6 +1,6 @@
 #include "files/piece_ticket.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

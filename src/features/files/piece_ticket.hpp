@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "fleet/table_signer.hpp"
 
 namespace p2p {

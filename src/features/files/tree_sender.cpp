@@ -8,7 +8,7 @@
 #include <poll.h>
 
 #include "base/interrupted.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "files/file_names.hpp"
 #include "files/text_diff.hpp"
 

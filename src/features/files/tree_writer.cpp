@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <sys/statvfs.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "files/file_names.hpp"
 #include "files/text_diff.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "channel/channel_frame.hpp"
 #include "channel/websocket.hpp"
 #include "net/http/http_head.hpp"

@@ -6,7 +6,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "base/interrupted.hpp"
 
 namespace p2p {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "history/history_file.hpp"
 
 namespace p2p::history {

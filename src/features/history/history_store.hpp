@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "history/steps.hpp"
 
 namespace p2p::history {

@@ -11,7 +11,7 @@
 
 #include <system/machine_load.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "history/minute_record.hpp"
 
 namespace p2p::history {

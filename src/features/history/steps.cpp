@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "base/calendar_time.hpp"
-#include "base/units.hpp"
+#include "base/time/calendar_time.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p::history {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/output/job_reading.hpp"
 #include "jobs/running/job_failure.hpp"
 #include "model/rights.hpp"

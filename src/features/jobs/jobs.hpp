@@ -18,8 +18,8 @@
 
 #include <system/node_jobs.hpp>
 
-#include "base/log.hpp"
-#include "base/random.hpp"
+#include "base/log/log.hpp"
+#include "base/secrets/random.hpp"
 #include "jobs/output/output_handover.hpp"
 #include "jobs/planning/job_plan.hpp"
 #include "jobs/running/job_run.hpp"

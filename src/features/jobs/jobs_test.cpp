@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/bridge_harness_test.hpp"
 #include "jobs/planning/job_intake.hpp"
 #include "state/cluster_keys.hpp"

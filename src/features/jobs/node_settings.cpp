@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "audit/node_audit.hpp"
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "config/config_text.hpp"
 #include "config/live_config.hpp"
 #include "config/shown_values.hpp"

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "bridge/catalogue_view.hpp"
 #include "feature/placements.hpp"
 #include "host/process_fence.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/backoff.hpp"
+#include "base/time/backoff.hpp"
 
 namespace p2p {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/disk_wait.hpp"
+#include "base/files/disk_wait.hpp"
 #include "feature/job_spec.hpp"
 #include "fleet/conditional_write.hpp"
 #include "model/value_text.hpp"

@@ -4,7 +4,7 @@
 // Threads: the main loop.
 #pragma once
 
-#include "base/write_queue.hpp"
+#include "base/files/write_queue.hpp"
 #include "notify/notify_context.hpp"
 #include "notify/notify_ledger.hpp"
 

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/text_encoding.hpp"
+#include "base/json/json.hpp"
+#include "base/text/text_encoding.hpp"
 
 namespace p2p {
 namespace {

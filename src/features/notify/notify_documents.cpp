@@ -1,6 +1,6 @@
 #include "notify/notify_documents.hpp"
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "model/documents/fields.hpp"
 
 namespace p2p {

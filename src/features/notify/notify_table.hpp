@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "fleet/table_rows.hpp"
 #include "model/selection.hpp"
 #include "notify/message_format.hpp"

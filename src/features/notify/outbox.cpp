@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/log_line.hpp"
-#include "base/text_encoding.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log_line.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/text_encoding.hpp"
 #include "notify/event_links.hpp"
 
 namespace p2p {

@@ -8,10 +8,10 @@
 #include <fmt/format.h>
 #include <p2p/detail/base64.hpp>
 
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
-#include "base/text_encoding.hpp"
-#include "base/trimmed.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <p2p/detail/base64.hpp>
 
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
-#include "base/trimmed.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 #include "notify/short_answer.hpp"
 #include "service_layer/http/query.hpp"
 

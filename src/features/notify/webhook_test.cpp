@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "base/text_encoding.hpp"
+#include "base/text/text_encoding.hpp"
 #include "fleet/table_document.hpp"
 #include "notify/notify_table.hpp"
 

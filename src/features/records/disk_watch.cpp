@@ -4,7 +4,7 @@
 
 #include "audit/node_audit.hpp"
 #include "audit/reserve_use.hpp"
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "state/spare_files.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 #include <fmt/format.h>
 
 #include "audit/exec_actions.hpp"
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
 #include "records/audit/audit_match.hpp"
 #include "records/journal/journal_readers.hpp"
 #include "records/logs/log_query.hpp"

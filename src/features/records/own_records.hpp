@@ -13,8 +13,8 @@
 #include <system/node_records.hpp>
 
 #include "audit/node_audit.hpp"
-#include "base/clock.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/time/clock.hpp"
 #include "telemetry/trace_ring.hpp"
 
 namespace p2p {

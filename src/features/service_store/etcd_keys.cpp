@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <p2p/detail/base64.hpp>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "service_store/store_request.hpp"
 #include "store/store_mirror.hpp"
 

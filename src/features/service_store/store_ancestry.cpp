@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/superseded.hpp"
 
 namespace p2p {

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "fleet/table_rows.hpp"
 #include "model/documents/fields.hpp"
 

@@ -1,6 +1,6 @@
 #include "service_store/store_files.hpp"
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "database/store_snapshot.hpp"
 #include "model/method_path.hpp"
 #include "state/cluster_keys.hpp"

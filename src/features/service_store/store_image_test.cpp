@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_store/store_ancestry.hpp"
 #include "state/state_test_kit.hpp"
 #include "state/superseded.hpp"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "database/store_database.hpp"
 #include "service_store/store_document.hpp"
 #include "service_store/store_responses.hpp"

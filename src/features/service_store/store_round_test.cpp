@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "database/store_database.hpp"
 #include "service_store/store_document.hpp"
 

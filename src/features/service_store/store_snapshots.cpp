@@ -1,6 +1,6 @@
 #include "service_store/store_snapshots.hpp"
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "database/store_snapshot.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 #include "service_store/store_transfers.hpp"
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "model/method_path.hpp"
 #include "service_store/store_ancestry.hpp"
 

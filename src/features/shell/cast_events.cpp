@@ -1,6 +1,6 @@
 #include "shell/cast_events.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "shell/recorder.hpp"
 
 namespace p2p {

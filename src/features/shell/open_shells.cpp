@@ -1,7 +1,7 @@
 #include "shell/open_shells.hpp"
 
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
 #include "channel/channel.hpp"
 #include "feature/task_socket.hpp"
 #include "model/rights.hpp"

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/json.hpp"
+#include "base/files/file_io.hpp"
+#include "base/json/json.hpp"
 #include "state/disk_space.hpp"
 
 namespace p2p {

@@ -10,9 +10,9 @@
 #include <cstdint>
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

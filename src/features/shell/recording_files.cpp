@@ -8,8 +8,8 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/staged_file.hpp"
 #include "shell/cast_events.hpp"
 #include "shell/recorder.hpp"
 #include "state/disk_space.hpp"

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
+#include "base/time/clock.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {

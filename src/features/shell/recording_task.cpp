@@ -1,4 +1,4 @@
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "shell/shell_task.hpp"
 
 namespace p2p {

@@ -2,8 +2,8 @@
 
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
-#include "base/pool_job.hpp"
+#include "base/files/file_io.hpp"
+#include "base/threads/pool_job.hpp"
 #include "model/rights.hpp"
 #include "shell/open_shells.hpp"
 

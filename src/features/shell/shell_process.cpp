@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/spawn.hpp"
+#include "base/files/file_io.hpp"
+#include "base/processes/spawn.hpp"
 
 namespace p2p {
 namespace {

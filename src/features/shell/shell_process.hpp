@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "channel/login_user.hpp"
 #include "shell/recorder.hpp"
 

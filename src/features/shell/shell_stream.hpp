@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "channel/channel_frame.hpp"
 
 namespace p2p {

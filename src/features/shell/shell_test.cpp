@@ -4,7 +4,7 @@
 #include <poll.h>
 #include <sys/resource.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "channel/sockets.hpp"
 #include "net/sockets/unix_socket.hpp"
 #include "shell/cast_events.hpp"

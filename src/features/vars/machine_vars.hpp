@@ -6,7 +6,7 @@
 
 #include <set>
 
-#include "base/write_queue.hpp"
+#include "base/files/write_queue.hpp"
 #include "vars/service_vars.hpp"
 
 namespace p2p {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/known_secrets.hpp"
+#include "base/secrets/known_secrets.hpp"
 #include "framework/health_checker.hpp"
 #include "framework/program_times.hpp"
 #include "hosting/services_folder.hpp"

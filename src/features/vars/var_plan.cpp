@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/definition_digest.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_request.hpp"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "model/documents/fields.hpp"
 #include "model/method_path.hpp"
 #include "model/var_name.hpp"

@@ -8,7 +8,7 @@
 #include <map>
 #include <optional>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "vars/var_table.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/secret_mask.hpp"
+#include "base/secrets/secret_mask.hpp"
 #include "model/absent_machines.hpp"
 #include "model/value_text.hpp"
 #include "model/var_type.hpp"

@@ -8,7 +8,7 @@
 #include <signal.h>
 #include <sys/signalfd.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 
 namespace p2p {
 

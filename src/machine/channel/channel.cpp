@@ -8,7 +8,7 @@
 #include <poll.h>
 
 #include "base/interrupted.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

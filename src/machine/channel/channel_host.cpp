@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <sys/eventfd.h>
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "channel/sockets.hpp"
 #include "channel/task_launch.hpp"
 

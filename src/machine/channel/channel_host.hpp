@@ -17,8 +17,8 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/threads/executor.hpp"
 #include "channel/splice.hpp"
 #include "model/caller.hpp"
 

@@ -8,10 +8,10 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/read_text.hpp"
-#include "base/text_encoding.hpp"
-#include "base/trimmed.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/trimmed.hpp"
 #include "channel/user_manager.hpp"
 
 namespace p2p {

@@ -7,7 +7,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "net/sockets/socket_stand_in.hpp"
 
 namespace p2p {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "net/sockets/stream_socket.hpp"
 
 namespace p2p {

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "channel/sockets.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/time/clock.hpp"
 #include "channel/channel.hpp"
 #include "channel/login_user.hpp"
 

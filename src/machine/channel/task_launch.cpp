@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/spawn.hpp"
+#include "base/files/file_io.hpp"
+#include "base/processes/spawn.hpp"
 #include "channel/sockets.hpp"
 #include "channel/task.hpp"
 #include "net/processes/child_exit.hpp"

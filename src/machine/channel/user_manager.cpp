@@ -6,8 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/read_text.hpp"
-#include "base/spawn.hpp"
+#include "base/files/read_text.hpp"
+#include "base/processes/spawn.hpp"
 
 namespace p2p {
 namespace {

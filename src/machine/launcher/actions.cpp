@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "base/spawn.hpp"
+#include "base/processes/spawn.hpp"
 #include "launcher/unit_command.hpp"
 #include "root_helper/connection.hpp"
 

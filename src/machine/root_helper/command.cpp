@@ -9,7 +9,7 @@
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 
-#include "base/spawn.hpp"
+#include "base/processes/spawn.hpp"
 #include "root_helper/variables.hpp"
 #include "root_helper/working_folder.hpp"
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "root_helper/request.hpp"
 
 namespace p2p::root_helper {

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "cluster/catalogue_tracker.hpp"
 
 namespace p2p {

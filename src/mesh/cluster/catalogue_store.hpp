@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "bridge/catalogue_view.hpp"
 
 namespace p2p {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/backoff.hpp"
+#include "base/time/backoff.hpp"
 #include "cluster/catalogue_document.hpp"
 
 namespace p2p {

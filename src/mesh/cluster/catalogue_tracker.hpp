@@ -27,7 +27,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/published.hpp"
+#include "base/threads/published.hpp"
 #include "bridge/catalogue_view.hpp"
 #include "cluster/catalogue_store.hpp"
 #include "cluster/cluster_view.hpp"

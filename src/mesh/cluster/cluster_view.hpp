@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
 #include "base/endpoint.hpp"
+#include "base/time/clock.hpp"
 #include "cluster/member_tags.hpp"
 #include "gossip/tags.hpp"
 #include "model/labels.hpp"

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/tally.hpp"
+#include "base/threads/tally.hpp"
 #include "gossip/message.hpp"
 #include "telemetry/histogram.hpp"
 

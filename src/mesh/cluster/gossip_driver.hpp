@@ -17,11 +17,11 @@
 #include <string_view>
 #include <vector>
 
-#include "base/log.hpp"
-#include "base/published.hpp"
-#include "base/random.hpp"
-#include "base/secret.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/log/log.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/threads/published.hpp"
 #include "cluster/cluster_view.hpp"
 #include "cluster/gossip_counters.hpp"
 #include "gossip/action.hpp"

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "base/random.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
 #include "cluster/stream_transport.hpp"
 #include "gossip/keyring.hpp"
 #include "net/loop/loop.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/backoff.hpp"
+#include "base/time/backoff.hpp"
 
 namespace p2p {
 namespace {

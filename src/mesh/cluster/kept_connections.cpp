@@ -5,7 +5,7 @@
 
 #include <sys/resource.h>
 
-#include "base/process_limits.hpp"
+#include "base/processes/process_limits.hpp"
 
 namespace p2p {
 

@@ -10,7 +10,7 @@
 #include <map>
 #include <string>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "net/sockets/connect.hpp"
 
 namespace p2p {

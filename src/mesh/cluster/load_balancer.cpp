@@ -7,7 +7,7 @@
 
 #include <p2p/detail/nearest.hpp>
 
-#include "base/backoff.hpp"
+#include "base/time/backoff.hpp"
 #include "model/absent_machines.hpp"
 #include "model/maintenance.hpp"
 #include "model/may_have_run.hpp"

@@ -28,7 +28,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "bridge/catalogue_view.hpp"
 #include "bridge/mapping_report.hpp"
 #include "bridge/placement.hpp"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/absent_machines.hpp"
 #include "model/error_table.hpp"
 #include "net/http_client/http_client_connection.hpp"

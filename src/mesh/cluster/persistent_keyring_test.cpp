@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 #include "gossip/stream_framer.hpp"
 #include "net/loop/native.hpp"
 

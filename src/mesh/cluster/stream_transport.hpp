@@ -18,8 +18,8 @@
 #include <string>
 
 #include "base/endpoint.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "gossip/action.hpp"
 #include "net/loop/loop.hpp"
 

@@ -13,7 +13,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 #include <p2p/broadcast.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/bridge_harness_test.hpp"
 #include "fleet/routed_broadcast.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "base/write_queue.hpp"
+#include "base/files/write_queue.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

@@ -21,8 +21,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 #include "model/batch.hpp"
 
 namespace p2p {

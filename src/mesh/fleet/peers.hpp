@@ -22,7 +22,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cluster/cluster_view.hpp"
 #include "cluster/peer_http_client.hpp"
 #include "fleet/broadcast.hpp"

@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "base/secret.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/secrets/secret.hpp"
 #include "fleet/confirmation.hpp"
 #include "fleet/lineage.hpp"
 #include "model/var_name.hpp"

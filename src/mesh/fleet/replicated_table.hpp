@@ -23,7 +23,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "fleet/leadership.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_store.hpp"

@@ -19,7 +19,7 @@
 // Limits: those of the JSON parser, unless the table has a constant `max_values`.
 #pragma once
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "fleet/table_rows.hpp"
 #include "model/documents/document.hpp"
 #include "model/problems/problem.hpp"

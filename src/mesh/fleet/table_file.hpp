@@ -12,7 +12,7 @@
 
 #include <sys/stat.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "fleet/conditional_write.hpp"
 #include "fleet/leadership.hpp"
 #include "fleet/table_copy.hpp"

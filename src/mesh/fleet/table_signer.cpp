@@ -1,7 +1,7 @@
 #include "fleet/table_signer.hpp"
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/files/write_queue.hpp"
 #include "base/result.hpp"
-#include "base/write_queue.hpp"
 
 namespace p2p {
 

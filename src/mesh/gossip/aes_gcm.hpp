@@ -9,8 +9,8 @@
 #include <optional>
 #include <string_view>
 
-#include "base/random.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
 #include "gossip/node_info.hpp"
 
 namespace p2p::gossip {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "gossip/codec.hpp"
 #include "gossip/vectors_kit_test.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "testing/lzw_encoder.hpp"
 
 namespace p2p::gossip {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p::gossip {
 namespace {

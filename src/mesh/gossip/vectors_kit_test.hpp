@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "gossip/crc32.hpp"
 #include "gossip/msgpack.hpp"
 #include "testing/lzw_encoder.hpp"

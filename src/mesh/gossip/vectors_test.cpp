@@ -1,7 +1,7 @@
 // Captured messages of Serf agents: each is decoded, and encoded again to the same bytes.
 #include <gtest/gtest.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "gossip/codec.hpp"
 #include "gossip/serf_message.hpp"
 #include "gossip/tags.hpp"

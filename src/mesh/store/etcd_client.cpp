@@ -1,6 +1,6 @@
 #include "store/etcd_client.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

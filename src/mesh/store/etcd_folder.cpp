@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {

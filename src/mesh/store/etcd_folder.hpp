@@ -14,8 +14,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include "base/json.hpp"
-#include "base/trimmed.hpp"
+#include "base/json/json.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

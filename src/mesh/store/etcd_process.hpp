@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "net/processes/child_process.hpp"
 #include "store/etcd_client.hpp"
 #include "store/etcd_folder.hpp"

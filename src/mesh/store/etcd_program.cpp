@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "net/processes/child_process.hpp"
 
 namespace p2p {

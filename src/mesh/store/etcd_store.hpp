@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "fleet/control_store.hpp"
 #include "model/problems/problem_code.hpp"
 #include "store/etcd_member.hpp"

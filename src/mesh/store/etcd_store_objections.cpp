@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/disk_wait.hpp"
+#include "base/files/disk_wait.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "net/http_client/server_clock.hpp"
 #include "store/etcd_store.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "channel/sockets.hpp"
 #include "net/http_client/http_fetch.hpp"
 #include "net/sockets/unix_socket.hpp"

@@ -8,7 +8,7 @@
 
 #include <p2p/detail/base64.hpp>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

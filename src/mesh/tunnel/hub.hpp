@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "net/tls/tls_port.hpp"
 #include "tunnel/member_feed.hpp"
 #include "tunnel/switchboard.hpp"

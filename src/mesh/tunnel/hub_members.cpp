@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "tunnel/hub.hpp"
 
 namespace p2p {

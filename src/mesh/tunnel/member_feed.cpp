@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/node_id.hpp"
 #include "tunnel/tunnel_message.hpp"
 

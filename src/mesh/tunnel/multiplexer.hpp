@@ -20,8 +20,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/loop/loop.hpp"
 #include "net/sockets/stream_socket.hpp"
 #include "tunnel/multiplexer.hpp"

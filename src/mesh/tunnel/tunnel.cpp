@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/published.hpp"
+#include "base/threads/published.hpp"
 #include "net/sockets/connect.hpp"
 #include "tunnel/hub.hpp"
 #include "tunnel/relayed_members.hpp"

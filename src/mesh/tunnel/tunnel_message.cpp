@@ -4,7 +4,7 @@
 
 #include <zlib.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

@@ -10,9 +10,9 @@
 #include <memory>
 #include <string>
 
-#include "base/backoff.hpp"
-#include "base/log.hpp"
-#include "base/random.hpp"
+#include "base/log/log.hpp"
+#include "base/secrets/random.hpp"
+#include "base/time/backoff.hpp"
 #include "cluster/cluster_view.hpp"
 #include "tunnel/tunnel.hpp"
 #include "tunnel/tunnel_plan.hpp"

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/terminal.hpp"
 

@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/terminal.hpp"
 

@@ -11,8 +11,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/process_limits.hpp"
-#include "base/returned_memory.hpp"
+#include "base/memory/returned_memory.hpp"
+#include "base/processes/process_limits.hpp"
 #include "cli/command_line/corrected_line.hpp"
 #include "cli/process_1.hpp"
 #include "cli/program.hpp"

@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "client/p2p_client.hpp"
 #include "net/http_server/http_server.hpp"
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

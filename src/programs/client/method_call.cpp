@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "client/response_error.hpp"
 #include "model/may_have_run.hpp"
 #include "model/method_path.hpp"

@@ -1,8 +1,8 @@
 #include "client/open_channel.hpp"
 
-#include "base/digest.hpp"
 #include "base/interrupted.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "channel/sockets.hpp"
 #include "client/own_token.hpp"
 #include "client/query_builder.hpp"

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string_view>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "client/open_channel.hpp"
 
 namespace p2p {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/interrupted.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "client/connection_error.hpp"
 #include "client/line_buffer.hpp"
 #include "client/liveness_probe.hpp"

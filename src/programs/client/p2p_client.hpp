@@ -25,7 +25,7 @@
 #include <string>
 
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "client/open_channel.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "net/http_client/http_proxy.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/percent_encoding.hpp"
+#include "base/text/percent_encoding.hpp"
 
 namespace p2p {
 

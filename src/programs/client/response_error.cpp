@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "client/own_token.hpp"
 #include "model/error_table.hpp"
 #include "net/http_client/server_clock.hpp"

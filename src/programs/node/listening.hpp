@@ -3,8 +3,8 @@
 
 #include <memory>
 
-#include "base/clock.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/time/clock.hpp"
 #include "config/config.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/sockets/udp_socket.hpp"

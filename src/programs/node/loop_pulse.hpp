@@ -8,7 +8,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <optional>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <optional>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "framework/service_metrics.hpp"
 
 namespace p2p {

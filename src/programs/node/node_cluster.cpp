@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/json.hpp"
-#include "base/pool_job.hpp"
+#include "base/json/json.hpp"
+#include "base/threads/pool_job.hpp"
 #include "cluster/catalogue_document.hpp"
 #include "cluster/degraded_state.hpp"
 #include "config/dial_out.hpp"

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "cluster/catalogue_fetcher.hpp"
 #include "cluster/gossip_driver.hpp"
 #include "cluster/peer_http_client.hpp"

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "framework/viewer_reason.hpp"
 #include "model/method_path.hpp"
 

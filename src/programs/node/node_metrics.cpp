@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "node/cache_metrics.hpp"
 #include "node/node_cluster.hpp"
 #include "node/node_counters.hpp"

@@ -18,8 +18,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "bridge/catalogue_view.hpp"
 #include "registry/method_registry.hpp"
 

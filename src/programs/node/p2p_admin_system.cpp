@@ -7,8 +7,8 @@
 
 #include "access/certificates/certificate_files.hpp"
 #include "auth/secret_check.hpp"
-#include "base/disk_wait.hpp"
-#include "base/write_queue.hpp"
+#include "base/files/disk_wait.hpp"
+#include "base/files/write_queue.hpp"
 #include "config/gossip_timing.hpp"
 #include "config/written_path.hpp"
 #include "hosting/libraries/crash_line.hpp"

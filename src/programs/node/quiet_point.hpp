@@ -10,7 +10,7 @@
 #include <span>
 #include <utility>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

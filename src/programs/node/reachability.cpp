@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "net/addresses/host_port.hpp"
 
 namespace p2p {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/rule.hpp"
 #include "node/node_routes_test.hpp"
 #include "service_layer/api_context.hpp"

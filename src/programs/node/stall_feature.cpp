@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/disk_wait.hpp"
+#include "base/files/disk_wait.hpp"
 
 namespace p2p {
 namespace {

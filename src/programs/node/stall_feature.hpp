@@ -1,4 +1,4 @@
-// Reports a stalled disk (base/disk_wait.hpp) in the log, in `status` and in the metrics.
+// Reports a stalled disk (base/files/disk_wait.hpp) in the log, in `status` and in the metrics.
 #pragma once
 
 #include "feature/feature.hpp"

@@ -9,7 +9,7 @@
 #include <chrono>
 #include <csignal>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

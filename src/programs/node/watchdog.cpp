@@ -6,8 +6,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/memory_budget.hpp"
-#include "base/returned_memory.hpp"
+#include "base/memory/memory_budget.hpp"
+#include "base/memory/returned_memory.hpp"
 
 namespace p2p {
 namespace {

@@ -23,7 +23,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "cluster/degraded_state.hpp"
 #include "net/loop/loop_thread.hpp"
 #include "net/loop/signals.hpp"

@@ -1,8 +1,8 @@
 #include "framework/background_report.hpp"
 
-#include "base/cut_text.hpp"
-#include "base/json.hpp"
-#include "base/known_secrets.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/known_secrets.hpp"
+#include "base/text/cut_text.hpp"
 
 namespace p2p {
 namespace {

@@ -11,7 +11,7 @@
 
 #include <p2p/detail/runtime.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "framework/background_report.hpp"
 
 namespace p2p {

@@ -4,7 +4,7 @@
 
 #include <p2p/detail/nearest.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "registry/generation.hpp"
 
 namespace p2p {

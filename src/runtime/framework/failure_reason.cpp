@@ -1,6 +1,6 @@
 #include "framework/failure_reason.hpp"
 
-#include "base/known_secrets.hpp"
+#include "base/secrets/known_secrets.hpp"
 
 namespace p2p {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "model/check_warnings.hpp"
 #include "model/problems/problem.hpp"
 #include "model/service_health.hpp"

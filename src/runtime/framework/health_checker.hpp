@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "framework/health_state.hpp"
 #include "framework/service_registry.hpp"
 

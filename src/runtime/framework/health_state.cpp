@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/json.hpp"
-#include "base/known_secrets.hpp"
-#include "base/lower_case.hpp"
-#include "base/utf8.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/known_secrets.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/utf8.hpp"
 #include "model/check_warnings.hpp"
 
 namespace p2p {

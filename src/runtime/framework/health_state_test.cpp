@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
-#include "base/utf8.hpp"
+#include "base/json/json.hpp"
+#include "base/text/utf8.hpp"
 
 namespace p2p {
 namespace {

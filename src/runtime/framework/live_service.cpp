@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "framework/declared_methods.hpp"
 #include "framework/event_handlers.hpp"
 #include "framework/program_times.hpp"

@@ -9,7 +9,7 @@
 // A restart, a changed variable and a crash need no loading: `renew` makes a candidate from the files that ran last.
 #include <algorithm>
 
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {

@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "base/backoff.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/time/backoff.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {

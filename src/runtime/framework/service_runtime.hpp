@@ -17,7 +17,7 @@
 
 #include <p2p/detail/runtime.hpp>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "bridge/service_bridge.hpp"
 #include "framework/background_watch.hpp"
 #include "framework/service_metrics.hpp"

@@ -1,6 +1,6 @@
 #include "framework/service_slot.hpp"
 
-#include "base/known_secrets.hpp"
+#include "base/secrets/known_secrets.hpp"
 #include "framework/event_handlers.hpp"
 #include "framework/viewer_reason.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <limits>
 
-#include "base/known_secrets.hpp"
+#include "base/secrets/known_secrets.hpp"
 
 namespace p2p {
 namespace {

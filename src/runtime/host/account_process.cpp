@@ -10,9 +10,9 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
-#include "base/pool_job.hpp"
-#include "base/random.hpp"
+#include "base/files/file_io.hpp"
+#include "base/secrets/random.hpp"
+#include "base/threads/pool_job.hpp"
 #include "host/group_usage.hpp"
 #include "host/runner_message.hpp"
 #include "host/service_unit.hpp"

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "framework/confinement.hpp"
 #include "framework/service_settings.hpp"
 #include "net/processes/child_process.hpp"

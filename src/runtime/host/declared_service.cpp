@@ -4,7 +4,7 @@
 #include <array>
 #include <limits>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <sys/types.h>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "framework/service_settings.hpp"
 
 namespace p2p {

@@ -5,8 +5,8 @@
 #include <new>
 #include <utility>
 
-#include "base/json.hpp"
-#include "base/memory_budget.hpp"
+#include "base/json/json.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "model/error_table.hpp"
 
 namespace p2p {

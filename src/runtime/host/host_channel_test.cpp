@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
-#include "base/json.hpp"
-#include "base/memory_budget.hpp"
+#include "base/json/json.hpp"
+#include "base/memory/memory_budget.hpp"
 
 namespace p2p {
 namespace {

@@ -9,8 +9,8 @@
 #include <string.h>  // NOLINT: sigabbrev_np is the system's
 #include <sys/resource.h>
 
-#include "base/process_limits.hpp"
-#include "base/signal_text.hpp"
+#include "base/processes/process_limits.hpp"
+#include "base/processes/signal_text.hpp"
 #include "host/process_fence.hpp"
 #include "host/stated_level.hpp"
 

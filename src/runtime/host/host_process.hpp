@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "host/account_process.hpp"
 #include "host/group_usage.hpp"
 #include "host/line_pipe.hpp"

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "base/result.hpp"
 #include "host/recent_callers.hpp"
 #include "model/revocations.hpp"

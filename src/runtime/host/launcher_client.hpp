@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "launcher/launch_request.hpp"
 
 namespace p2p {

@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/pool_job.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/threads/pool_job.hpp"
 
 namespace p2p {
 namespace {

@@ -18,8 +18,8 @@
 
 #include <sys/types.h>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "model/problems/problem.hpp"
 
 namespace p2p {

@@ -6,8 +6,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/cut_text.hpp"
-#include "base/known_secrets.hpp"
+#include "base/secrets/known_secrets.hpp"
+#include "base/text/cut_text.hpp"
 
 namespace p2p {
 namespace {

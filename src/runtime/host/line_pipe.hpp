@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/secret_mask.hpp"
-#include "base/unique_fd.hpp"
+#include "base/secrets/secret_mask.hpp"
 #include "net/loop/fd_watch.hpp"
 
 namespace p2p {

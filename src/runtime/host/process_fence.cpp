@@ -6,7 +6,7 @@
 #include <fcntl.h>
 #include <sys/timerfd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 
 namespace p2p {
 

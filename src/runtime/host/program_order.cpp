@@ -2,8 +2,8 @@
 
 #include <ranges>
 
-#include "base/known_secrets.hpp"
-#include "base/trimmed.hpp"
+#include "base/secrets/known_secrets.hpp"
+#include "base/text/trimmed.hpp"
 #include "framework/viewer_reason.hpp"
 
 namespace p2p {

@@ -12,9 +12,9 @@
 #include <memory>
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

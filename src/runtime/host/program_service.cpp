@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "host/service_host.hpp"
 
 namespace p2p {

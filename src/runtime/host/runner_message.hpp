@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 
 namespace p2p {
 

@@ -19,8 +19,8 @@
 
 #include <fmt/format.h>
 
-#include "base/known_secrets.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/known_secrets.hpp"
+#include "base/secrets/secret.hpp"
 #include "host/program_order.hpp"
 #include "host/unit_cgroup.hpp"
 #include "model/may_have_run.hpp"

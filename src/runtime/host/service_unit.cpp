@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 
 namespace p2p {
 namespace {

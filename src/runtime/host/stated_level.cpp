@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 
 namespace p2p {
 

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 
 #include "base/endpoint.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 
 namespace p2p {
 

@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 
 namespace p2p {
 namespace {

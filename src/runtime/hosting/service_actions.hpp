@@ -22,8 +22,8 @@
 
 #include <p2p/context.hpp>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 #include "hosting/services_folder.hpp"
 
 namespace p2p {

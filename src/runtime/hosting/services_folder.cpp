@@ -5,10 +5,10 @@
 #include <system_error>
 #include <utility>
 
-#include "base/pool_job.hpp"
-#include "base/text_encoding.hpp"
-#include "base/transient_error.hpp"
-#include "base/trimmed.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/trimmed.hpp"
+#include "base/threads/pool_job.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/templates/new_service.hpp"
 

@@ -29,7 +29,7 @@
 #include <string>
 #include <utility>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/compiling/compiler.hpp"
 #include "hosting/compiling/sdk_header_maker.hpp"

@@ -6,8 +6,8 @@
 
 #include <fmt/ranges.h>
 
-#include "base/pool_job.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/threads/pool_job.hpp"
 #include "framework/program_times.hpp"
 #include "hosting/accounts/account_data.hpp"
 #include "hosting/services_folder.hpp"

@@ -8,8 +8,8 @@
 #include <system_error>
 #include <utility>
 
-#include "base/pool_job.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/threads/pool_job.hpp"
 #include "hosting/compiling/compile_error.hpp"
 #include "hosting/folder/main_files.hpp"
 #include "hosting/folder/misnamed_files.hpp"

@@ -9,8 +9,8 @@
 
 #include <p2p/detail/runtime.hpp>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "base/returned_memory.hpp"
+#include "base/memory/returned_memory.hpp"
 #include "framework/declared_methods.hpp"
 #include "host/declared_service.hpp"
 #include "hosting/libraries/library.hpp"

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>  // NOLINT: unsetenv is POSIX's
 
-#include "base/returned_memory.hpp"
+#include "base/memory/returned_memory.hpp"
 #include "library_host/library_host.hpp"
 
 int main(int argc, char** argv) {

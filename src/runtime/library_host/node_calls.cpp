@@ -1,6 +1,6 @@
 #include "library_host/node_calls.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/failure_rule.hpp"
 #include "registry/received_items.hpp"
 

@@ -5,7 +5,7 @@
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "net/sockets/try_connect_unix.hpp"
 #include "runner/descendants.hpp"
 #include "runner/program_host.hpp"

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 
 #include "archive/package.hpp"
-#include "base/clock.hpp"
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
+#include "base/time/clock.hpp"
 #include "net/sockets/unix_socket.hpp"
 #include "runner/child_runner.hpp"
 #include "runner/runner.hpp"

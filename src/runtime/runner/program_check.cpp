@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "base/lower_case.hpp"
-#include "base/signal_text.hpp"
-#include "base/trimmed.hpp"
+#include "base/processes/signal_text.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 #include "host/try_bind.hpp"
 #include "net/addresses/host_port.hpp"
 #include "net/addresses/port_holder.hpp"

@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "base/secret_mask.hpp"
+#include "base/secrets/secret_mask.hpp"
 #include "net/http_client/http_fetch.hpp"
 #include "net/processes/child_process.hpp"
 #include "runner/program_command.hpp"

@@ -7,12 +7,12 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
-#include "base/process_limits.hpp"
-#include "base/read_text.hpp"
-#include "base/spawn.hpp"
-#include "base/trimmed.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/processes/process_limits.hpp"
+#include "base/processes/spawn.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <sys/wait.h>
 
-#include "base/signal_text.hpp"
+#include "base/processes/signal_text.hpp"
 #include "host/group_usage.hpp"
 #include "runner/descendants.hpp"
 

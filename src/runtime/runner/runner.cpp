@@ -10,10 +10,10 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "base/file_io.hpp"
-#include "base/process_limits.hpp"
-#include "base/signal_text.hpp"
-#include "base/spawn.hpp"
+#include "base/files/file_io.hpp"
+#include "base/processes/process_limits.hpp"
+#include "base/processes/signal_text.hpp"
+#include "base/processes/spawn.hpp"
 #include "host/group_usage.hpp"
 #include "net/sockets/unix_socket.hpp"
 

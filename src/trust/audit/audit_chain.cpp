@@ -7,8 +7,8 @@
 #include <system_error>
 
 #include "audit/audit_files.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {

@@ -8,7 +8,7 @@
 
 #include "audit/audit_chain.hpp"
 #include "audit/audit_log.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/state_test_kit.hpp"
 
 namespace p2p {

@@ -6,8 +6,8 @@
 #include <system_error>
 
 #include "audit/audit_resume.hpp"
-#include "base/json.hpp"
-#include "base/units.hpp"
+#include "base/json/json.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "audit/exec_actions.hpp"
 #include "audit/open_gap.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
 
 namespace p2p {
 namespace {

@@ -32,10 +32,10 @@
 #include "audit/audit_writer.hpp"
 #include "audit/call_summaries.hpp"
 #include "audit/denial_aggregator.hpp"
-#include "base/clock.hpp"
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

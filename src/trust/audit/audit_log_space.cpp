@@ -6,7 +6,7 @@
 #include "audit/audit_log.hpp"
 #include "audit/open_gap.hpp"
 #include "audit/reserve_use.hpp"
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 
 namespace p2p {
 namespace {

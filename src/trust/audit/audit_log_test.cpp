@@ -15,9 +15,9 @@
 #include "audit/audit_chain.hpp"
 #include "audit/audit_test_kit.hpp"
 #include "audit/reserve_use.hpp"
-#include "base/file_io.hpp"
-#include "base/json.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

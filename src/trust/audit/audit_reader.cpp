@@ -10,9 +10,9 @@
 
 #include "audit/audit_files.hpp"
 #include "audit/audit_record.hpp"
-#include "base/file_io.hpp"
-#include "base/lower_case.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

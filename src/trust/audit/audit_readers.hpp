@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

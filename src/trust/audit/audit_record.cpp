@@ -4,8 +4,8 @@
 #include <charconv>
 
 #include "audit/audit_params.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "audit/audit_store.hpp"
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
-#include "base/transient_error.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/secrets/digest.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

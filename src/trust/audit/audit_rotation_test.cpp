@@ -6,7 +6,7 @@
 #include "audit/audit_chain.hpp"
 #include "audit/audit_log.hpp"
 #include "audit/audit_reader.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/state_test_kit.hpp"
 
 namespace p2p {

@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/disk_wait.hpp"
-#include "base/file_io.hpp"
+#include "base/files/disk_wait.hpp"
+#include "base/files/file_io.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 #include <memory>
 #include <string_view>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "state/disk_space.hpp"
 
 namespace p2p {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
 
 namespace p2p {
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "audit/audit_record.hpp"
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "audit/audit_limits.hpp"
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -13,8 +13,8 @@
 
 #include "audit/audit_chain.hpp"
 #include "audit/audit_log.hpp"
-#include "base/clock.hpp"
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
+#include "base/time/clock.hpp"
 #include "model/audit_event.hpp"
 #include "registry/call_audit.hpp"
 

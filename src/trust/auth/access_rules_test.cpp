@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "auth/access_merge.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

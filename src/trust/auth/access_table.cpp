@@ -9,7 +9,7 @@
 
 #include "auth/jwt_parts.hpp"
 #include "auth/unreadable_rows.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

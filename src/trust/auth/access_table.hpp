@@ -25,9 +25,9 @@
 
 #include "auth/epoch.hpp"
 #include "auth/user.hpp"
-#include "base/clock.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
 #include "model/caller.hpp"
 #include "model/rule.hpp"
 

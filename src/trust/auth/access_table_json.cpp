@@ -8,7 +8,7 @@
 
 #include "auth/access_table.hpp"
 #include "auth/base64_key.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/documents/coded_field.hpp"
 
 namespace p2p {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "auth/access_table.hpp"
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

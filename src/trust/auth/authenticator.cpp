@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

@@ -16,7 +16,7 @@
 #include "auth/jwt.hpp"
 #include "auth/key_ring.hpp"
 #include "auth/token_cache.hpp"
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {

@@ -6,8 +6,8 @@
 
 #include <p2p/value.hpp>
 
-#include "base/digest.hpp"
 #include "base/result.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

@@ -1,6 +1,6 @@
 #include "auth/failed_logins.hpp"
 
-#include "base/backoff.hpp"
+#include "base/time/backoff.hpp"
 
 namespace p2p {
 

@@ -12,8 +12,8 @@
 #include <map>
 #include <string>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

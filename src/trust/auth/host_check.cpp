@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

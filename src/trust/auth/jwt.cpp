@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "auth/jwt_parts.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

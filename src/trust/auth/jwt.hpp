@@ -20,7 +20,7 @@
 #include <p2p/context.hpp>
 
 #include "auth/key_ring.hpp"
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "auth/jwt.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "model/token_origin.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "auth/jwt_test_kit.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "auth/jwt.hpp"
 #include "auth/key_ring.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p::test_tokens {
 

@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 
 #include "auth/secret_check.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

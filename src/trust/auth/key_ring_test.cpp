@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "auth/secret_check.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "auth/host_check.hpp"
 #include "base/forwarding_header.hpp"
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

@@ -13,7 +13,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

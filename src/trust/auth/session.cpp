@@ -1,6 +1,6 @@
 #include "auth/session.hpp"
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

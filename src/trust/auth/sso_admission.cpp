@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
-#include "base/lower_case.hpp"
-#include "base/trimmed.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "auth/access_merge.hpp"
 #include "auth/sso_admission.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p::test_team {
 

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {

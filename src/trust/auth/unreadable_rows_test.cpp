@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "auth/access_merge.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

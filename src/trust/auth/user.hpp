@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "model/caller.hpp"
 #include "model/rule.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/digest.hpp"
 #include "base/endpoint.hpp"
+#include "base/secrets/digest.hpp"
 #include "pki/impl/pem.hpp"
 
 namespace p2p {

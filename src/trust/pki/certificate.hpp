@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
 #include "pki/certificate_identity.hpp"
 
 namespace p2p {

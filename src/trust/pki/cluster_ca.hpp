@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
 #include "pki/certificate_identity.hpp"
 #include "pki/serial_number.hpp"
 

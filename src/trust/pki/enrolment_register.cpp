@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/units.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

@@ -24,10 +24,10 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
-#include "base/random.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
 #include "pki/enrolment_token.hpp"
 
 namespace p2p {

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

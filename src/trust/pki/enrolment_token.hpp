@@ -11,9 +11,9 @@
 #include <string>
 #include <string_view>
 
-#include "base/random.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
 
 namespace p2p {
 

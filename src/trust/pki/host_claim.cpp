@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "pki/cluster_ca.hpp"
 
 namespace p2p {

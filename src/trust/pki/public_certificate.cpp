@@ -7,7 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "pki/impl/pem.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 // What can be called: /debug/registry, /services, /methods and one method with its schema. This node's
 // methods come from the registry's snapshot, those of other nodes from their catalogues.
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/catalogue/catalogue_query.hpp"
 #include "service_layer/catalogue/local_rows.hpp"

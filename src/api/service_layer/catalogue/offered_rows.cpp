@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/offered_events.hpp"
 
 namespace p2p {

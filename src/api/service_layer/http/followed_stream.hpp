@@ -16,8 +16,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 #include "model/revocations.hpp"
 #include "net/http_server/http_server.hpp"
 

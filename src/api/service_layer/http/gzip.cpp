@@ -2,7 +2,7 @@
 
 #include <zlib.h>
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 #include "net/http/http_head.hpp"
 
 namespace p2p {

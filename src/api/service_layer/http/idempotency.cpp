@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 #include "service_layer/http/gzip.hpp"
 
 namespace p2p {

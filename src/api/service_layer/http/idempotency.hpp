@@ -18,8 +18,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/clock.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/time/clock.hpp"
 #include "net/http_server/http_server.hpp"
 
 namespace p2p {

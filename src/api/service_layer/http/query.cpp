@@ -5,8 +5,8 @@
 
 #include <p2p/detail/nearest.hpp>
 
-#include "base/percent_encoding.hpp"
-#include "base/units.hpp"
+#include "base/text/percent_encoding.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

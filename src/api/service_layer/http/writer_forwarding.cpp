@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "fleet/availability.hpp"
 #include "model/rights.hpp"
 #include "net/http_client/http_client_connection.hpp"

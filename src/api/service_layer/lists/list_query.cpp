@@ -4,9 +4,9 @@
 
 #include <p2p/detail/nearest.hpp>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

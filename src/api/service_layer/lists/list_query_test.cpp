@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <p2p/convert.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_layer/lists/node_filter.hpp"
 
 namespace p2p {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "service_layer/lists/list_query.hpp"
 #include "service_layer/lists/node_filter.hpp"
 

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/random.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/random.hpp"
 #include "model/documents/fields.hpp"
 #include "service_layer/mcp/result_size.hpp"
 

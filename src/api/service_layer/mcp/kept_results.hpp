@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 #include "model/caller.hpp"
 
 namespace p2p::mcp {

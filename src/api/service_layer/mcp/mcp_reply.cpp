@@ -1,6 +1,6 @@
 #include "service_layer/mcp/mcp_reply.hpp"
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/mcp/result_size.hpp"

@@ -4,7 +4,7 @@
 // modelcontextprotocol.io/specification/2025-11-25/basic/transports allows.
 #include <fmt/format.h>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/mcp/mcp_call.hpp"

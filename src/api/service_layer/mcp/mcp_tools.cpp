@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "auth/policy.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
 
 namespace p2p::mcp {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_layer/mcp/result_size.hpp"
 
 namespace p2p::mcp {

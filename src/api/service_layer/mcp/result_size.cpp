@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/utf8.hpp"
+#include "base/json/json.hpp"
+#include "base/text/utf8.hpp"
 
 namespace p2p::mcp {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
-#include "base/utf8.hpp"
+#include "base/json/json.hpp"
+#include "base/text/utf8.hpp"
 #include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/mcp/output_page.hpp"
 #include "testing/manual_executor.hpp"

@@ -3,8 +3,8 @@
 #include <map>
 
 #include "auth/policy.hpp"
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
 #include "service_layer/openapi/openapi_method.hpp"
 #include "service_layer/openapi/openapi_route.hpp"
 

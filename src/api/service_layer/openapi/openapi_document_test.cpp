@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/openapi/openapi_documents.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_layer/openapi/openapi_route.hpp"
 #include "service_layer/openapi/schema_example.hpp"
 

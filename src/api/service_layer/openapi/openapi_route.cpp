@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/documents/fields.hpp"
 #include "model/error_table.hpp"
 

@@ -2,8 +2,8 @@
 // show needs a login.
 #include <p2p/value.hpp>
 
-#include "base/digest.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/secrets/digest.hpp"
 #include "model/page_path.hpp"
 #include "service_layer/pages/page_files.hpp"
 

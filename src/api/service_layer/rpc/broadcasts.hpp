@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "auth/policy.hpp"
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "fleet/broadcast.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/rpc/response_format.hpp"

@@ -1,7 +1,7 @@
 #include "service_layer/rpc/envelope.hpp"
 
-#include "base/json_parts.hpp"
-#include "base/trimmed.hpp"
+#include "base/json/json_parts.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

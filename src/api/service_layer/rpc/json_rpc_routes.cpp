@@ -4,8 +4,8 @@
 #include <memory>
 #include <new>
 
-#include "base/empty_buffer.hpp"
-#include "base/memory_budget.hpp"
+#include "base/memory/empty_buffer.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "model/error_table.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/http/gzip.hpp"

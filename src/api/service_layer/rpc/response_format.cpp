@@ -3,7 +3,7 @@
 #include <array>
 #include <cstdlib>
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 #include "net/http/http_head.hpp"
 
 namespace p2p {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "model/error_table.hpp"
 #include "model/failure_rule.hpp"
 #include "model/may_have_run.hpp"

@@ -3,8 +3,8 @@
 #include <cmath>
 #include <new>
 
-#include "base/empty_buffer.hpp"
-#include "base/memory_budget.hpp"
+#include "base/memory/empty_buffer.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "service_layer/problem.hpp"
 #include "service_layer/rpc/rpc_exchange.hpp"
 

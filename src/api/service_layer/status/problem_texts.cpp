@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <p2p/detail/nearest.hpp>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "model/service_health.hpp"
 
 namespace p2p {

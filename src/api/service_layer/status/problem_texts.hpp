@@ -10,7 +10,7 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "model/value_text.hpp"
 #include "service_layer/status/problem_rows.hpp"
 

@@ -5,8 +5,8 @@
 #include <fmt/ranges.h>
 #include <p2p/detail/nearest.hpp>
 
-#include "base/calendar_time.hpp"
-#include "base/units.hpp"
+#include "base/time/calendar_time.hpp"
+#include "base/time/units.hpp"
 #include "model/documents/fields.hpp"
 #include "model/protocol_level.hpp"
 

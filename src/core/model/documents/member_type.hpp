@@ -7,7 +7,7 @@
 #include <optional>
 #include <type_traits>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "model/documents/document.hpp"
 
 namespace p2p {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/impl/proc_net.hpp"
 #include "net/impl/sockaddr.hpp"
 #include "net/sockets/udp_socket.hpp"

@@ -10,7 +10,7 @@
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/impl/proc_net.hpp"
 #include "net/impl/sockaddr.hpp"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <cstring>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

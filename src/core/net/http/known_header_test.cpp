@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "net/impl/head_grammar.hpp"
 
 namespace p2p {

@@ -8,7 +8,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 #include "net/impl/async_socket.hpp"
 #include "net/impl/http_response_parser.hpp"
 

@@ -9,7 +9,7 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/impl/async_socket.hpp"
 

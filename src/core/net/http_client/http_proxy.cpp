@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/lower_case.hpp"
-#include "base/trimmed.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

@@ -13,7 +13,7 @@
 #include <optional>
 #include <string>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "net/http_client/http_proxy.hpp"
 
 namespace p2p {

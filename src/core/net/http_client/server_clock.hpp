@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "net/http_client/http_fetch.hpp"
 
 namespace p2p {

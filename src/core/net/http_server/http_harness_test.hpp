@@ -10,7 +10,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/impl/sockaddr.hpp"
 #include "testing/manual_clock.hpp"

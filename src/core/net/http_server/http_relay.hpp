@@ -10,7 +10,7 @@
 #include <atomic>
 #include <cstddef>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "net/http_server/http_server.hpp"
 
 namespace p2p {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/forwarding_header.hpp"
-#include "base/returned_memory.hpp"
+#include "base/memory/returned_memory.hpp"
 #include "net/impl/http_connection.hpp"
 #include "net/impl/listener.hpp"
 

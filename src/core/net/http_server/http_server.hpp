@@ -29,10 +29,10 @@
 #include <string_view>
 
 #include "base/endpoint.hpp"
-#include "base/log.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/log/log.hpp"
 #include "base/result.hpp"
-#include "base/tally.hpp"
-#include "base/unique_fd.hpp"
+#include "base/threads/tally.hpp"
 #include "net/addresses/client_name.hpp"
 #include "net/http/http_head.hpp"
 #include "net/http/http_limits.hpp"

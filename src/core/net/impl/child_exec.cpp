@@ -14,8 +14,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "base/process_limits.hpp"
-#include "base/spawn.hpp"
+#include "base/processes/process_limits.hpp"
+#include "base/processes/spawn.hpp"
 #include "net/processes/child_exit.hpp"
 
 namespace p2p {

@@ -4,8 +4,8 @@
 #include <array>
 #include <cstring>
 
-#include "base/byte_block.hpp"
-#include "base/trimmed.hpp"
+#include "base/text/byte_block.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/http_server/http_request_reader.hpp"
 #include "net/impl/http_server_context.hpp"
 

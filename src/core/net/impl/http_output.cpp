@@ -4,7 +4,7 @@
 
 #include <sys/socket.h>
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 #include "net/impl/http_connection.hpp"
 #include "net/impl/http_exchange.hpp"
 

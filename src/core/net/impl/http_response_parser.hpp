@@ -8,7 +8,7 @@
 #include <boost/asio/error.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "net/sockets/byte_buffer.hpp"
 

@@ -3,7 +3,7 @@
 #include <new>
 #include <utility>
 
-#include "base/empty_buffer.hpp"
+#include "base/memory/empty_buffer.hpp"
 #include "net/impl/http_connection.hpp"
 #include "net/impl/http_exchange.hpp"
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "net/http_server/http_response_writer.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/impl/poller.hpp"

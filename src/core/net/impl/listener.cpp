@@ -10,7 +10,7 @@
 #include <netinet/tcp.h>
 #include <sys/resource.h>
 
-#include "base/process_limits.hpp"
+#include "base/processes/process_limits.hpp"
 
 namespace p2p {
 namespace {

@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "base/endpoint.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/impl/sockaddr.hpp"
 #include "net/loop/fd_watch.hpp"
 

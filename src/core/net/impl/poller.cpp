@@ -4,7 +4,7 @@
 #include <new>
 #include <system_error>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 
 namespace p2p {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <sys/epoll.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/loop/fd_watch.hpp"
 
 namespace p2p {

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

@@ -3,8 +3,8 @@
 
 #include <openssl/x509.h>
 
-#include "base/lower_case.hpp"
-#include "base/trimmed.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 #include "net/impl/libcurl.hpp"
 #include "net/impl/machine_trust.hpp"
 #include "net/impl/outside_transfer.hpp"

@@ -1,6 +1,6 @@
 #include <charconv>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "net/impl/outside_transfer.hpp"
 #include "net/sockets/dial_host.hpp"

@@ -10,8 +10,8 @@
 #include <thread>
 #include <vector>
 
-#include "base/disk_wait.hpp"
-#include "base/returned_memory.hpp"
+#include "base/files/disk_wait.hpp"
+#include "base/memory/returned_memory.hpp"
 
 namespace p2p {
 

@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <memory>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

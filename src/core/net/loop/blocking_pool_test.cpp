@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/disk_wait.hpp"
+#include "base/files/disk_wait.hpp"
 
 namespace p2p {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "net/loop/native.hpp"
 
 namespace p2p {

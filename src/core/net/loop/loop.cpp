@@ -9,7 +9,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "net/impl/timer_queue.hpp"
 #include "net/loop/blocking_pool.hpp"
 #include "net/loop/native.hpp"

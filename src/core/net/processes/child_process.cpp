@@ -8,8 +8,8 @@
 #include <fcntl.h>
 #include <poll.h>
 
-#include "base/pool_job.hpp"
-#include "base/process_limits.hpp"
+#include "base/processes/process_limits.hpp"
+#include "base/threads/pool_job.hpp"
 #include "net/impl/child_exec.hpp"
 #include "net/loop/fd_watch.hpp"
 #include "net/loop/native.hpp"

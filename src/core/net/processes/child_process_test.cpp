@@ -16,7 +16,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/loop/blocking_pool.hpp"
 #include "net/loop/fd_watch.hpp"
 

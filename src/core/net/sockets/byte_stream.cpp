@@ -8,8 +8,8 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include "base/empty_buffer.hpp"
-#include "base/memory_budget.hpp"
+#include "base/memory/empty_buffer.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/impl/async_socket.hpp"
 #include "net/sockets/byte_buffer.hpp"

@@ -8,7 +8,7 @@
 #include <malloc.h>
 #include <sys/socket.h>
 
-#include "base/memory_budget.hpp"
+#include "base/memory/memory_budget.hpp"
 #include "net/http_server/http_server.hpp"
 
 namespace p2p {

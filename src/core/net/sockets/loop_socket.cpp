@@ -4,7 +4,7 @@
 
 #include <netinet/tcp.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "net/impl/async_socket.hpp"
 #include "net/impl/sockaddr.hpp"
 

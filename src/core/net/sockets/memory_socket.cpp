@@ -5,8 +5,8 @@
 #include <new>
 #include <string>
 
-#include "base/empty_buffer.hpp"
-#include "base/memory_budget.hpp"
+#include "base/memory/empty_buffer.hpp"
+#include "base/memory/memory_budget.hpp"
 
 namespace p2p {
 

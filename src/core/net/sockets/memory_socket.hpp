@@ -15,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "net/sockets/stream_socket.hpp"
 
 namespace p2p {

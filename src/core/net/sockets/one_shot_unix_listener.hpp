@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "net/loop/fd_watch.hpp"
 
 namespace p2p {

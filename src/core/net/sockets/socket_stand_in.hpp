@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 
 namespace p2p {
 

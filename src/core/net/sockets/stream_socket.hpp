@@ -16,8 +16,8 @@
 
 #include <sys/socket.h>
 
-#include "base/clock.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "base/endpoint.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "net/loop/fd_watch.hpp"
 
 namespace p2p {

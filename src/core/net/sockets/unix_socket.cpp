@@ -11,7 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/process_limits.hpp"
+#include "base/processes/process_limits.hpp"
 #include "net/sockets/socket_stand_in.hpp"
 #include "net/sockets/try_connect_unix.hpp"
 

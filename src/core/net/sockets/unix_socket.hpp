@@ -8,8 +8,8 @@
 
 #include <sys/types.h>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 
 namespace p2p {
 

@@ -4,8 +4,8 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "base/digest.hpp"
 #include "base/endpoint.hpp"
+#include "base/secrets/digest.hpp"
 #include "net/impl/machine_trust.hpp"
 #include "net/impl/tls_groups.hpp"
 #include "net/impl/tls_resumption.hpp"

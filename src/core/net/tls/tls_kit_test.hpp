@@ -7,7 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "net/impl/tls_session.hpp"
 #include "net/tls/tls_context.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "access/table/change_outcome.hpp"
 #include "access/table/earlier_nodes.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "pki/ca_bundle.hpp"
 #include "state/network_files.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/digest.hpp"
-#include "base/pool_job.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/threads/pool_job.hpp"
 #include "config/guarded_file.hpp"
 #include "state/network_files.hpp"
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "config/config.hpp"
 #include "model/problems/problem.hpp"
 #include "pki/public_certificate.hpp"

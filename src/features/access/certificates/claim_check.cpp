@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "access/certificates/certificate_renewal.hpp"
-#include "base/lower_case.hpp"
-#include "base/pool_job.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/threads/pool_job.hpp"
 #include "net/addresses/host_port.hpp"
 #include "net/addresses/local_address.hpp"
 #include "state/machine_traits.hpp"

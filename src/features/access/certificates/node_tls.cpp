@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
 #include "net/addresses/host_port.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/files/write_queue.hpp"
 #include "base/result.hpp"
-#include "base/write_queue.hpp"
+#include "base/time/clock.hpp"
 #include "net/sockets/connect.hpp"
 #include "pki/certificate.hpp"
 #include "pki/cluster_ca.hpp"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "fleet/table_rows.hpp"
 #include "model/value_text.hpp"
 #include "state/superseded.hpp"

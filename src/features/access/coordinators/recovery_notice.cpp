@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/value_text.hpp"
 #include "state/restore_mark.hpp"
 

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

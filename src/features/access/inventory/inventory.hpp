@@ -25,8 +25,8 @@
 #include <p2p/value.hpp>
 
 #include "access/inventory/signed_labels.hpp"
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "cluster/cluster_view.hpp"
 
 namespace p2p {

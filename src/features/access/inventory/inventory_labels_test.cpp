@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "access/inventory/inventory.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "testing/manual_clock.hpp"
 
 namespace p2p {

@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "audit/audit_reader.hpp"
-#include "base/json.hpp"
-#include "base/pool_job.hpp"
+#include "base/json/json.hpp"
+#include "base/threads/pool_job.hpp"
 #include "net/addresses/host_port.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/node_id.hpp"

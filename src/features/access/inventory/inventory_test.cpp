@@ -10,7 +10,7 @@
 
 #include "access/inventory/inventory_sync.hpp"
 #include "audit/audit_record.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
 #include "testing/manual_clock.hpp"

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "pki/certificate.hpp"
 #include "pki/enrolment_token.hpp"
 #include "pki/pki_test_kit.hpp"

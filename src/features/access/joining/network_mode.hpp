@@ -5,7 +5,7 @@
 #pragma once
 
 #include "auth/key_ring.hpp"
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "config/config.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/state_dir.hpp"

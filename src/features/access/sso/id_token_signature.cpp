@@ -11,9 +11,9 @@
 #include <dlfcn.h>
 
 #include "access/sso/oidc_messages.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/trimmed.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/trimmed.hpp"
 
 // clang-format off
 #define P2P_CJOSE_FUNCTIONS(X) \

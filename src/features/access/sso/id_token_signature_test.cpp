@@ -8,7 +8,7 @@
 #include <openssl/ec.h>
 #include <openssl/evp.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

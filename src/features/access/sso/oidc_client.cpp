@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "access/sso/id_token_signature.hpp"
-#include "base/json.hpp"
-#include "base/percent_encoding.hpp"
-#include "base/pool_job.hpp"
+#include "base/json/json.hpp"
+#include "base/text/percent_encoding.hpp"
+#include "base/threads/pool_job.hpp"
 #include "config/dial_out.hpp"
 
 namespace p2p {

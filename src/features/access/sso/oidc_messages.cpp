@@ -7,10 +7,10 @@
 #include <p2p/detail/base64.hpp>
 
 #include "auth/jwt_parts.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
-#include "base/percent_encoding.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/percent_encoding.hpp"
 
 namespace p2p {
 namespace {

@@ -7,7 +7,7 @@
 #include "access/cluster_files.hpp"
 #include "access/table/access_preview.hpp"
 #include "access/users/user_texts.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "fleet/format_permit.hpp"
 #include "fleet/table_preview.hpp"
 #include "model/protocol_level.hpp"

@@ -11,7 +11,7 @@
 #include "access/users/rule_texts.hpp"
 #include "access/users/user_texts.hpp"
 #include "auth/key_ring.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {

@@ -7,7 +7,7 @@
 
 #include "auth/access_merge.hpp"
 #include "auth/unreadable_rows.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/network_files.hpp"
 

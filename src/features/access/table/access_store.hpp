@@ -18,11 +18,11 @@
 #include <vector>
 
 #include "auth/access_table.hpp"
-#include "base/clock.hpp"
-#include "base/published.hpp"
-#include "base/random.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/threads/published.hpp"
+#include "base/time/clock.hpp"
 #include "fleet/control_store.hpp"
 #include "fleet/table_signer.hpp"
 #include "fleet/table_store.hpp"

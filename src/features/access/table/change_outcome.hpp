@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
+#include "base/files/transient_error.hpp"
 #include "base/result.hpp"
-#include "base/transient_error.hpp"
 
 namespace p2p {
 

@@ -1,6 +1,6 @@
 #include "access/tokens/token_keys.hpp"
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

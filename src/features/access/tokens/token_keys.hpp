@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "auth/key_ring.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "cluster/cluster_view.hpp"
 
 namespace p2p {

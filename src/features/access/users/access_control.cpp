@@ -10,7 +10,7 @@
 #include "access/users/rule_texts.hpp"
 #include "access/users/user_texts.hpp"
 #include "auth/jwt_parts.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "model/protocol_level.hpp"
 #include "state/cluster_keys.hpp"
 

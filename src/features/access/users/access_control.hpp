@@ -20,8 +20,8 @@
 #include "access/table/access_store.hpp"
 #include "access/table/access_sync.hpp"
 #include "access/tokens/used_tokens.hpp"
-#include "base/clock.hpp"
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
+#include "base/time/clock.hpp"
 #include "pki/certificate_identity.hpp"
 
 namespace p2p {

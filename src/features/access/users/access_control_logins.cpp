@@ -9,8 +9,8 @@
 #include "auth/jwt.hpp"
 #include "auth/jwt_parts.hpp"
 #include "auth/token_endpoint.hpp"
-#include "base/digest.hpp"
-#include "base/units.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

@@ -7,8 +7,8 @@
 #include "access/table/access_preview.hpp"
 #include "access/table/change_outcome.hpp"
 #include "access/users/access_control.hpp"
-#include "base/digest.hpp"
-#include "base/lower_case.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/lower_case.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 
 #include "archive/ignore_rules.hpp"
-#include "base/text_encoding.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/text/text_encoding.hpp"
 
 namespace p2p {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/pool_job.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/threads/pool_job.hpp"
 
 namespace p2p {
 namespace {

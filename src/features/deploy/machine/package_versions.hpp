@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "deploy/machine/service_folders.hpp"
 #include "deploy/machine/service_versions.hpp"
 #include "deploy/packages/package_fetches.hpp"

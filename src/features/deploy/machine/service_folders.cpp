@@ -16,11 +16,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
-#include "base/json.hpp"
-#include "base/read_text.hpp"
-#include "base/user_name.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/json/json.hpp"
+#include "base/processes/user_name.hpp"
+#include "base/secrets/digest.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "hosting/accounts/account_package.hpp"
 #include "hosting/folder/remove_tree.hpp"

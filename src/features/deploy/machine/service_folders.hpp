@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "deploy/machine/folder_edits.hpp"
 #include "deploy/machine/service_versions.hpp"
 #include "deploy/packages/package_store.hpp"

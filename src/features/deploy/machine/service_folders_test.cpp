@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "deploy/deploy_kit_test.hpp"
 
 namespace p2p {

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "archive/package.hpp"
-#include "base/backoff.hpp"
-#include "base/cut_text.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/text/cut_text.hpp"
+#include "base/time/backoff.hpp"
 
 namespace p2p {
 namespace {

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/threads/executor.hpp"
 #include "deploy/machine/service_versions.hpp"
 #include "deploy/reports/service_report.hpp"
 #include "deploy/table/deployment.hpp"

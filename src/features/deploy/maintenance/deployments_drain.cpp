@@ -1,5 +1,5 @@
 // Deployments: planned work. The survey of all copies, the writer's reservations, and the drain of this node.
-#include "base/disk_wait.hpp"
+#include "base/files/disk_wait.hpp"
 #include "deploy/deployments.hpp"
 #include "framework/service_registry.hpp"
 

@@ -1,6 +1,6 @@
 #include "deploy/packages/package_access.hpp"
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 
 namespace p2p {
 namespace {

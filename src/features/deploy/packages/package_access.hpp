@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/executor.hpp"
 #include "base/result.hpp"
+#include "base/threads/executor.hpp"
 #include "deploy/packages/package_fetches.hpp"
 #include "deploy/packages/package_store.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "deploy/plans/new_settings.hpp"
 
 namespace p2p {

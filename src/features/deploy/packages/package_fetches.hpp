@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "deploy/packages/package_store.hpp"
 
 namespace p2p {

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "archive/package.hpp"
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "archive/package.hpp"
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "hosting/settings/service_toml.hpp"
 #include "hosting/settings/vars_toml.hpp"
 #include "model/protocol_level.hpp"

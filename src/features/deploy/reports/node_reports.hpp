@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "deploy/reports/service_report.hpp"
 #include "fleet/leadership.hpp"
 

@@ -1,5 +1,5 @@
 // Deployments of programs: what other features learn about them, and the pace of their rollouts.
-#include "base/calendar_time.hpp"
+#include "base/time/calendar_time.hpp"
 #include "deploy/deployments.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "framework/service_registry.hpp"

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "deploy/reports/service_report.hpp"
 #include "deploy/table/deployment.hpp"
 #include "fleet/broadcast_options.hpp"

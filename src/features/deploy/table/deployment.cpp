@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "archive/package.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

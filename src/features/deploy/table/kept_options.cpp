@@ -1,6 +1,6 @@
 #include "deploy/table/kept_options.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "deploy/cluster_files.hpp"
 
 namespace p2p {

@@ -2,10 +2,10 @@
 
 #include <unistd.h>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 

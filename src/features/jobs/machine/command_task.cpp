@@ -9,7 +9,7 @@
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "channel/sockets.hpp"
 #include "jobs/machine/task_command.hpp"
 #include "jobs/planning/job_request.hpp"

@@ -6,9 +6,9 @@
 #include <sys/mman.h>
 
 #include "audit/reserve_use.hpp"
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
-#include "base/pool_job.hpp"
+#include "base/files/file_io.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/threads/pool_job.hpp"
 #include "channel/channel.hpp"
 #include "feature/task_socket.hpp"
 #include "jobs/planning/job_request.hpp"

@@ -2,8 +2,8 @@
 
 #include <unistd.h>
 
-#include "base/pool_job.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/threads/pool_job.hpp"
 #include "framework/service_registry.hpp"
 #include "service_layer/node_view.hpp"
 

@@ -8,8 +8,8 @@
 #include <system/job_items.hpp>
 #include <system/job_script.hpp>
 
-#include "base/file_io.hpp"
-#include "base/read_text.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
 #include "jobs/planning/job_request.hpp"
 
 namespace p2p {

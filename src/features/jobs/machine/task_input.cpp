@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 
 namespace p2p {
 namespace {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "jobs/output/job_log.hpp"
 #include "jobs/running/job_watcher.hpp"
 

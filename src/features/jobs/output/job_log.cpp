@@ -8,9 +8,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/transient_error.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/files/unique_fd.hpp"
 #include "model/byte_rows.hpp"
 #include "state/spare_files.hpp"
 

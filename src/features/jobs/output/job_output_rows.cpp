@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <p2p/detail/attachment.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/output/job_log.hpp"
 #include "model/byte_rows.hpp"
 

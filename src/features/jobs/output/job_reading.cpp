@@ -5,7 +5,7 @@
 #include <p2p/detail/attachment.hpp>
 #include <p2p/detail/base64.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/planning/job_request.hpp"
 
 namespace p2p {

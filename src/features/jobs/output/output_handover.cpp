@@ -3,7 +3,7 @@
 #include <p2p/detail/base64.hpp>
 #include <sys/stat.h>
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "jobs/planning/job_request.hpp"
 
 namespace p2p {

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "fleet/leadership.hpp"
 #include "jobs/output/job_log.hpp"
 

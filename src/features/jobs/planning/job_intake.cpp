@@ -5,8 +5,8 @@
 
 #include <system/command_environment.hpp>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "jobs/planning/job_obstacles.hpp"
 #include "jobs/planning/service_plan.hpp"
 #include "jobs/restarts/restart_rule.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/planning/job_request.hpp"
 #include "state/spare_files.hpp"
 

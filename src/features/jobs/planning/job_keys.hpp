@@ -12,7 +12,7 @@
 #include <set>
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "fleet/control_store.hpp"
 #include "state/state_dir.hpp"
 

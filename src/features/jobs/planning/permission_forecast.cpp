@@ -4,7 +4,7 @@
 
 #include <system/unit_permission.hpp>
 
-#include "base/pool_job.hpp"
+#include "base/threads/pool_job.hpp"
 #include "channel/task_launch.hpp"
 #include "config/live_config.hpp"
 #include "jobs/kinds/job_kind.hpp"

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <system/job_items.hpp>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "jobs/machine/command_tasks.hpp"
 #include "jobs/planning/job_request.hpp"
 

@@ -16,7 +16,7 @@
 
 #include <system/detached_commands.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "feature/placements.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 

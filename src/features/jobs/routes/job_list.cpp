@@ -7,8 +7,8 @@
 
 #include <fmt/ranges.h>
 
-#include "base/calendar_time.hpp"
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/time/calendar_time.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 

@@ -1,6 +1,6 @@
 #include "jobs/routes/unit_broadcast.hpp"
 
-#include "base/calendar_time.hpp"
+#include "base/time/calendar_time.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/planning/job_request.hpp"
 #include "jobs/saved/job_keepers.hpp"

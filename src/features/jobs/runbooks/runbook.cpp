@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "jobs/planning/job_request.hpp"
 #include "jobs/runbooks/param_pattern.hpp"

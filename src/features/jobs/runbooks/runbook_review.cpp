@@ -4,7 +4,7 @@
 
 #include <re2/re2.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "feature/placements.hpp"
 #include "fleet/availability.hpp"
 #include "fleet/broadcast_options.hpp"

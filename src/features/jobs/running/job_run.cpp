@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "audit/reserve_use.hpp"
-#include "base/json.hpp"
-#include "base/pool_job.hpp"
+#include "base/json/json.hpp"
+#include "base/threads/pool_job.hpp"
 #include "jobs/output/job_output_rows.hpp"
 
 namespace p2p {
@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t mib = std::size_t{1} << 20;
 constexpr std::size_t max_unwritten = 8 * mib;  // in memory while the disk is full; further output is dropped
 /// Of one read, and of rows that wait for the disk. Both together stay below the 1 MiB from which every buffer is mapped
-/// anew (base/returned_memory.hpp).
+/// anew (base/memory/returned_memory.hpp).
 constexpr std::size_t max_read = std::size_t{448} << 10;
 constexpr std::size_t min_read = std::size_t{8} << 10, max_reads_of_all_nodes = 32 * mib;
 /// How far a follower may be behind until the commands wait for it.

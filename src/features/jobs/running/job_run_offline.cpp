@@ -1,5 +1,5 @@
 // JobRun: a job that waits for machines that are off, and runs its command on each when it returns.
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "jobs/output/job_output_rows.hpp"
 #include "jobs/running/job_run.hpp"
 

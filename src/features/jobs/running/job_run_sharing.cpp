@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/output/job_output_rows.hpp"
 #include "jobs/running/job_run.hpp"
 #include "model/byte_rows.hpp"

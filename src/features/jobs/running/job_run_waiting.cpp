@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "jobs/output/job_output_rows.hpp"
 #include "jobs/running/job_run.hpp"
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "fleet/peers.hpp"
 #include "jobs/saved/job.hpp"
 

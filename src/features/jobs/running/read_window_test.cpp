@@ -6,7 +6,7 @@
 #include <p2p/detail/attachment.hpp>
 #include <system/job_items.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "bridge/bridge_harness_test.hpp"
 #include "jobs/running/remote_command.hpp"
 

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "jobs/planning/job_request.hpp"
 #include "jobs/routes/job_summary.hpp"
 #include "model/caller.hpp"

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/json.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/json/json.hpp"
 #include "jobs/running/job_progress.hpp"
 #include "jobs/saved/job_text.hpp"
 #include "model/byte_rows.hpp"

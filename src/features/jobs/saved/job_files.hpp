@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "jobs/output/job_log.hpp"
 #include "jobs/saved/job.hpp"
 #include "state/journal.hpp"

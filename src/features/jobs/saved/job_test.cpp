@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/running/job_progress.hpp"

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 
 namespace p2p {
 namespace {

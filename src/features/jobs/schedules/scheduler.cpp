@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/disk_wait.hpp"
+#include "base/files/disk_wait.hpp"
 #include "fleet/table_preview.hpp"
 #include "jobs/cluster_files.hpp"
 #include "jobs/output/job_output_rows.hpp"

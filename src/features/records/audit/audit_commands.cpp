@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <p2p/detail/nearest.hpp>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

@@ -8,10 +8,10 @@
 
 #include "audit/audit_files.hpp"
 #include "audit/audit_reader.hpp"
-#include "base/disk_wait.hpp"
-#include "base/file_io.hpp"
-#include "base/pool_job.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/disk_wait.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/threads/pool_job.hpp"
 #include "state/disk_space.hpp"
 
 namespace p2p {

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/calendar_time.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/time/calendar_time.hpp"
 #include "bridge/node_selector.hpp"
 #include "model/value_text.hpp"
 

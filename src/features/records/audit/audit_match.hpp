@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "records/audit/audit_commands.hpp"
 
 namespace p2p {

@@ -7,7 +7,7 @@
 #include "audit/audit_chain.hpp"
 #include "audit/audit_test_kit.hpp"
 #include "audit/node_audit.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "records/own_records.hpp"
 #include "records/paging/cluster_cursor.hpp"
 #include "testing/manual_executor.hpp"

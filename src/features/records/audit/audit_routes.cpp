@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "records/audit/audit_match.hpp"

@@ -5,8 +5,8 @@
 #include <tuple>
 #include <utility>
 
-#include "base/backoff.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/time/backoff.hpp"
 
 namespace p2p {
 namespace {

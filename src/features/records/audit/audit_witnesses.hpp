@@ -17,9 +17,9 @@
 
 #include "audit/audit_chain.hpp"
 #include "audit/audit_heads.hpp"
-#include "base/digest.hpp"
-#include "base/executor.hpp"
-#include "base/log.hpp"
+#include "base/log/log.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/threads/executor.hpp"
 #include "fleet/peers.hpp"
 
 namespace p2p {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "telemetry/trace_reader.hpp"
 
 namespace p2p {

@@ -5,8 +5,8 @@
 #include <p2p/detail/nearest.hpp>
 
 #include "auth/policy.hpp"
-#include "base/log_line.hpp"
-#include "base/lower_case.hpp"
+#include "base/log/log_line.hpp"
+#include "base/text/lower_case.hpp"
 #include "records/logs/log_query.hpp"
 
 namespace p2p {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 #include "service_layer/lists/node_filter.hpp"
 #include "service_layer/node_view.hpp"
 

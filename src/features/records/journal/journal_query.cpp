@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <fnmatch.h>
 
-#include "base/calendar_time.hpp"
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
+#include "base/time/calendar_time.hpp"
 
 namespace p2p {
 namespace {

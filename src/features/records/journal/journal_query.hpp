@@ -8,8 +8,8 @@
 
 #include <system/node_records.hpp>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "records/journal/journal_export.hpp"
 
 namespace p2p {

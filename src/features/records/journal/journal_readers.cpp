@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/loop/fd_watch.hpp"
 #include "net/processes/child_process.hpp"
 #include "records/journal/journal_scan.hpp"

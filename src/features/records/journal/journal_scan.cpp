@@ -10,9 +10,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/calendar_time.hpp"
-#include "base/json.hpp"
-#include "base/log.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log.hpp"
+#include "base/time/calendar_time.hpp"
 #include "records/paging/cluster_cursor.hpp"
 
 namespace p2p {

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/backoff.hpp"
+#include "base/time/backoff.hpp"
 #include "records/paging/cluster_page.hpp"
 
 namespace p2p {

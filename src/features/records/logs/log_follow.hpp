@@ -11,8 +11,8 @@
 #include <memory>
 #include <string>
 
-#include "base/executor.hpp"
-#include "base/log_ring.hpp"
+#include "base/log/log_ring.hpp"
+#include "base/threads/executor.hpp"
 #include "model/caller.hpp"
 #include "records/logs/log_query.hpp"
 #include "service_layer/http/followed_stream.hpp"

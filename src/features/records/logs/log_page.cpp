@@ -4,8 +4,8 @@
 #include <charconv>
 #include <functional>
 
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
 #include "records/paging/cluster_cursor.hpp"
 
 namespace p2p {

@@ -10,7 +10,7 @@
 
 #include <system/node_records.hpp>
 
-#include "base/log_ring.hpp"
+#include "base/log/log_ring.hpp"
 #include "records/logs/log_query.hpp"
 
 namespace p2p {

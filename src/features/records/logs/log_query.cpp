@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/calendar_time.hpp"
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/time/calendar_time.hpp"
 #include "service_layer/lists/list_query.hpp"
 #include "service_layer/lists/node_filter.hpp"
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/calendar_time.hpp"
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
 #include "base/result.hpp"
+#include "base/time/calendar_time.hpp"
 #include "service_layer/http/query.hpp"
 
 namespace p2p {

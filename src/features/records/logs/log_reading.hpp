@@ -12,7 +12,7 @@
 
 #include <system/node_records.hpp>
 
-#include "base/log_ring.hpp"
+#include "base/log/log_ring.hpp"
 #include "records/logs/log_page.hpp"
 
 namespace p2p {

@@ -1,8 +1,8 @@
 // GET /logs: the last lines of this node's log, as a list or as a stream. GET /cluster/logs: those of all nodes.
 #include <p2p/detail/nearest.hpp>
 
-#include "base/lower_case.hpp"
-#include "base/units.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/time/units.hpp"
 #include "records/logs/log_follow.hpp"
 #include "records/logs/log_query.hpp"
 #include "records/paging/cluster_follow.hpp"

@@ -1,7 +1,7 @@
 #include "records/paging/cluster_cursor.hpp"
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "service_layer/lists/list_query.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 #include "records/paging/cluster_follow.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 

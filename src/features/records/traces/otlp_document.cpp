@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <p2p/error.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/error_table.hpp"
 
 namespace p2p {

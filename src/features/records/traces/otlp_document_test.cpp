@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 #include <p2p/error.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 
 namespace p2p {
 namespace {

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <p2p/detail/base64.hpp>
 
-#include "base/lower_case.hpp"
-#include "base/trimmed.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "net/addresses/host_port.hpp"
 #include "telemetry/trace_sampler.hpp"
 

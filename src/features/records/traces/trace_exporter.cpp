@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "base/backoff.hpp"
-#include "base/json.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/json/json.hpp"
+#include "base/time/backoff.hpp"
 
 namespace p2p {
 namespace {

@@ -15,8 +15,8 @@
 #include <optional>
 #include <string>
 
-#include "base/log.hpp"
-#include "base/random.hpp"
+#include "base/log/log.hpp"
+#include "base/secrets/random.hpp"
 #include "net/http_client/outside_http.hpp"
 #include "net/loop/loop_thread.hpp"
 #include "records/traces/otlp_document.hpp"

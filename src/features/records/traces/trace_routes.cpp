@@ -4,7 +4,7 @@
 #include <cmath>
 #include <set>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "records/paging/cluster_page.hpp"
 #include "records/records.hpp"
 #include "records/traces/trace_rows.hpp"

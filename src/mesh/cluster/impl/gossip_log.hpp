@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "cluster/log_rate_limiter.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 

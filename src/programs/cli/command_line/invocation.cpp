@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/calendar_time.hpp"
-#include "base/units.hpp"
+#include "base/time/calendar_time.hpp"
+#include "base/time/units.hpp"
 #include "cli/command_line/command.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 #include "cli/connection/absent_nodes.hpp"
 
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
 #include "bridge/node_selector.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"

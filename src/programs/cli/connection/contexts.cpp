@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "net/addresses/host_port.hpp"

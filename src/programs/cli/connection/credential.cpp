@@ -1,7 +1,7 @@
 #include "cli/connection/credential.hpp"
 
-#include "base/json.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/json/json.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
 #include "pki/ca_bundle.hpp"

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/log.hpp"
-#include "base/lower_case.hpp"
+#include "base/log/log.hpp"
+#include "base/text/lower_case.hpp"
 #include "bridge/name_ranges.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/suggestions.hpp"

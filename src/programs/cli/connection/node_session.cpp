@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "auth/access_table.hpp"
-#include "base/read_text.hpp"
-#include "base/units.hpp"
+#include "base/files/read_text.hpp"
+#include "base/time/units.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/saved_sso.hpp"

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "cli/connection/secret_file.hpp"
 
 namespace p2p {

@@ -9,8 +9,8 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
 #include "net/tls/tls_context.hpp"
 
 namespace p2p {

@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/staged_file.hpp"
-#include "base/text_encoding.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/text/text_encoding.hpp"
 #include "config/guarded_file.hpp"
 #include "config/written_path.hpp"
 #include "state/ownership.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 
 namespace p2p {
 

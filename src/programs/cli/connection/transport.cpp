@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "access/certificates/node_tls.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "net/addresses/host_port.hpp"
 #include "pki/certificate_identity.hpp"
 #include "state/network_files.hpp"

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "auth/jwt.hpp"
-#include "base/digest.hpp"
-#include "base/toml.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/toml.hpp"
 #include "cli/connection/saved_sso.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "pki/certificate_identity.hpp"

@@ -12,10 +12,10 @@
 #include <optional>
 #include <string>
 
-#include "base/clock.hpp"
-#include "base/random.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p {
 

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "auth/jwt.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "cli/connection/saved_sso.hpp"
 
 namespace p2p {

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/log.hpp"
-#include "base/units.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

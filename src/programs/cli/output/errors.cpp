@@ -2,8 +2,8 @@
 
 #include <unistd.h>
 
-#include "base/journal.hpp"
-#include "base/log.hpp"
+#include "base/log/journal.hpp"
+#include "base/log/log.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/terminal.hpp"
 #include "model/error_table.hpp"

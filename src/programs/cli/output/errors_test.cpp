@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/golden_test.hpp"
 #include "model/error_table.hpp"
 

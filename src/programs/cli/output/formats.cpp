@@ -1,7 +1,7 @@
 #include "cli/output/formats.hpp"
 
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
 #include "cli/output/terminal.hpp"
 
 namespace p2p {

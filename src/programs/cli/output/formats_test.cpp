@@ -1,6 +1,6 @@
 #include "cli/output/formats.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/golden_test.hpp"
 
 namespace p2p {

@@ -7,7 +7,7 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "cli/output/terminal.hpp"
 
 namespace p2p {

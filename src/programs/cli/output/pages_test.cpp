@@ -1,4 +1,4 @@
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/calls/methods.hpp"
 #include "cli/commands/cluster/status.hpp"
 #include "cli/golden_test.hpp"

@@ -1,6 +1,6 @@
 #include "cli/output/table.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/golden_test.hpp"
 #include "cli/output/lists.hpp"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/json.hpp"
-#include "base/text_encoding.hpp"
+#include "base/json/json.hpp"
+#include "base/text/text_encoding.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/formats.hpp"
 

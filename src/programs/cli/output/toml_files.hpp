@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 
 namespace p2p {
 

@@ -9,7 +9,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "net/loop/fd_watch.hpp"

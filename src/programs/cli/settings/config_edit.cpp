@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/text_encoding.hpp"
-#include "base/toml.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/toml.hpp"
 
 namespace p2p {
 namespace {

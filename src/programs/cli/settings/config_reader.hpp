@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/settings/environment.hpp"
 #include "config/config_keys.hpp"
 #include "config/guarded_file.hpp"

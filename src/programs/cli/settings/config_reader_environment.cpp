@@ -5,8 +5,8 @@
 #include <set>
 
 #include "auth/secret_check.hpp"
-#include "base/lower_case.hpp"
-#include "base/text_encoding.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/text_encoding.hpp"
 #include "cli/settings/config_reader.hpp"
 #include "cli/settings/credentials.hpp"
 #include "config/config_values.hpp"

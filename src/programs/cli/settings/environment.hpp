@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "config/config.hpp"
 
 namespace p2p {

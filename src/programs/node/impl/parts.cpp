@@ -4,8 +4,8 @@
 #include <system/cgroup_limits.hpp>
 
 #include "access/joining/network_mode.hpp"
-#include "base/staged_file.hpp"
-#include "base/units.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/time/units.hpp"
 #include "endpoints/endpoints_feature.hpp"
 #include "framework/event_handlers.hpp"
 #include "net/addresses/local_address.hpp"

@@ -1,6 +1,6 @@
 #include "auth/bearer.hpp"
-#include "base/json.hpp"
-#include "base/write_queue.hpp"
+#include "base/files/write_queue.hpp"
+#include "base/json/json.hpp"
 #include "feature/placements.hpp"
 #include "fleet/routed_broadcast.hpp"
 #include "net/http/http_head.hpp"

@@ -1,10 +1,10 @@
 #include <unistd.h>
 
 #include "access/joining/network_mode.hpp"
-#include "base/json.hpp"
-#include "base/pool_job.hpp"
-#include "base/transient_error.hpp"
-#include "base/units.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/json/json.hpp"
+#include "base/threads/pool_job.hpp"
+#include "base/time/units.hpp"
 #include "config/config_text.hpp"
 #include "hosting/libraries/crash_line.hpp"
 #include "net/addresses/local_address.hpp"

@@ -1,7 +1,7 @@
 #include <charconv>
 
 #include "access/table/access_sync.hpp"
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "node/impl/parts.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "archive/package.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 
 namespace p2p {
 namespace {

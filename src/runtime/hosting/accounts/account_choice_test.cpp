@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
 #include "hosting/settings/service_toml.hpp"
 
 namespace p2p {

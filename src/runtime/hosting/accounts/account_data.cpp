@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include "archive/archive_file.hpp"
-#include "base/file_io.hpp"
-#include "base/random.hpp"
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/secrets/random.hpp"
 #include "hosting/accounts/account_package.hpp"
 #include "hosting/processes/host_launch.hpp"
 #include "launcher/launch_request.hpp"

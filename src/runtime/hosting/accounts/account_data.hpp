@@ -7,7 +7,7 @@
 #include <chrono>
 #include <string>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "host/hosted_service.hpp"
 #include "hosting/accounts/account_choice.hpp"
 #include "net/loop/loop.hpp"

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "archive/package.hpp"
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
+#include "base/secrets/digest.hpp"
 #include "hosting/compiling/compile_command.hpp"
 #include "hosting/settings/service_toml.hpp"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "hosting/folder/snapshot.hpp"
 #include "hosting/hosting_result.hpp"
 

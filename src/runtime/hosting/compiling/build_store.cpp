@@ -12,8 +12,8 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
 #include "hosting/compiling/compile_command.hpp"
 #include "hosting/folder/remove_tree.hpp"
 

@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "hosting/accounts/account_package.hpp"
 
 namespace p2p {

@@ -8,7 +8,7 @@
 #include <sched.h>
 #include <unistd.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 
 namespace p2p {
 namespace {

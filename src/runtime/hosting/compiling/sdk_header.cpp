@@ -9,8 +9,8 @@
 
 #include <sys/stat.h>
 
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
 
 namespace p2p {
 namespace {

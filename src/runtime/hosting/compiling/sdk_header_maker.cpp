@@ -3,9 +3,9 @@
 #include <limits>
 #include <utility>
 
-#include "base/pool_job.hpp"
-#include "base/read_text.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/threads/pool_job.hpp"
 
 namespace p2p {
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "hosting/compiling/compiler.hpp"
 #include "hosting/folder/examination.hpp"
 

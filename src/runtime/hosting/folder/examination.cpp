@@ -5,9 +5,9 @@
 #include <map>
 #include <system_error>
 
+#include "base/files/read_text.hpp"
+#include "base/files/transient_error.hpp"
 #include "base/portable_build.hpp"
-#include "base/read_text.hpp"
-#include "base/transient_error.hpp"
 #include "host/launcher_client.hpp"
 #include "hosting/accounts/account_build.hpp"
 #include "hosting/accounts/account_data.hpp"

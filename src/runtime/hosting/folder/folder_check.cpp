@@ -6,9 +6,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/read_only_mount.hpp"
-#include "base/unique_fd.hpp"
-#include "base/user_name.hpp"
+#include "base/files/read_only_mount.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/processes/user_name.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {

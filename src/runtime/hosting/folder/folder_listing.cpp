@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "archive/package.hpp"
-#include "base/digest.hpp"
-#include "base/file_io.hpp"
-#include "base/toml.hpp"
+#include "base/files/file_io.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/toml.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/folder/misnamed_files.hpp"
 #include "hosting/folder/open_beneath.hpp"

@@ -19,8 +19,8 @@
 
 #include <unistd.h>
 
-#include "base/clock.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/time/clock.hpp"
 #include "hosting/folder/service_source.hpp"
 
 namespace p2p {

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "base/log.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
+#include "base/log/log.hpp"
 #include "net/loop/fd_watch.hpp"
 
 namespace p2p {

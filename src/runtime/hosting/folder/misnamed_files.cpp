@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/settings/service_toml.hpp"
 

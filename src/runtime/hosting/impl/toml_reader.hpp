@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "hosting/hosting_result.hpp"
 
 namespace p2p {

@@ -16,7 +16,7 @@
 #include <ucontext.h>
 #include <unistd.h>
 
-#include "base/journal.hpp"
+#include "base/log/journal.hpp"
 
 namespace p2p {
 namespace {

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <string.h>  // NOLINT: sigabbrev_np is the system's
 
-#include "base/json.hpp"
-#include "base/read_text.hpp"
-#include "base/signal_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/json/json.hpp"
+#include "base/processes/signal_text.hpp"
 #include "framework/service_runtime.hpp"
 #include "hosting/lint/service_description.hpp"
 #include "hosting/processes/host_launch.hpp"

@@ -16,7 +16,7 @@
 
 #include "archive/ignore_rules.hpp"
 #include "archive/package.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "framework/declared_methods.hpp"
 #include "framework/event_handlers.hpp"
 #include "framework/service_instance.hpp"

@@ -7,8 +7,8 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include "base/json.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/json/json.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/impl/program_toml.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "framework/declared_methods.hpp"
 #include "hosting/folder/snapshot.hpp"
 #include "hosting/libraries/library.hpp"

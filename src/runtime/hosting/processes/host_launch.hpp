@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "framework/service_settings.hpp"
 #include "host/host_instance.hpp"
 #include "hosting/folder/service_source.hpp"

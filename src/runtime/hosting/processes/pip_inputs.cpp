@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/digest.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/secrets/digest.hpp"
 #include "hosting/folder/service_source.hpp"
 
 namespace p2p {

@@ -5,8 +5,8 @@
 #include <fstream>
 #include <system_error>
 
-#include "base/digest.hpp"
-#include "base/user_name.hpp"
+#include "base/processes/user_name.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

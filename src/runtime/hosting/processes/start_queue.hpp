@@ -13,7 +13,7 @@
 #include <memory>
 #include <thread>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

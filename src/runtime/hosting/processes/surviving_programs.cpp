@@ -4,9 +4,9 @@
 
 #include <unistd.h>
 
-#include "base/json.hpp"
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/json/json.hpp"
 #include "host/service_unit.hpp"
 #include "hosting/settings/service_toml.hpp"
 #include "model/documents/fields.hpp"

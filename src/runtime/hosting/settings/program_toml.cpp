@@ -5,7 +5,7 @@
 #include <fmt/ranges.h>
 #include <p2p/detail/nearest.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {

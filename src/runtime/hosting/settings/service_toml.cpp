@@ -7,7 +7,7 @@
 #include <p2p/convert.hpp>
 #include <p2p/detail/declaration.hpp>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "hosting/accounts/account_choice.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/impl/program_toml.hpp"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "hosting/settings/misplaced_settings.hpp"
 #include "hosting/temp_folder_kit_test.hpp"
 

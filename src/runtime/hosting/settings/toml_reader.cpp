@@ -6,8 +6,8 @@
 
 #include <p2p/detail/nearest.hpp>
 
-#include "base/json.hpp"
-#include "base/units.hpp"
+#include "base/json/json.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

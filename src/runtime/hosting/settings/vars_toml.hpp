@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "framework/service_settings.hpp"
 
 namespace p2p {

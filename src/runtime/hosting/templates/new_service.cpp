@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/folder/open_beneath.hpp"
 #include "model/method_path.hpp"

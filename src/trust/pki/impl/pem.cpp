@@ -6,7 +6,7 @@
 #include <openssl/core_names.h>
 #include <openssl/pem.h>
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 
 namespace p2p::pki {
 namespace {

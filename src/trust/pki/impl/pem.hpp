@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "pki/impl/openssl.hpp"
 
 namespace p2p::pki {

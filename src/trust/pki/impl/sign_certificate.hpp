@@ -6,8 +6,8 @@
 #include <span>
 #include <string>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "pki/impl/openssl.hpp"
 #include "pki/serial_number.hpp"
 

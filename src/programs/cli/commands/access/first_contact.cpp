@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "access/certificates/node_tls.hpp"
-#include "base/json.hpp"
-#include "base/log_line.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"

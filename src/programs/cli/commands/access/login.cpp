@@ -11,8 +11,8 @@
 
 #include "auth/access_table.hpp"
 #include "auth/jwt_parts.hpp"
-#include "base/log_line.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/log/log_line.hpp"
 #include "base/result.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/command_line/command.hpp"

@@ -6,8 +6,8 @@
 
 #include "access/sso/sso_documents.hpp"
 #include "auth/key_ring.hpp"
-#include "base/digest.hpp"
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
+#include "base/secrets/digest.hpp"
 #include "cli/commands/access/first_contact.hpp"
 #include "cli/commands/access/login.hpp"
 #include "cli/commands/access/newer_routes.hpp"

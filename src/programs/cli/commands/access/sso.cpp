@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "access/sso/sso_table.hpp"
-#include "base/text_encoding.hpp"
+#include "base/text/text_encoding.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/access/newer_routes.hpp"

@@ -2,8 +2,8 @@
 
 #include <ranges>
 
-#include "base/percent_encoding.hpp"
-#include "base/text_encoding.hpp"
+#include "base/text/percent_encoding.hpp"
+#include "base/text/text_encoding.hpp"
 
 namespace p2p {
 namespace {

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "base/log.hpp"
+#include "base/log/log.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/commands/access/sso_callback.hpp"
 #include "net/http_server/http_server.hpp"

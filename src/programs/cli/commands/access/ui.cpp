@@ -8,8 +8,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/log.hpp"
+#include "base/files/file_io.hpp"
+#include "base/log/log.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/access/ui_browser.hpp"
 #include "cli/commands/access/ui_gate.hpp"

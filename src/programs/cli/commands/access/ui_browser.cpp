@@ -8,8 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/processes/spawn.hpp"
 #include "base/result.hpp"
-#include "base/spawn.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/executor.hpp"
+#include "base/threads/executor.hpp"
 
 namespace p2p {
 

@@ -7,7 +7,7 @@
 
 #include "auth/host_check.hpp"
 #include "auth/session.hpp"
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 
 namespace p2p {
 namespace {

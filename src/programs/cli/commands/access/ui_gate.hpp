@@ -15,9 +15,9 @@
 
 #include <sys/types.h>
 
-#include "base/clock.hpp"
-#include "base/random.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/random.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
 #include "net/http_server/http_server.hpp"
 
 namespace p2p {

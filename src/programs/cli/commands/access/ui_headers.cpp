@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <initializer_list>
 
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
 #include "model/error_table.hpp"
 
 namespace p2p {

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "net/http_server/http_server.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/suggestions.hpp"

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/text_encoding.hpp"
+#include "base/text/text_encoding.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/commands/deploy/package_upload.hpp"
 #include "deploy/routes/deployment_request.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "model/documents/document.hpp"
 
 namespace p2p {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/commands/apply/plan.hpp"
 #include "cli/connection/node_session.hpp"
 

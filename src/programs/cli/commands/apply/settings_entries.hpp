@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "bridge/node_selector.hpp"
 #include "config/config_keys.hpp"
 

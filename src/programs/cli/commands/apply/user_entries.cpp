@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "model/documents/fields.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "access/documents/rules.hpp"
 #include "access/documents/users.hpp"
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/commands/apply/plan.hpp"
 
 namespace p2p {

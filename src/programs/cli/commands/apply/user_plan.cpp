@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/percent_encoding.hpp"
+#include "base/text/percent_encoding.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/user_entries.hpp"
 #include "model/definition_digest.hpp"

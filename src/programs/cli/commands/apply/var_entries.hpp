@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/commands/apply/plan.hpp"
 #include "model/batch.hpp"
 #include "vars/var_entry.hpp"

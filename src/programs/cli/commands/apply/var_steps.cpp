@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/apply/named_entries.hpp"
 #include "cli/commands/apply/var_order.hpp"
 #include "model/value_text.hpp"

@@ -12,8 +12,8 @@
 #include <zlib.h>
 
 #include "archive/libarchive.hpp"
-#include "base/file_io.hpp"
-#include "base/units.hpp"
+#include "base/files/file_io.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p::backup {
 namespace {

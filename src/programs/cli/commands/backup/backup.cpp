@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "audit/audit_store.hpp"
-#include "base/file_io.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/staged_file.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/backup/restore_state.hpp"
 #include "cli/commands/backup/state_owner.hpp"

@@ -16,11 +16,11 @@
 #include <unistd.h>
 
 #include "access/table/access_store.hpp"
-#include "base/file_io.hpp"
-#include "base/json.hpp"
-#include "base/random.hpp"
-#include "base/read_text.hpp"
-#include "base/units.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/random.hpp"
+#include "base/time/units.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "cli/output/cells.hpp"
 #include "database/store_snapshot.hpp"

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 #include "cli/commands/backup/archive_reader.hpp"
 
 namespace p2p::backup {

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/user_name.hpp"
+#include "base/files/file_io.hpp"
+#include "base/processes/user_name.hpp"
 #include "cli/commands/setup/packaged_node.hpp"
 #include "cli/settings/config_sources.hpp"
 

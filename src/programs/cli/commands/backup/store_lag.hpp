@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 
 namespace p2p::backup {
 

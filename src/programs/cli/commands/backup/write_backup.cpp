@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "archive/libarchive.hpp"
-#include "base/file_io.hpp"
-#include "base/user_name.hpp"
+#include "base/files/file_io.hpp"
+#include "base/processes/user_name.hpp"
 #include "cli/commands/backup/contents.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "database/store_database.hpp"

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/log.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log.hpp"
 #include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "model/error_table.hpp"

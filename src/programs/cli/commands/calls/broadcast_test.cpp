@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/command_line/parser.hpp"
 #include "cli/connection/node_selection.hpp"
 

@@ -13,7 +13,7 @@
 
 #include <p2p/detail/base64.hpp>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
 #include "client/response_error.hpp"

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/output/cells.hpp"

@@ -5,12 +5,12 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/lower_case.hpp"
-#include "base/text_encoding.hpp"
-#include "base/trimmed.hpp"
-#include "base/units.hpp"
-#include "base/utf8.hpp"
+#include "base/json/json.hpp"
+#include "base/text/lower_case.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/trimmed.hpp"
+#include "base/text/utf8.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/command_line/unquoted_command.hpp"
 #include "cli/commands/calls/parameters.hpp"

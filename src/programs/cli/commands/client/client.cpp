@@ -1,8 +1,8 @@
 // client: shows a short tour of a node, then a prompt if there is a terminal.
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/units.hpp"
+#include "base/json/json.hpp"
+#include "base/time/units.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/client/console.hpp"
 #include "cli/connection/hints.hpp"

@@ -1,7 +1,7 @@
 // nodes, services: lists them, or shows the details of one.
 #include <fmt/format.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/deploy/deployment_marks.hpp"
 #include "cli/commands/services/service_copies.hpp"

@@ -6,7 +6,7 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/terminal.hpp"
 #include "service_layer/status/problem_list.hpp"

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/errors.hpp"

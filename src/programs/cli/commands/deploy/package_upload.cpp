@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "cli/output/cells.hpp"
 #include "client/response_error.hpp"
 #include "deploy/plans/new_settings.hpp"

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "auth/secret_check.hpp"
-#include "base/user_name.hpp"
+#include "base/processes/user_name.hpp"
 #include "cli/output/cells.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/folder/folder_listing.hpp"

@@ -11,7 +11,7 @@
 
 #include "audit/audit_limits.hpp"
 #include "base/endpoint.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "cli/commands/doctor/report.hpp"
 
 namespace p2p {

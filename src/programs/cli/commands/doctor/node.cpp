@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json.hpp"
-#include "base/transient_error.hpp"
+#include "base/files/transient_error.hpp"
+#include "base/json/json.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "node/version.hpp"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "cli/commands/doctor/report.hpp"
 #include "client/p2p_client.hpp"
 

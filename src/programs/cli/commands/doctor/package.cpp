@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "hosting/accounts/account_choice.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "launcher/launch_request.hpp"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "access/sso/id_token_signature.hpp"
-#include "base/clock.hpp"
+#include "base/time/clock.hpp"
 #include "cache/redis_check.hpp"
 #include "cli/output/cells.hpp"
 #include "net/http_client/outside_http.hpp"

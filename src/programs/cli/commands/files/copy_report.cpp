@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 #include "files/file_names.hpp"

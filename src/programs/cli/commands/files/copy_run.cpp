@@ -9,7 +9,7 @@
 #include <fcntl.h>
 #include <sys/eventfd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "cli/commands/files/copy_report.hpp"
 #include "cli/connection/channel_watch.hpp"
 #include "cli/connection/interruptible.hpp"

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/files/copy_run.hpp"
 #include "cli/connection/as_user.hpp"

@@ -3,7 +3,7 @@
 
 #include <sys/stat.h>
 
-#include "base/digest.hpp"
+#include "base/secrets/digest.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/command_line/completion.hpp"
 #include "cli/command_line/invocation.hpp"

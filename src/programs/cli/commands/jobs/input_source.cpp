@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 
 namespace p2p {
 namespace {

@@ -16,8 +16,8 @@
 #include <thread>
 #include <vector>
 
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
 
 namespace p2p {
 

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/random.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/random.hpp"
 #include "cli/commands/jobs/routes/job_summary.hpp"
 #include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "cli/commands/jobs/routes/job_summary.hpp"
 #include "cli/output/cells.hpp"
 

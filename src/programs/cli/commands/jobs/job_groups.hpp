@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "base/digest.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
-#include "base/unique_fd.hpp"
+#include "base/secrets/digest.hpp"
 #include "cli/output/terminal.hpp"
 
 namespace p2p {

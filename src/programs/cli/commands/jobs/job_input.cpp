@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {

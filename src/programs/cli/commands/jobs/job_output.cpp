@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <p2p/detail/base64.hpp>
 
-#include "base/json.hpp"
-#include "base/log_line.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/commands/jobs/routes/job_summary.hpp"
 #include "cli/commands/jobs/saved/job_text.hpp"
 #include "cli/output/cells.hpp"

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/log_line.hpp"
-#include "base/units.hpp"
+#include "base/log/log_line.hpp"
+#include "base/time/units.hpp"
 #include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/jobs/saved/job_text.hpp"
 #include "cli/output/cells.hpp"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/byte_block.hpp"
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
+#include "base/text/byte_block.hpp"
 
 namespace p2p {
 namespace {

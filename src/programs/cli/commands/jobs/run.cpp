@@ -12,10 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/json.hpp"
-#include "base/log_line.hpp"
-#include "base/text_encoding.hpp"
-#include "base/utf8.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log_line.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/utf8.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/jobs/job_following.hpp"

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "base/log_line.hpp"
-#include "base/utf8.hpp"
+#include "base/log/log_line.hpp"
+#include "base/text/utf8.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/commands/jobs/runbook_file.hpp"

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/text_encoding.hpp"
-#include "base/toml.hpp"
+#include "base/json/json.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/toml.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
 

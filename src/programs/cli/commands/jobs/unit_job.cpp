@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/jobs/job_following.hpp"
 #include "cli/commands/jobs/routes/job_summary.hpp"
 #include "cli/commands/jobs/run.hpp"

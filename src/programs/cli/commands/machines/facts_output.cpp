@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/output/csv.hpp"
 #include "cli/output/lists.hpp"
 

@@ -8,7 +8,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/machines/history_chart.hpp"
 #include "cli/connection/one_node.hpp"

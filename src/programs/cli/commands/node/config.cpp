@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/staged_file.hpp"
+#include "base/files/staged_file.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/doctor/package.hpp"
 #include "cli/commands/node/managed_file.hpp"

@@ -4,8 +4,8 @@
 
 #include "access/certificates/node_tls.hpp"
 #include "access/table/access_store.hpp"
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"

@@ -8,7 +8,7 @@
 
 #include "base/endpoint.hpp"
 #include "base/result.hpp"
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "cli/cli_context.hpp"
 #include "config/config.hpp"
 #include "net/http_client/http_proxy.hpp"

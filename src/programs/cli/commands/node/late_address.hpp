@@ -2,8 +2,8 @@
 // node.advertise can be resolved. Neither is a reason to stay down.
 #pragma once
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "config/config.hpp"
 
 namespace p2p {

@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include "base/staged_file.hpp"
+#include "base/files/staged_file.hpp"
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/commands/node/late_address.hpp"
 #include "cli/commands/node/network_start.hpp"

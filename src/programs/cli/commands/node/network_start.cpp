@@ -8,7 +8,7 @@
 
 #include "access/joining/network_mode.hpp"
 #include "access/table/access_store.hpp"
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/settings/credentials.hpp"

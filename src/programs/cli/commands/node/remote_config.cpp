@@ -1,6 +1,6 @@
 #include "cli/commands/node/remote_config.hpp"
 
-#include "base/toml.hpp"
+#include "base/text/toml.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/cells.hpp"

@@ -8,7 +8,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
-#include "base/process_limits.hpp"
+#include "base/processes/process_limits.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/node/late_address.hpp"
 #include "cli/commands/node/managed_file.hpp"

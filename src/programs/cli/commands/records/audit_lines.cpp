@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/log.hpp"
+#include "base/json/json.hpp"
+#include "base/log/log.hpp"
 #include "cli/commands/records/audit_exec.hpp"
 #include "cli/commands/records/audit_shells.hpp"
 #include "cli/output/csv.hpp"

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"

@@ -11,8 +11,8 @@
 
 #include <p2p/value.hpp>
 
-#include "base/clock.hpp"
 #include "base/result.hpp"
+#include "base/time/clock.hpp"
 #include "cli/output/terminal.hpp"
 
 namespace p2p {

@@ -1,7 +1,7 @@
 // Groups start and api: every node responds, and authentication and errors work.
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/self_test/checks.hpp"
 #include "client/response_error.hpp"
 

@@ -1,5 +1,5 @@
 // Group broadcast: every selected node has a row in the response, whatever its outcome.
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/self_test/checks.hpp"
 #include "client/response_error.hpp"
 

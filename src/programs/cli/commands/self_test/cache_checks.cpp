@@ -1,5 +1,5 @@
 // Group cache: results are cached for their TTL, and an invalidation reaches all nodes.
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/self_test/checks.hpp"
 
 namespace p2p {

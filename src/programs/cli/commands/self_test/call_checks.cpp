@@ -1,7 +1,7 @@
 // Group calls: calls that run on another node than the one that receives them.
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/self_test/checks.hpp"
 
 namespace p2p {

@@ -1,6 +1,6 @@
 #include "cli/commands/self_test/checks.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "model/error_table.hpp"
 
 namespace p2p {

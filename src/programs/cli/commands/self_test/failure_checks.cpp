@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/commands/self_test/checks.hpp"
 #include "cli/output/errors.hpp"
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
+#include "base/json/json.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "base/log.hpp"
-#include "base/units.hpp"
+#include "base/log/log.hpp"
+#include "base/time/units.hpp"
 
 namespace p2p {
 namespace {

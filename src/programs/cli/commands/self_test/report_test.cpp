@@ -1,6 +1,6 @@
 #include "cli/commands/self_test/report.hpp"
 
-#include "base/json.hpp"
+#include "base/json/json.hpp"
 #include "cli/golden_test.hpp"
 
 namespace p2p {

@@ -1,7 +1,7 @@
 // test: starts a temporary cluster on this machine and checks it, isolated from running nodes.
 #include <fmt/format.h>
 
-#include "base/units.hpp"
+#include "base/time/units.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/self_test/report.hpp"
 #include "cli/output/errors.hpp"

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "base/json.hpp"
-#include "base/read_text.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/read_text.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/json/json.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/cells.hpp"

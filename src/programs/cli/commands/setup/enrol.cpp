@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/staged_file.hpp"
 #include "cli/commands/backup/state_owner.hpp"
 #include "cli/commands/node/join_cluster.hpp"
 #include "cli/commands/node/network_start.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/secret.hpp"
+#include "base/secrets/secret.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/commands/setup/packaged_node.hpp"
 #include "model/differences.hpp"

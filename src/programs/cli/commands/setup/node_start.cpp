@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/trimmed.hpp"
+#include "base/text/trimmed.hpp"
 #include "cli/commands/doctor/network.hpp"
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/output/cells.hpp"

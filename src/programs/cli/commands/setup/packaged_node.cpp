@@ -10,7 +10,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/settings/installation.hpp"
 

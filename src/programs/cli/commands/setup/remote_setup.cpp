@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/digest.hpp"
-#include "base/json.hpp"
+#include "base/json/json.hpp"
+#include "base/secrets/digest.hpp"
 #include "cli/commands/setup/package_file.hpp"
 #include "cli/commands/setup/ssh_program.hpp"
 #include "cli/output/cells.hpp"

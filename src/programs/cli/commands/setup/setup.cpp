@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/unique_fd.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/unique_fd.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/commands/node/network_start.hpp"

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/staged_file.hpp"
-#include "base/toml.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/text/toml.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/packaged_node.hpp"
 #include "cli/settings/config_edit.hpp"

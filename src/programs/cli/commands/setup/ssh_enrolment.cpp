@@ -8,8 +8,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/log_line.hpp"
+#include "base/files/file_io.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/setup/join_token.hpp"
 #include "cli/commands/setup/ssh_plan.hpp"

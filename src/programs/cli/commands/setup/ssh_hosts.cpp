@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fnmatch.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "bridge/name_ranges.hpp"
 
 namespace p2p {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "archive/package.hpp"
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "bridge/node_names.hpp"
 #include "cli/command_line/node_files.hpp"
 #include "cli/commands/setup/join_token.hpp"

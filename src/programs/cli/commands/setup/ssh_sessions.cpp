@@ -5,7 +5,7 @@
 
 #include <unistd.h>
 
-#include "base/random.hpp"
+#include "base/secrets/random.hpp"
 #include "cli/commands/setup/ssh_program.hpp"
 
 namespace p2p {

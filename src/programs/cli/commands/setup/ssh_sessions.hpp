@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/unique_fd.hpp"
+#include "base/files/unique_fd.hpp"
 #include "cli/cli_context.hpp"
 #include "client/p2p_client.hpp"
 #include "net/processes/child_process.hpp"

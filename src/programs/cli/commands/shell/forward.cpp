@@ -10,8 +10,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
-#include "base/log_line.hpp"
+#include "base/files/file_io.hpp"
+#include "base/log/log_line.hpp"
 #include "channel/sockets.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/channel_watch.hpp"

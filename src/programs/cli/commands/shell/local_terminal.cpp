@@ -2,7 +2,7 @@
 
 #include <sys/ioctl.h>
 
-#include "base/log_line.hpp"
+#include "base/log/log_line.hpp"
 
 namespace p2p {
 

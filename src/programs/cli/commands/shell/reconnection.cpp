@@ -4,8 +4,8 @@
 
 #include <sys/eventfd.h>
 
-#include "base/backoff.hpp"
 #include "base/interrupted.hpp"
+#include "base/time/backoff.hpp"
 #include "net/loop/detached_thread.hpp"
 
 namespace p2p {

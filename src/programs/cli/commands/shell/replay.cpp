@@ -5,8 +5,8 @@
 
 #include <poll.h>
 
-#include "base/log_line.hpp"
-#include "base/staged_file.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/log/log_line.hpp"
 #include "cli/commands/shell/local_terminal.hpp"
 #include "cli/output/errors.hpp"
 #include "shell/cast_events.hpp"

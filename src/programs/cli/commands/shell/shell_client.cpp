@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "cli/output/cells.hpp"
 #include "client/own_token.hpp"
 #include "shell/recording_files.hpp"

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/read_text.hpp"
+#include "base/files/read_text.hpp"
 #include "cli/commands/services/develop.hpp"
 #include "cli/commands/stubs/sources.hpp"
 #include "hosting/folder/folder_listing.hpp"

@@ -6,9 +6,9 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "base/file_io.hpp"
-#include "base/staged_file.hpp"
-#include "base/utf16.hpp"
+#include "base/files/file_io.hpp"
+#include "base/files/staged_file.hpp"
+#include "base/text/utf16.hpp"
 
 namespace p2p::stubs {
 namespace {

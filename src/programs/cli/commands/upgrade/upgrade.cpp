@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "base/digest.hpp"
-#include "base/lower_case.hpp"
+#include "base/secrets/digest.hpp"
+#include "base/text/lower_case.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/deploy/package_upload.hpp"
 #include "cli/commands/jobs/job_following.hpp"

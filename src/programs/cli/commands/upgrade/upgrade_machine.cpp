@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "cli/settings/installation.hpp"
 
 namespace p2p {

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "base/trimmed.hpp"
-#include "base/utf16.hpp"
-#include "base/utf8.hpp"
+#include "base/text/trimmed.hpp"
+#include "base/text/utf16.hpp"
+#include "base/text/utf8.hpp"
 #include "cli/commands/vars/env_remarks.hpp"
 #include "model/var_name.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "base/lower_case.hpp"
+#include "base/text/lower_case.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {

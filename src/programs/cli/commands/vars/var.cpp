@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/utf8.hpp"
+#include "base/text/utf8.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/vars/env_file.hpp"
 #include "cli/commands/vars/var_input.hpp"

@@ -4,10 +4,10 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "base/file_io.hpp"
+#include "base/files/file_io.hpp"
 #include "base/interrupted.hpp"
-#include "base/text_encoding.hpp"
-#include "base/utf16.hpp"
+#include "base/text/text_encoding.hpp"
+#include "base/text/utf16.hpp"
 #include "cli/connection/secret_file.hpp"
 
 namespace p2p {
