@@ -20,9 +20,6 @@ namespace p2p {
 
 class Placements {
  public:
-  /// The protocol level of nodes that know copies, stores, leases and events.
-  static constexpr int first_level = 10;
-
   /// Of the service of this folder on `node`; later placements have higher ones. 0 if it was deployed without a number of
   /// copies. None if it is not deployed there, or that copy has been replaced.
   [[nodiscard]] virtual std::optional<std::uint64_t> epoch(std::string_view folder,

@@ -7,7 +7,6 @@ namespace p2p {
 
 inline constexpr std::string_view var_name_rule =
     "up to 128 letters, digits and underscores, not starting with a digit";
-inline constexpr int vars_level = 10;  ///< the protocol level from which a node can use them
 
 [[nodiscard]] constexpr bool is_var_name(std::string_view name) {
   constexpr std::string_view allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789";

@@ -1,6 +1,7 @@
 #include "control/node_commands.hpp"
 
 #include "model/absent_machines.hpp"
+#include "model/protocol_level.hpp"
 #include "service_layer/dry_run.hpp"
 #include "state/node_id.hpp"
 

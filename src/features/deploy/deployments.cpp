@@ -545,8 +545,8 @@ Result<DeploymentPage> Deployments::change(const std::string& service, const Fle
 
 /// In local mode any node may write the table, and one of protocol level 1 would drop the canaries from it.
 Result<void> Deployments::check_canaries_survive(const FleetNodes& nodes) const {
-  const auto older =
-      std::ranges::find_if(nodes, [](const FleetNode& node) { return !node.is_off && node.row.level() < 2; });
+  const auto older = std::ranges::find_if(
+      nodes, [](const FleetNode& node) { return !node.is_off && node.row.level() < canary_level; });
   if (node_.leadership.is_networked() || older == nodes.end()) return {};
   return fail(Error(Errc::conflict, "canary: " + older->id + " runs an older p2p_admin; nothing was changed")
                   .with("hint", "restart all nodes of this machine with the new release of p2p_admin"));

@@ -8,6 +8,7 @@
 
 #include "channel/sockets.hpp"
 #include "exec/exec_supervisor.hpp"
+#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {
@@ -40,7 +41,7 @@ class ExecFeature final : public Feature {
                                  request.caller, {.action = Action::run, .account = request.user},
                                  {request.node});
                            },
-                       .protocol_level = 5});
+                       .protocol_level = exec_level});
   }
 
   void begin_stop() override {

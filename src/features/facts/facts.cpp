@@ -9,13 +9,12 @@
 #include "base/threads/pool_job.hpp"
 #include "facts/fact_problems.hpp"
 #include "facts/fact_report.hpp"
+#include "model/protocol_level.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::int64_t facts_level = 5;   // the protocol level that has added them
-constexpr std::int64_t copies_level = 9;  // and their copies on all coordinators
 constexpr std::uint64_t max_followed_version = std::uint64_t{1} << 52;  // later ones stay exact in JSON
 constexpr std::chrono::seconds fact_save_interval{10}, time_to_find_coordinators{8};
 /// A new coordinator gets about 50 reports per second. The least delay lets it learn of a node that has just joined.
@@ -177,7 +176,7 @@ std::vector<std::string> Facts::other_running_coordinators() const {
   std::erase_if(others, [view = node_.peers.members()](const std::string& id) {
     const ClusterMember* const member = view->find(id);
     return member == nullptr || !member->is_living() ||
-           system_service::number(member->tag("proto_level")) < copies_level;
+           system_service::number(member->tag("proto_level")) < fact_replicas_level;
   });
   return others;
 }

@@ -11,8 +11,6 @@
 
 namespace p2p {
 
-inline constexpr int settings_level = 10;
-
 /// Takes {actor, job, config}. Responds with {lines}, or with {error, code} if nothing has changed or the change was undone.
 inline constexpr PeerRoute change_settings_route{.verb = "POST",
                                                  .pattern = "/peer/config/change",

@@ -2,6 +2,7 @@
 
 #include "fleet/writer_relay.hpp"
 #include "host/process_fence.hpp"
+#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

@@ -3,6 +3,7 @@
 
 #include "feature/job_spec.hpp"
 #include "fleet/table_preview.hpp"
+#include "model/protocol_level.hpp"
 #include "model/selection_arguments.hpp"
 #include "notify/mute_rights.hpp"
 #include "notify/notifier.hpp"
@@ -150,7 +151,7 @@ void Notifier::set(const RouteChange<NotifyReceiver, ReceiverRow>& change) {
   for (const std::string& id : node_.leadership.other_coordinators())
     if (const ClusterMember* const other = view->find(id); to.is_extended() && other != nullptr &&
                                                            other->is_living() &&
-                                                           other->level() < NotifyReceiver::extended_level)
+                                                           other->level() < extended_receivers_level)
       return change.done(fail(Errc::conflict, "--format and --skip-watched: the coordinator " + id +
                                                   " runs an earlier release; upgrade it first"));
   propose(change, [&](NotifyTable& table) -> Result<ReceiverRow> {

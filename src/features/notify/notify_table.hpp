@@ -20,7 +20,6 @@ inline constexpr RequestRules notify_request_rules{
 
 struct NotifyReceiver {
   enum class Event { failed, problem };
-  static constexpr int extended_level = 11;  ///< of the protocol; see `is_extended`
 
   std::string name{};
   std::string url{}, runbook{};            ///< one of them. Never show the URL

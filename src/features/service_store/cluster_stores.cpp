@@ -1,6 +1,7 @@
 #include "service_store/cluster_stores.hpp"
 
 #include "feature/placements.hpp"
+#include "model/protocol_level.hpp"
 #include "service_store/store_ancestry.hpp"
 #include "service_store/store_conversion.hpp"
 #include "service_store/store_survey.hpp"
@@ -57,7 +58,7 @@ std::string ClusterStores::earlier_coordinator() const {
   const ClusterViewPtr view = node_.peers.members();
   for (const std::string& id : node_.leadership.other_coordinators())
     if (const ClusterMember* const other = view->find(id);
-        other != nullptr && other->is_node() && other->level() < Placements::first_level)
+        other != nullptr && other->is_node() && other->level() < placement_level)
       return "the stores of services refuse writes, because the coordinator " + id +
              " runs an earlier release, which would lose them; upgrade or remove it";
   return {};

@@ -3,6 +3,7 @@
 // hashes and texts are exchanged, and the writer's text wins. A store that either side has converted is left to StoreFollower.
 #include "feature/placements.hpp"
 #include "model/method_path.hpp"
+#include "model/protocol_level.hpp"
 #include "service_store/store_files.hpp"
 
 namespace p2p {
@@ -31,10 +32,10 @@ void StoreFiles::follow_writer() {
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const writer =
       node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;
-  if (writer == nullptr || !writer->is_living() || writer->level() < Placements::first_level)
+  if (writer == nullptr || !writer->is_living() || writer->level() < placement_level)
     return copy_error_.clear();
   if (std::exchange(is_copying_, true)) return;
-  const bool merges = writer->level() >= Lineage::first_level;
+  const bool merges = writer->level() >= lineage_level;
   Value marks = Value::object();
   for (const auto& [name, copy] : copies_) marks.set(name, merges ? copy.mark() : copy.hash);
   node_.peers.request(store_copy_route,

@@ -4,6 +4,7 @@
 
 #include "fleet/table_preview.hpp"
 #include "model/definition_digest.hpp"
+#include "model/protocol_level.hpp"
 #include "model/selection_arguments.hpp"
 #include "model/value_text.hpp"
 #include "model/var_name.hpp"
@@ -220,7 +221,6 @@ void ClusterVars::list(const std::string& machine, const std::string& service, L
 
 /// An earlier release would report the values as applied without a reload. Any coordinator may become the writer.
 Result<void> ClusterVars::check_reload_known(const Selection& selection) const {
-  constexpr int var_reload_level = 15;
   const ClusterViewPtr view = node_.peers.machines();
   std::vector<std::string> older;
   for (const ClusterMember& member : view->members())

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "model/documents/fields.hpp"
+#include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 #include "vars/cluster_files.hpp"
 

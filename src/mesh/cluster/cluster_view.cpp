@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "model/protocol_level.hpp"
+
 namespace p2p {
 
 std::string_view status_name(MemberStatus status) noexcept {
@@ -43,10 +45,7 @@ int ClusterMember::level() const {
   return number;
 }
 
-bool ClusterMember::knows_hubs() const {
-  constexpr int first_level = 8;
-  return level() >= first_level;
-}
+bool ClusterMember::knows_hubs() const { return level() >= hubs_level; }
 
 gossip::Tags ClusterMember::operator_tags() const {
   gossip::Tags user_tags;

@@ -20,9 +20,6 @@
 
 namespace p2p {
 
-/// The protocol level from which a node reports whether its copies are ready, and asks the writer before it is drained.
-inline constexpr int readiness_level = 11;
-
 struct KnownCopy {
   enum class State {
     ready,

@@ -9,6 +9,7 @@
 
 #include "fleet/replicated_table.hpp"
 #include "fleet/table_file.hpp"
+#include "model/protocol_level.hpp"
 #include "state/cluster_file.hpp"
 
 namespace p2p {
@@ -17,7 +18,6 @@ template <class Table>
 class CoordinatorTable {
  public:
   using Edit = typename TableFile<Table>::Edit;
-  static constexpr int first_level = 10;  ///< of the protocol
 
   CoordinatorTable(Peers& peers, const Leadership& leadership, Log& log, const StateDir& state,
                    const TableSpec& spec, const ClusterFile& file)
@@ -98,7 +98,7 @@ class CoordinatorTable {
     const ClusterViewPtr view = peers_.members();
     for (const std::string& id : leadership_.other_coordinators())
       if (const ClusterMember* const other = view->find(id);
-          other != nullptr && other->is_living() && other->level() < first_level)
+          other != nullptr && other->is_living() && other->level() < coordinator_tables_level)
         return fail(Errc::conflict, "the coordinator " + id + " runs an earlier release, which cannot keep " +
                                         name_ + "; upgrade it");
     return {};

@@ -33,7 +33,6 @@ class Lineage {
  public:
   /// Both cost about 40 bytes each in every copy.
   static constexpr std::size_t max_runs = 100, max_stamps = 1000;
-  static constexpr int first_level = 11;  ///< of the protocol
 
   struct Change {
     std::uint64_t run = 0;  ///< the time at which it began, in microseconds

@@ -11,6 +11,7 @@
 #include "base/secrets/secret.hpp"
 #include "fleet/confirmation.hpp"
 #include "fleet/lineage.hpp"
+#include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -150,7 +151,9 @@ void Replication::compare_with_coordinators(const ClusterView& view) {
   if (store_.version() == 0) return;
   for (const std::string& id : leadership_.other_coordinators()) {
     const ClusterMember* const member = view.find(id);
-    if (member == nullptr || member->status != MemberStatus::alive || member->level() < vars_level) continue;
+    if (member == nullptr || member->status != MemberStatus::alive ||
+        member->level() < coordinator_tables_level)
+      continue;
     const std::string mark = fmt::format("{} {}", start_of(*member), store_.version());
     if (std::exchange(compared_[id], mark) == mark) continue;
     notify(std::make_shared<Notice>(own_version(), Secret(std::string(store_.document()))), id,
@@ -164,7 +167,7 @@ void Replication::compare_with_coordinators(const ClusterView& view) {
 void Replication::compare_with_writer(const ClusterView& view) {
   if (tag_suffix_.empty() || store_.hash().empty()) return;
   const ClusterMember* const writer = leadership_.coordinator_in(view);
-  if (writer == nullptr || writer->is_self || writer->level() < Lineage::first_level) return;
+  if (writer == nullptr || writer->is_self || writer->level() < lineage_level) return;
   if (!leadership_.coordinators().empty() && writer->id != leadership_.coordinators().front()) return;
   if (version_of(*writer) != store_.version() && !store_.has_diverged()) return;
   const std::string mark = start_of(*writer).append(store_.hash());

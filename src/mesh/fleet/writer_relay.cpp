@@ -4,6 +4,7 @@
 
 #include "auth/jwt_parts.hpp"
 #include "model/error_table.hpp"
+#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

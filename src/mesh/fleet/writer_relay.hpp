@@ -8,9 +8,6 @@
 
 namespace p2p {
 
-/// The protocol level of coordinators that pass requests on, and accept such requests.
-inline constexpr int relay_level = 11;
-
 /// The route on which coordinators pass on the requests of `direct`.
 [[nodiscard]] constexpr PeerRoute relayed_route(PeerRoute direct, std::string_view pattern) {
   direct.pattern = pattern;

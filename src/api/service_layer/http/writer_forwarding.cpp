@@ -4,6 +4,7 @@
 
 #include "base/secrets/digest.hpp"
 #include "fleet/availability.hpp"
+#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "service_layer/http/query.hpp"
@@ -19,9 +20,6 @@ constexpr milliseconds longest_change{180'000};
 /// A writer that has handed over still responds to the requests that it has begun.
 constexpr milliseconds time_for_former_writer{2000};
 constexpr std::size_t max_forwarded_response = std::size_t{32} << 20;
-
-/// Below this level, a writer notices an unknown `dry_run` only if its name has no %-escapes.
-constexpr int dry_run_level = 15;
 
 std::string text_or_none(const Value& value) { return value.is_string() ? value.as_string() : std::string(); }
 std::int64_t number_or_zero(const Value& value) {
@@ -113,7 +111,7 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
   [[nodiscard]] Result<void> check_writer_knows_query() const {
     const ClusterViewPtr view = api_.node.peers().members();
     const ClusterMember* const writer = view->find(writer_);
-    if (writer != nullptr && writer->level() >= dry_run_level) return {};
+    if (writer != nullptr && writer->level() >= forwarded_dry_run_level) return {};
     const Result<Query> query = Query::parse(copy_.request.http.query, copy_.request.route->query);
     if (!query) return fail(query.error());
     if (query->has("dry_run") && !copy_.request.http.query.contains("dry_run"))

@@ -10,13 +10,12 @@
 #include "access/table/change_outcome.hpp"
 #include "access/table/earlier_nodes.hpp"
 #include "base/secrets/digest.hpp"
+#include "model/protocol_level.hpp"
 #include "pki/ca_bundle.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {
 namespace {
-
-constexpr std::int64_t rotation_level = 7;  // the protocol level from which nodes follow a new CA
 
 /// They would otherwise stay listed, and work with clients that do not check the CA.
 void end_unmoved_credentials(AccessTable& table) {
@@ -150,7 +149,7 @@ Result<void> CaRotation::check_beginning() const {
     return fail(Errc::conflict,
                 "the rotation was begun too often; start a coordinator that has the key of the newest CA, "
                 "and finish it");
-  if (const std::string old = earlier_nodes(parts_.node, rotation_level); !old.empty())
+  if (const std::string old = earlier_nodes(parts_.node, ca_rotation_level); !old.empty())
     return fail(Errc::conflict, "nodes of an earlier release cannot move to a new CA; first upgrade " + old);
   return {};
 }

@@ -8,6 +8,7 @@
 #include "access/table/access_preview.hpp"
 #include "access/table/change_outcome.hpp"
 #include "access/table/earlier_nodes.hpp"
+#include "model/protocol_level.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/generation.hpp"
 #include "state/restore_mark.hpp"
@@ -16,7 +17,6 @@ namespace p2p {
 namespace {
 
 // The protocol levels from which nodes tell a standby from the writer, and from which coordinators run etcd.
-constexpr std::int64_t standby_level = 6, etcd_level = 7;
 
 std::unexpected<Error> lacks_etcd(const std::string& machine) {
   return fail(Errc::conflict, "three or more coordinators need etcd, which is not installed on " + machine,

@@ -21,8 +21,6 @@
 namespace p2p {
 namespace {
 
-constexpr int label_level = 5;  // the protocol level from which nodes store labels
-
 /// A machine checks rules against its own labels, so it gets a change at once, and not only with the inventory.
 constexpr PeerRoute label_notice{.verb = "POST",
                                  .pattern = "/peer/labels",
@@ -53,7 +51,7 @@ void notify_machine(AccessContext& node, const InventorySync& inventory, const s
   const Machine* const machine = inventory.inventory().find(id);
   if (member == nullptr || machine == nullptr || !member->is_living())
     return done(fail(Errc::node_unreachable, "the machine is off; it gets its labels when it returns"));
-  if (node.view.row_of(*member).level() < label_level)
+  if (node.view.row_of(*member).level() < labels_level)
     return done(fail(Errc::unavailable, "it runs an older release, and gets its labels when it is upgraded"));
   request_confirmation(
       node.peers, label_notice,

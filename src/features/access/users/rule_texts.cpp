@@ -15,9 +15,6 @@
 namespace p2p {
 namespace {
 
-constexpr int rules_level = 5;           // the protocol level from which nodes know rules
-constexpr int runbook_rules_level = 10;  // and those for runbooks, and those that expire
-
 RuleMachine rule_machine_of(const ClusterMember& member) {
   const std::string_view tag = member.tag("proto_level");
   int level = 1;

@@ -2,6 +2,7 @@
 
 #include "fleet/availability.hpp"
 #include "fleet/writer_relay.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "deploy/placement/copy_placer.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {

@@ -75,7 +75,7 @@ Result<void> Deployments::raise_format() {
 
 /// Any other writer would drop the copies from the table.
 Result<void> Deployments::check_copies_survive(const Copies& copies, const FleetNodes& nodes) const {
-  const int level = copies.replace_unhealthy.count() > 0 ? readiness_level : first_level;
+  const int level = copies.replace_unhealthy.count() > 0 ? readiness_level : placement_level;
   for (const FleetNode& node : nodes)
     if (node.row.level() < level &&
         (node_.leadership.is_networked() ? std::ranges::count(node_.leadership.coordinators(), node.id) > 0

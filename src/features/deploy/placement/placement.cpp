@@ -54,7 +54,7 @@ class CopySlots {
 
 }  // namespace
 
-bool knows_copies(const FleetNode& node) { return node.row.level() >= Placements::first_level; }
+bool knows_copies(const FleetNode& node) { return node.row.level() >= placement_level; }
 
 bool can_take_copy(const FleetNode& node) {
   return node.drain == DrainStage::none && node.responds() && node.row.state != "draining" &&

@@ -135,7 +135,7 @@ Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
             .with("hint",
                   "deploy the service without --canary, or undo that rollout: p2p_admin deploy rollback " +
                       current.service));
-  const auto older = ids_of(chosen, [](const FleetNode& node) { return node.row.level() < 2; });
+  const auto older = ids_of(chosen, [](const FleetNode& node) { return node.row.level() < canary_level; });
   if (older.empty()) return {};
   return fail(
       Error(Errc::conflict,

@@ -15,18 +15,18 @@ namespace p2p {
 namespace {
 
 /// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key, and * is any key.
-constexpr std::pair<std::string_view, int> new_setting_keys[] = {{"interchangeable", 9},
-                                                                 {"health", 9},
-                                                                 {"vars", 10},
-                                                                 {"events", 10},
-                                                                 {"exclusive", 10},
-                                                                 {"health.warm_up", 11},
-                                                                 {"limits.tasks", 12},
-                                                                 {"isolation=account", 12},
-                                                                 {"isolation=auto", 12},
+constexpr std::pair<std::string_view, int> new_setting_keys[] = {{"interchangeable", health_level},
+                                                                 {"health", health_level},
+                                                                 {"vars", vars_level},
+                                                                 {"events", placement_level},
+                                                                 {"exclusive", placement_level},
+                                                                 {"health.warm_up", readiness_level},
+                                                                 {"limits.tasks", accounts_level},
+                                                                 {"isolation=account", accounts_level},
+                                                                 {"isolation=auto", accounts_level},
                                                                  {"program", programs_level},
-                                                                 {"nodejs", 15},
-                                                                 {"vars.*.type", 15},
+                                                                 {"nodejs", nodejs_level},
+                                                                 {"vars.*.type", var_types_level},
                                                                  {"promote_late_calls", late_calls_level},
                                                                  {"start=debug", late_calls_level}};
 
@@ -77,7 +77,7 @@ std::vector<std::string> settings_warnings_in(const ArchiveFile& archive) {
 std::vector<std::string> later_settings(const std::vector<std::string>& keys) {
   std::vector<std::string> later;
   for (const auto& [key, level] : new_setting_keys)
-    if (level > new_settings_level && std::ranges::count(keys, key) > 0) later.emplace_back(key);
+    if (level > settings_check_level && std::ranges::count(keys, key) > 0) later.emplace_back(key);
   if (std::ranges::count(keys, large_package_setting) > 0) later.emplace_back(large_package_setting);
   return later;
 }

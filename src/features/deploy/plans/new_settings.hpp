@@ -15,8 +15,6 @@
 
 namespace p2p {
 
-inline constexpr int new_settings_level = 10;  ///< the protocol level from which coordinators check them
-
 /// Listed beside the key if its value is true.
 inline constexpr std::string_view exclusive_setting = "exclusive=true";
 /// No key: listed if the package exceeds the limits of earlier releases.
@@ -29,7 +27,7 @@ inline constexpr std::string_view large_package_setting = "large_package";
 /// About settings that every node accepts, but that hardly do what was meant.
 [[nodiscard]] std::vector<std::string> settings_warnings_in(const ArchiveFile& archive);
 
-/// Those that came after `new_settings_level`. A coordinator that is too old for one ignores it, so the client checks them too.
+/// Those that came after `settings_check_level`. A coordinator that is too old for one ignores it, so the client checks them too.
 [[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);
 
 /// conflict if `keys` say that the package is large, and some of these nodes cannot store it.

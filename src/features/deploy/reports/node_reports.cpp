@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "fleet/writer_relay.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {

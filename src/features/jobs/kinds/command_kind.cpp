@@ -7,6 +7,7 @@
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/running/job_vars.hpp"
 #include "jobs/running/remote_command.hpp"
+#include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {

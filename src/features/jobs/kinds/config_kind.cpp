@@ -2,6 +2,7 @@
 #include "config/shown_values.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/node_settings.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -74,8 +75,8 @@ class ConfigJobKind final : public JobKind {
   [[nodiscard]] std::string_view name() const override { return "config"; }
   [[nodiscard]] JobTraits traits(const JobSpec& /*spec*/) const override {
     return {.right = {.action = Action::run, .account = "root"},
-            .coordinator_level = settings_level,
-            .worker_level = settings_level};
+            .coordinator_level = config_set_level,
+            .worker_level = config_set_level};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {

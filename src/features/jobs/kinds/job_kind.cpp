@@ -7,6 +7,7 @@
 #include "fleet/availability.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/remote_command.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 
@@ -18,7 +19,6 @@ std::span<const JobKind* const> job_kinds() {
 }
 
 JobTraits traits_of(const JobSpec& spec) {
-  constexpr std::int64_t runbook_level = 10;
   JobTraits traits = kind_of(spec).traits(spec);
   if (spec.waits_for_jobs) traits.coordinator_level = std::max(traits.coordinator_level, patch_level);
   if (spec.keeps_available)
@@ -26,7 +26,7 @@ JobTraits traits_of(const JobSpec& spec) {
   if (spec.runbook.name.empty()) return traits;
   traits.right = {.action = Action::runbook, .object = spec.runbook.name};
   traits.has_rivals = spec.batch.has_value();
-  traits.coordinator_level = std::max(traits.coordinator_level, runbook_level);
+  traits.coordinator_level = std::max(traits.coordinator_level, runbooks_level);
   return traits;
 }
 
@@ -67,7 +67,6 @@ std::unique_ptr<MachineCall> JobKind::make_call(CommandCalls& calls, MachineCall
 
 Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
   constexpr std::array<std::string_view, 4> texts{"command", "script", "script_base64", "arguments"};
-  constexpr std::int64_t credential_level = 9;  // earlier releases refuse the parameter
   Value params{{"job", job.id}}, request = Value::object();
   if (job.spec.timeout) params.set("timeout_ms", job.spec.timeout->count());
   write(job.spec, request);
@@ -77,7 +76,7 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
     params.set(member == "as" ? "user" : member == "stdin" ? "input" : member, std::move(value));
   }
   if (Value env = env_with_params(job.spec); env.size() > 0) params.set("env", std::move(env));
-  if (job.by.credential && node.protocol_level >= credential_level)
+  if (job.by.credential && node.protocol_level >= job_credential_level)
     params.set("credential", job.by.credential->to_value());
   if (traits(job.spec).restarts_nodes && node.protocol_level >= patch_level)
     params.set("restart", RestartOptions::of(job.spec).to_value());

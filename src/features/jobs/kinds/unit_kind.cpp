@@ -6,6 +6,7 @@
 #include "jobs/kinds/job_kind.hpp"
 #include "model/failure_rule.hpp"
 #include "model/may_have_run.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -153,7 +154,7 @@ class UnitKind final : public JobKind {
     return {.right = {.action = Action::unit, .object = of(spec).name},
             .changed_unit = of(spec).name,
             .quota = "unit job",
-            .coordinator_level = 9};
+            .coordinator_level = job_planning_level};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {

@@ -7,6 +7,7 @@
 #include "jobs/planning/job_plan.hpp"
 #include "jobs/restarts/restart_rule.hpp"
 #include "jobs/running/remote_command.hpp"
+#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -55,7 +56,6 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
   }
 
  private:
-  static constexpr std::int64_t upgrade_level = 8;  // from which a package has the upgrade program
   static constexpr std::chrono::hours longest_check{1};
 
   UpgradeJob& upgrade() { return std::get<UpgradeJob>(result_.spec.work); }

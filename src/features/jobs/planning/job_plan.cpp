@@ -8,6 +8,7 @@
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/restarts/restart_rule.hpp"
+#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

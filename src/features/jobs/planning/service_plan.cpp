@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "jobs/kinds/job_kind.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {

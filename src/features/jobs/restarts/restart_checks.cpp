@@ -8,6 +8,7 @@
 #include "config/live_config.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/kinds/upgrade_command.hpp"
+#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

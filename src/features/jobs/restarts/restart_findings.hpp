@@ -14,9 +14,6 @@ namespace p2p {
 
 struct JobSpec;
 
-/// The protocol level from which a machine checks itself before a restart, and can be patched.
-inline constexpr std::int64_t patch_level = 10;
-
 /// The parameter `restart` of system.start_command.
 struct RestartOptions {
   bool is_forced = false, waits_for_jobs = false;

@@ -18,7 +18,6 @@ constexpr TableSpec runbook_table_spec{
     .format = {.name = "runbooks", .prefix = "runbooks\n", .max_bytes = 3 * RunbookTable::max_export},
     .path = "/peer/runbooks",
     .logger = "Jobs"};
-constexpr int extended_runbooks_level = 15;  // of the protocol; see Runbook::extended_part
 
 }  // namespace
 

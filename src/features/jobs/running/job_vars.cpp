@@ -4,6 +4,7 @@
 
 #include "feature/feature.hpp"
 #include "feature/variables.hpp"
+#include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {

@@ -5,6 +5,7 @@
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/job_vars.hpp"
 #include "model/may_have_run.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -18,9 +19,6 @@ constexpr seconds keepalive_interval{10};
 /// After a takeover. Later, a detached command that has run could have been forgotten by its node.
 constexpr seconds time_to_start_for_other{240};
 constexpr int max_starts = 5;
-constexpr std::int64_t env_level = 3;       // the protocol level from which start_command takes `env`
-constexpr std::int64_t detached_level = 4;  // and `user`, `input` and `reboot`
-constexpr std::int64_t await_start_level = 10;
 constexpr unsigned max_halvings = 4;
 
 /// Whether the method has certainly not run, so that the error is final.
@@ -77,7 +75,7 @@ RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, const JobNode& no
     : calls_(calls),
       where_(std::move(where)),
       node_(node.id),
-      reads_chunks_(node.protocol_level >= 2),
+      reads_chunks_(node.protocol_level >= output_chunks_level),
       reads_with_start_(node.protocol_level >= await_start_level),
       listener_(listener),
       window_(
@@ -180,12 +178,12 @@ void RemoteCommand::on_probe(const Result<Value>& result) {
 void RemoteCommand::send_start() {
   if (wants_stop_) return end({.status = JobNodeStatus::cancelled, .certainty = Certainty::not_run});
   // An earlier release would refuse the call too, but write the values into its audit log.
-  if (!params_["env"].is_null() && calls_.protocol_level(node_) < env_level)
+  if (!params_["env"].is_null() && calls_.protocol_level(node_) < job_env_level)
     return end({.certainty = Certainty::not_run,
                 .error = "the node is unknown or runs an earlier release, which lacks --env; look for it in "
                          "`p2p_admin nodes`, and upgrade it if it is listed"});
   for (const auto& [member, option] : {std::pair{"user", "--as"}, {"input", "--stdin"}, {"reboot", "reboot"}})
-    if (!params_[member].is_null() && calls_.protocol_level(node_) < detached_level)
+    if (!params_[member].is_null() && calls_.protocol_level(node_) < detached_jobs_level)
       return end({.certainty = Certainty::not_run,
                   .error = std::string("the node is unknown or runs an earlier release, which lacks ") +
                            option + "; look for it in `p2p_admin nodes`, and upgrade it if it is listed"});

@@ -4,6 +4,7 @@
 
 #include "jobs/planning/service_plan.hpp"
 #include "jobs/restarts/restart_findings.hpp"
+#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

@@ -22,8 +22,6 @@
 namespace p2p {
 namespace {
 
-/// The protocol level from which nodes understand ranges, upper case, host names, `include_left` and `skip_off`.
-constexpr int selection_level = 2;
 constexpr std::size_t max_names_in_warning = 10;
 
 /// The rows of /cluster/nodes; none when the token may not read them.
@@ -35,8 +33,8 @@ Result<NodeRows> fetch_node_rows(P2PClient& client) {
 }
 
 bool is_older_node(const NodeRows& rows) {
-  return std::ranges::any_of(rows,
-                             [](const NodeRow& row) { return row.is_self && row.level() < selection_level; });
+  return std::ranges::any_of(
+      rows, [](const NodeRow& row) { return row.is_self && row.level() < selector_ranges_level; });
 }
 
 std::vector<std::string> matching_ids(const NodeSelector& select, const NodeRows& rows) {

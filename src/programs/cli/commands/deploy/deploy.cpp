@@ -41,11 +41,8 @@ Error with_deployment_hint(P2PClient& client, const std::string& name, Error err
 
 // ---------------------------------------------------------------- the plan
 
-constexpr int dry_run_level = 2, same_nodes_level = 9,
-              copies_level = 10;  // the protocol levels that have added these members
-
 /// Whether the node that makes changes may be below this protocol level. Such a node refuses the unknown member.
-bool is_refused_as_unknown(P2PClient& client, const Error& error, int level = dry_run_level) {
+bool is_refused_as_unknown(P2PClient& client, const Error& error, int level = deploy_dry_run_level) {
   if (error.code() != Errc::invalid_params && error.code() != Errc::invalid_request) return false;
   const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   return known && std::ranges::any_of((*known)["nodes"].as_array(), [level](const Value& row) {
@@ -164,7 +161,8 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
     };
     // The release of a machine that is off may not be known.
     const Value& version = row["metadata"]["version"];
-    const bool is_older = version.is_string() && !version.as_string().empty() && protocol_level_of(row) < 2;
+    const bool is_older =
+        version.is_string() && !version.as_string().empty() && protocol_level_of(row) < canary_level;
     if (is_older && std::ranges::any_of(plan["nodes"].as_array(), is_planned))
       older.push_back(cell_text(row["node_id"]));
   }
@@ -270,14 +268,14 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   const bool needs_copies =
       args.has("copies") || args.has("replace-after") ||
       std::ranges::count(listed_names(std::as_const(body)["settings"]), exclusive_setting) > 0;
-  if (!plan && needs_copies && is_refused_as_unknown(client, plan.error(), copies_level))
+  if (!plan && needs_copies && is_refused_as_unknown(client, plan.error(), placement_level))
     return fail(too_old_for("--copies"));
   if (!plan && args.has("replace-unhealthy") && is_refused_as_unknown(client, plan.error(), readiness_level))
     return fail(too_old_for("--replace-unhealthy"));
   if (!plan && args.has("same-nodes") && is_refused_as_unknown(client, plan.error(), same_nodes_level))
     return fail(too_old_for("--same-nodes"));
   if (!plan && body.find("settings") != nullptr &&
-      is_refused_as_unknown(client, plan.error(), new_settings_level)) {
+      is_refused_as_unknown(client, plan.error(), settings_check_level)) {
     if (auto checked = check_settings_here(args, client, body); !checked) return fail(checked.error());
     plan = post_deployment(args, cli, client, body, true);
   }

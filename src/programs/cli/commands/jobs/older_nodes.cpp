@@ -17,8 +17,6 @@
 namespace p2p {
 namespace {
 
-constexpr std::int64_t planning_level = 9;
-
 Result<NodeRows> cluster_rows(P2PClient& client) {
   const Result<Value> list = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!list) return fail(list.error());
@@ -225,7 +223,7 @@ Result<bool> can_run_unit_job(P2PClient& client, const Value& body) {
   const Result<NodeRows> rows = cluster_rows(client);
   if (rows)
     return std::ranges::none_of(*rows, [](const NodeRow& row) {
-      return (row.is_self || row.is_coordinator()) && !row.is_off() && row.level() < planning_level;
+      return (row.is_self || row.is_coordinator()) && !row.is_off() && row.level() < job_planning_level;
     });
   if (rows.error().code() != Errc::forbidden) return fail(rows.error());
   // An older node refuses a token for units before it reads the request.
