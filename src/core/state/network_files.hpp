@@ -5,7 +5,7 @@
 //   tls/ca.next.key        the key of the next CA, during a rotation; tls/ca.pem then has three certificates (pki/ca_bundle.hpp)
 //   tls/ca.retired.pem     the certificates of earlier CAs, which are no longer trusted
 //   tls/joined             exists if this machine got the CA's key by joining as a coordinator
-//   etcd/                  the files of etcd, on three or more coordinators (store/etcd_folder.hpp)
+//   etcd/                  the files of etcd, on three or more coordinators (etcd/etcd_folder.hpp)
 //   access.json            the access table, signed by the CA (access/table/access_store.hpp)
 //   access.other-N.json    access tables that have diverged from it, until they are merged
 //   tls/node-<id>.pem      the certificate of a node of this directory

@@ -22,10 +22,10 @@
 #include "access/sso/sso_logins.hpp"
 #include "access/tokens/peer_identity.hpp"
 #include "access/users/access_control.hpp"
+#include "etcd/etcd_store.hpp"
 #include "feature/machine_inventory.hpp"
 #include "model/rights.hpp"
 #include "state/cluster_keys.hpp"
-#include "store/etcd_store.hpp"
 
 namespace p2p {
 

@@ -6,8 +6,8 @@
 #include <p2p/detail/base64.hpp>
 
 #include "base/secrets/digest.hpp"
+#include "etcd/store_mirror.hpp"
 #include "service_store/store_request.hpp"
-#include "store/store_mirror.hpp"
 
 namespace p2p {
 namespace {

@@ -2,7 +2,7 @@
 // join tokens, the inventory, the deployments and the key that signs tokens.
 //
 // With one or two coordinators their files are enough, and this class does nothing. From three on it is *shared*
-// (store/etcd_store.hpp): a document counts once a majority of the coordinators has it. Its owner does the same in both cases:
+// (etcd/etcd_store.hpp): a document counts once a majority of the coordinators has it. Its owner does the same in both cases:
 //
 //   store.add("labels", {.read = ..., .apply = ...});                // once, while it is installed
 //   if (auto committed = store.commit("labels", text); !committed) return committed;

@@ -17,9 +17,9 @@
 #include "access/coordinators/recovery_notice.hpp"
 #include "access/documents/roster.hpp"
 #include "access/users/access_control.hpp"
+#include "etcd/etcd_store.hpp"
 #include "feature/feature.hpp"
 #include "model/problems/problem.hpp"
-#include "store/etcd_store.hpp"
 
 namespace p2p {
 

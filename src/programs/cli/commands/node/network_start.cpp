@@ -13,12 +13,12 @@
 #include "cli/connection/secret_file.hpp"
 #include "cli/settings/credentials.hpp"
 #include "client/p2p_client.hpp"
+#include "etcd/etcd_program.hpp"
 #include "node/node_cluster.hpp"
 #include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"
 #include "state/saved_start.hpp"
-#include "store/etcd_program.hpp"
 
 namespace p2p {
 namespace {

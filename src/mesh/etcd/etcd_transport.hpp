@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "channel/channel_host.hpp"
+#include "etcd/etcd_folder.hpp"
 #include "fleet/peers.hpp"
 #include "net/loop/fd_watch.hpp"
-#include "store/etcd_folder.hpp"
 
 namespace p2p {
 

@@ -1,9 +1,9 @@
-#include "store/store_plan.hpp"
+#include "etcd/store_plan.hpp"
 
 #include <algorithm>
 
-#include "store/etcd_folder.hpp"
-#include "store/store_mirror.hpp"
+#include "etcd/etcd_folder.hpp"
+#include "etcd/store_mirror.hpp"
 
 namespace p2p {
 

@@ -8,10 +8,10 @@
 #include <fmt/ranges.h>
 
 #include "base/files/disk_wait.hpp"
+#include "etcd/etcd_store.hpp"
+#include "etcd/writer_key.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "net/http_client/server_clock.hpp"
-#include "store/etcd_store.hpp"
-#include "store/writer_key.hpp"
 
 namespace p2p {
 namespace {

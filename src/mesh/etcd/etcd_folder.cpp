@@ -1,4 +1,4 @@
-#include "store/etcd_folder.hpp"
+#include "etcd/etcd_folder.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 // EtcdStore: transactions on the entries of the services' stores. Their changes share one queue, which documents never enter.
 #include <utility>
 
-#include "store/etcd_store.hpp"
-#include "store/writer_key.hpp"
+#include "etcd/etcd_store.hpp"
+#include "etcd/writer_key.hpp"
 
 namespace p2p {
 namespace {

@@ -1,12 +1,12 @@
 // EtcdStore: joining and leaving a group, following its documents, and becoming the writer.
-#include "store/etcd_store.hpp"
+#include "etcd/etcd_store.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "store/writer_key.hpp"
+#include "etcd/writer_key.hpp"
 
 namespace p2p {
 namespace {

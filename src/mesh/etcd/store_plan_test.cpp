@@ -1,4 +1,4 @@
-#include "store/store_plan.hpp"
+#include "etcd/store_plan.hpp"
 
 #include <gtest/gtest.h>
 

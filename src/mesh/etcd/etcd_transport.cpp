@@ -1,4 +1,4 @@
-#include "store/etcd_transport.hpp"
+#include "etcd/etcd_transport.hpp"
 
 #include <algorithm>
 

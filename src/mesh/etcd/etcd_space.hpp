@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
-#include "store/etcd_client.hpp"
-#include "store/store_plan.hpp"
+#include "etcd/etcd_client.hpp"
+#include "etcd/store_plan.hpp"
 
 namespace p2p {
 

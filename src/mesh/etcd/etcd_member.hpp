@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
-#include "store/etcd_client.hpp"
-#include "store/etcd_process.hpp"
-#include "store/etcd_space.hpp"
-#include "store/etcd_transport.hpp"
-#include "store/store_plan.hpp"
+#include "etcd/etcd_client.hpp"
+#include "etcd/etcd_process.hpp"
+#include "etcd/etcd_space.hpp"
+#include "etcd/etcd_transport.hpp"
+#include "etcd/store_plan.hpp"
 
 namespace p2p {
 

@@ -1,4 +1,4 @@
-#include "store/store_mirror.hpp"
+#include "etcd/store_mirror.hpp"
 
 #include <algorithm>
 #include <array>

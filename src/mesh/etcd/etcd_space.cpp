@@ -1,4 +1,4 @@
-#include "store/etcd_space.hpp"
+#include "etcd/etcd_space.hpp"
 
 #include <p2p/detail/base64.hpp>
 

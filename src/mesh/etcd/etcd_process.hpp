@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "base/log/log.hpp"
+#include "etcd/etcd_client.hpp"
+#include "etcd/etcd_folder.hpp"
+#include "etcd/etcd_program.hpp"
 #include "net/processes/child_process.hpp"
-#include "store/etcd_client.hpp"
-#include "store/etcd_folder.hpp"
-#include "store/etcd_program.hpp"
 
 namespace p2p {
 

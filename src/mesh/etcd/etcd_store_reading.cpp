@@ -1,7 +1,7 @@
 // EtcdStore: reads the store into its mirror, one page at a time.
 #include <utility>
 
-#include "store/etcd_store.hpp"
+#include "etcd/etcd_store.hpp"
 
 namespace p2p {
 namespace {

@@ -1,4 +1,4 @@
-#include "store/etcd_member.hpp"
+#include "etcd/etcd_member.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "store/etcd_process.hpp"
+#include "etcd/etcd_process.hpp"
 
 #include <algorithm>
 #include <csignal>

@@ -10,7 +10,7 @@
 
 #include <p2p/detail/base64.hpp>
 
-#include "store/store_mirror.hpp"
+#include "etcd/store_mirror.hpp"
 
 namespace p2p {
 

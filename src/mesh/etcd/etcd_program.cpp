@@ -1,4 +1,4 @@
-#include "store/etcd_program.hpp"
+#include "etcd/etcd_program.hpp"
 
 #include <charconv>
 #include <cstdint>

@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "base/secrets/random.hpp"
+#include "etcd/etcd_member.hpp"
+#include "etcd/store_mirror.hpp"
 #include "fleet/control_store.hpp"
 #include "model/problems/problem_code.hpp"
-#include "store/etcd_member.hpp"
-#include "store/store_mirror.hpp"
 
 namespace p2p {
 

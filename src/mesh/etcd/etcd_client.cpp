@@ -1,4 +1,4 @@
-#include "store/etcd_client.hpp"
+#include "etcd/etcd_client.hpp"
 
 #include "base/json/json.hpp"
 

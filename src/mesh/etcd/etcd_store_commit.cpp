@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "store/etcd_store.hpp"
-#include "store/writer_key.hpp"
+#include "etcd/etcd_store.hpp"
+#include "etcd/writer_key.hpp"
 
 namespace p2p {
 namespace {
