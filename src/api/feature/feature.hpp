@@ -43,37 +43,45 @@ class ServiceActions;
 class ServiceRegistry;
 class ServicesFolder;
 
-/// What the node gives every feature.
-struct NodeContext {
+/// What a feature needs to take part in the cluster. None of it requires a socket or a process, so a feature that needs
+/// little more also runs on simulated time (src/testing/cluster).
+struct ClusterContext {
   Executor& loop;
   const Clock& clock;
   Random& random;
   Log& log;
-  const Config& config;  ///< the current one; some settings change while the node runs
-  LiveConfig& live_config;
   const NodeFacts& facts;
   const StateDir& state;
-  const std::string home;      ///< this node's folder in the state directory
-  ClusterFiles cluster_files;  ///< of all features
+  const std::string home;  ///< this node's folder in the state directory
   Peers& peers;
   Leadership& leadership;
-  ChannelHost& channels;
   NodeAudit& audit;
-  NodeView& view;
-  ServiceRegistry& services;
-  HealthChecker& health;
-  ServicesFolder& services_folder;
-  ServiceActions& actions;
-  std::span<TraceRing> traces;  ///< one for each loop
-  ApiSettings& api;             ///< may be changed only during the installation
+  ApiSettings& api;  ///< may be changed only during the installation
   const bool& is_stopping;
-  std::function<Endpoint()> advertised;  ///< where other nodes reach this one
-  std::function<const FollowedStreams&()> streams;
 
   void add_routes(const std::vector<Route>& routes) const {
     api.routes.insert(api.routes.end(), routes.begin(), routes.end());
   }
 };
+
+/// The other parts of the node that features may use.
+struct NodeParts {
+  const Config& config;  ///< the current one; some settings change while the node runs
+  LiveConfig& live_config;
+  ClusterFiles cluster_files;  ///< of all features
+  ChannelHost& channels;
+  NodeView& view;
+  ServiceRegistry& services;
+  HealthChecker& health;
+  ServicesFolder& services_folder;
+  ServiceActions& actions;
+  std::span<TraceRing> traces;           ///< one for each loop
+  std::function<Endpoint()> advertised;  ///< where other nodes reach this one
+  std::function<const FollowedStreams&()> streams;
+};
+
+/// All that the node gives a feature.
+struct NodeContext : ClusterContext, NodeParts {};
 
 class Feature {
  public:

@@ -30,7 +30,7 @@ Result<void> touch_store(StoreDatabase& database) {
 
 }  // namespace
 
-ClusterStores::ClusterStores(NodeContext& node, StoreFiles& files, StoreDatabases& databases,
+ClusterStores::ClusterStores(ClusterContext& node, StoreFiles& files, StoreDatabases& databases,
                              StorePauses& pauses, EtcdEntries& etcd)
     : node_(node),
       control_(node.leadership.store()),

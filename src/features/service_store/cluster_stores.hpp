@@ -12,7 +12,7 @@ namespace p2p {
 
 class ClusterStores final : public StoreBackend {
  public:
-  ClusterStores(NodeContext& node, StoreFiles& files, StoreDatabases& databases, StorePauses& pauses,
+  ClusterStores(ClusterContext& node, StoreFiles& files, StoreDatabases& databases, StorePauses& pauses,
                 EtcdEntries& etcd);
 
   [[nodiscard]] Result<void> admit(const StoreRequest& request) const override;
@@ -53,7 +53,7 @@ class ClusterStores final : public StoreBackend {
   void install_database(const std::string& name, StoreCopy content, Written done);
   void commit_marker(const std::string& name, Written done);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   ControlStore& control_;
   StoreFiles& files_;
   StoreDatabases& databases_;

@@ -13,7 +13,8 @@ Error store_behind_etcd() { return store_not_reached("the writer has not read th
 
 }  // namespace
 
-EtcdEntries::EtcdEntries(NodeContext& node, StoreFiles& files, StorePauses& pauses, StoreDatabases& databases,
+EtcdEntries::EtcdEntries(ClusterContext& node, StoreFiles& files, StorePauses& pauses,
+                         StoreDatabases& databases,
                          std::function<bool(const std::string& node)> follower_is_current)
     : node_(node),
       control_(node.leadership.store()),

@@ -13,7 +13,7 @@ class EtcdEntries {
  public:
   using Done = ControlStore::Written;
 
-  EtcdEntries(NodeContext& node, StoreFiles& files, StorePauses& pauses, StoreDatabases& databases,
+  EtcdEntries(ClusterContext& node, StoreFiles& files, StorePauses& pauses, StoreDatabases& databases,
               std::function<bool(const std::string& node)> follower_is_current);
 
   /// Whether work that is given to the database now sees all confirmed commits.
@@ -49,7 +49,7 @@ class EtcdEntries {
   void end_catching_up(const std::string& name, const Result<void>& result);
   void apply(const std::string& name, StoreCommit commit);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   ControlStore& control_;
   StoreFiles& files_;
   StorePauses& pauses_;

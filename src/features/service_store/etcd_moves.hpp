@@ -15,7 +15,7 @@ class StoreFiles;
 class EtcdMoves {
  public:
   struct Parts {
-    NodeContext& node;
+    ClusterContext& node;
     StoreFiles& files;
     StorePauses& pauses;
     StoreDatabases& databases;

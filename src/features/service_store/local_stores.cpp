@@ -82,7 +82,8 @@ Result<StoreFiles::Copies> read_local_stores(StoreFolder& folder, const StateDir
 
 }  // namespace
 
-LocalStores::LocalStores(NodeContext& node, StoreDatabases& databases) : node_(node), databases_(databases) {
+LocalStores::LocalStores(ClusterContext& node, StoreDatabases& databases)
+    : node_(node), databases_(databases) {
   if (const auto files = node.state.names_in("stores"); files && !files->empty())
     survey_at_ = node.clock.now();
 }

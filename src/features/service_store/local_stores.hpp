@@ -12,7 +12,7 @@ namespace p2p {
 
 class LocalStores final : public StoreBackend {
  public:
-  LocalStores(NodeContext& node, StoreDatabases& databases);
+  LocalStores(ClusterContext& node, StoreDatabases& databases);
 
   void run(StoreRequests requests, Ended done) override;
   void list(Listed done) override;
@@ -21,7 +21,7 @@ class LocalStores final : public StoreBackend {
   [[nodiscard]] std::vector<FeatureProblem> problems() const override;
 
  private:
-  NodeContext& node_;
+  ClusterContext& node_;
   StoreDatabases& databases_;
   StoreSurvey survey_;
   Instant survey_at_ = Instant::max();

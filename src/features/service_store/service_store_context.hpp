@@ -8,7 +8,8 @@ namespace p2p {
 
 class Placements;
 
-struct ServiceStoreContext : NodeContext {
+struct ServiceStoreContext : ClusterContext {
+  ServiceRegistry& services;
   const Provided<Placements>& placements;
 };
 

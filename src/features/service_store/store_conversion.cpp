@@ -8,7 +8,7 @@
 
 namespace p2p {
 
-Result<void> check_may_convert_stores(NodeContext& node) {
+Result<void> check_may_convert_stores(ClusterContext& node) {
   return check_format_5(node.leadership, node.peers, node.state);
 }
 

@@ -15,7 +15,7 @@ namespace p2p {
   return request.is_write() && !request.node.empty();
 }
 /// On the main loop. It reads a small file.
-[[nodiscard]] Result<void> check_may_convert_stores(NodeContext& node);
+[[nodiscard]] Result<void> check_may_convert_stores(ClusterContext& node);
 /// All steps but the marker.
 [[nodiscard]] Result<void> write_store_database(StoreFolder& folder, const StateDir& state,
                                                 const std::string& name, const StoreCopy& document,

@@ -27,7 +27,7 @@ Error store_write_error(const StateDir& state, const std::string& name, std::str
 
 }  // namespace
 
-StoreFiles::StoreFiles(NodeContext& node)
+StoreFiles::StoreFiles(ClusterContext& node)
     : node_(node), control_(node.leadership.store()), run_(node.state, node.clock) {
   serve_standby();
 }

@@ -19,7 +19,7 @@ class StoreFiles {
  public:
   using Copies = std::map<std::string, StoreCopy, std::less<>>;
 
-  explicit StoreFiles(NodeContext& node);
+  explicit StoreFiles(ClusterContext& node);
   /// These two block. The second is for local mode, where the directory's lock orders the nodes. It gives no results
   /// if the store has been converted.
   [[nodiscard]] static Result<Copies> read_all(const StateDir& state);
@@ -95,7 +95,7 @@ class StoreFiles {
   void take_offer(const Value& message, NodeDone reply);
   void merge_offer();
 
-  NodeContext& node_;
+  ClusterContext& node_;
   ControlStore& control_;
   WriterRun run_;
   Copies copies_;

@@ -71,7 +71,7 @@ struct StoreFollower::Arrival {
   }
 };
 
-StoreFollower::StoreFollower(NodeContext& node, StoreFiles& files, StorePauses& pauses,
+StoreFollower::StoreFollower(ClusterContext& node, StoreFiles& files, StorePauses& pauses,
                              StoreDatabases& databases, IsCurrent is_current)
     : node_(node),
       files_(files),

@@ -17,7 +17,7 @@ class StoreFollower {
   /// On an elected writer: whether its database has all that etcd has.
   using IsCurrent = std::function<bool(const std::string& name)>;
 
-  StoreFollower(NodeContext& node, StoreFiles& files, StorePauses& pauses, StoreDatabases& databases,
+  StoreFollower(ClusterContext& node, StoreFiles& files, StorePauses& pauses, StoreDatabases& databases,
                 IsCurrent is_current);
 
   void tick();
@@ -70,7 +70,7 @@ class StoreFollower {
   void serve_merge(const PeerCall& call, NodeDone reply);
   void merge(const std::string& name, StoreImage other, NodeDone done);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   StoreFiles& files_;
   StorePauses& pauses_;
   StoreDatabases& databases_;

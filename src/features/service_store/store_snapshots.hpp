@@ -11,7 +11,7 @@ namespace p2p {
 
 class StoreSnapshots {
  public:
-  StoreSnapshots(NodeContext& node, StoreDatabases& databases) : node_(node), databases_(databases) {}
+  StoreSnapshots(ClusterContext& node, StoreDatabases& databases) : node_(node), databases_(databases) {}
 
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
@@ -26,7 +26,7 @@ class StoreSnapshots {
 
   void write(const std::string& name, const StoreState& state);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   StoreDatabases& databases_;
   std::map<std::string, Last> last_;
   bool is_writing_ = false;

@@ -16,12 +16,12 @@ constexpr PeerRoute store_rows_route{.verb = "POST",
 
 }  // namespace
 
-Result<void> check_store_peer(const NodeContext& node, const PeerCall& call) {
+Result<void> check_store_peer(const ClusterContext& node, const PeerCall& call) {
   if (std::ranges::count(node.leadership.other_coordinators(), call.from.subject) > 0) return {};
   return fail(Errc::forbidden, "only the coordinators of this cluster may copy its stores");
 }
 
-StoreTransfers::StoreTransfers(NodeContext& node, const StoreFiles& files) : node_(node), files_(files) {
+StoreTransfers::StoreTransfers(ClusterContext& node, const StoreFiles& files) : node_(node), files_(files) {
   node.peers.handle(store_rows_route, std::bind_front(&StoreTransfers::serve, this));
 }
 

@@ -11,13 +11,13 @@
 namespace p2p {
 
 /// forbidden unless another coordinator of this cluster calls.
-[[nodiscard]] Result<void> check_store_peer(const NodeContext& node, const PeerCall& call);
+[[nodiscard]] Result<void> check_store_peer(const ClusterContext& node, const PeerCall& call);
 
 class StoreTransfers {
  public:
   using Done = std::move_only_function<void(Result<StoreImage>)>;
 
-  StoreTransfers(NodeContext& node, const StoreFiles& files);
+  StoreTransfers(ClusterContext& node, const StoreFiles& files);
 
   /// The changes since `head` if `node` knows that commit, and otherwise the whole store.
   void fetch(const std::string& node, const std::string& name, const std::string& head, Done done);
@@ -41,7 +41,7 @@ class StoreTransfers {
   void serve(const PeerCall& call, NodeDone reply);
   [[nodiscard]] Result<Value> page_for(const std::string& node, const std::string& name, std::size_t offset);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   const StoreFiles& files_;
   std::map<std::string, Outgoing> outgoing_;                         // by node
   std::map<std::pair<std::string, std::string>, StoreState> bases_;  // by node and store

@@ -35,7 +35,7 @@ struct FeatureWiring {
   JobsContext for_jobs{node, inventory, vars, fact_source, placements, notifications};
   LeasesContext for_leases{node, placements};
   NotifyContext for_notify{node, inventory, placements, jobs};
-  ServiceStoreContext for_service_store{node, placements};
+  ServiceStoreContext for_service_store{node, node.services, placements};
   VarsContext for_vars{node, notifications};
 };
 
