@@ -4,6 +4,7 @@
 
 #include <sys/syscall.h>
 
+#include "base/threads/work_thread.hpp"
 #include "database/store_databases.hpp"
 #include "state/state_test_kit.hpp"
 
@@ -242,14 +243,14 @@ TEST_F(Database, work_runs_in_order_with_a_bounded_number_of_open_files) {
   };
   const std::size_t before = descriptors(), count = StoreFolder::max_open + 3;
   HandExecutor loop(clock);
-  StoreDatabases databases(loop, state);
+  StoreDatabases databases(loop, state, std::make_unique<WorkThread>("stores"));
   for (std::size_t i = 0; i < count; ++i)
     databases.run_on_folder(
         [i](StoreFolder& all) { return all.rebuild("s" + std::to_string(i), applying(commit_of(1, 0, 1))); },
         [&, i](const Result<void>&) { EXPECT_EQ(databases.size_of_others("s0").keys, i); });
   ASSERT_TRUE(loop.run_until([&] { return databases.is_idle(); }));
   EXPECT_LE(descriptors(), before + 3 * StoreFolder::max_open);
-  StoreDatabases restarted(loop, state);
+  StoreDatabases restarted(loop, state, std::make_unique<WorkThread>("stores"));
   ASSERT_TRUE(restarted.load());
   EXPECT_EQ(restarted.size_of_others("").keys, count);
 }

@@ -1,9 +1,5 @@
 #include "database/store_databases.hpp"
 
-#include <csignal>
-
-#include <pthread.h>
-
 #include "database/store_snapshot.hpp"
 
 namespace p2p {
@@ -36,31 +32,7 @@ StoreSize StoreDatabases::size_of_others(std::string_view name) const {
 
 void StoreDatabases::push(Step step) {
   ++unfinished_;
-  if (!thread_.joinable()) thread_ = std::jthread([this](const std::stop_token& stop) { serve(stop); });
-  {
-    const std::lock_guard lock(mutex_);
-    steps_.push_back(std::move(step));
-  }
-  has_steps_.notify_one();
-}
-
-void StoreDatabases::serve(const std::stop_token& stop) {
-  sigset_t all;
-  ::sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
-  ::pthread_setname_np(::pthread_self(), "stores");
-  // condition_variable_any would do this, but it notifies under a lock, which costs each request two context switches.
-  const std::stop_callback wake(stop, [this] {
-    const std::lock_guard lock(mutex_);
-    has_steps_.notify_one();
-  });
-  for (;;) {
-    std::unique_lock lock(mutex_);
-    has_steps_.wait(lock, [&] { return !steps_.empty() || stop.stop_requested(); });
-    if (stop.stop_requested()) return;
-    Step step = std::move(steps_.front());
-    steps_.pop_front();
-    lock.unlock();
+  work_->push([this, step = std::move(step)]() mutable {
     Job done = step(folder_);
     // The step returns too, so that what it has captured is destroyed on the loop.
     loop_.post([this, alive = std::weak_ptr(alive_), step = std::move(step), done = std::move(done),
@@ -70,7 +42,7 @@ void StoreDatabases::serve(const std::stop_token& stop) {
       remember(std::move(states));
       done();
     });
-  }
+  });
 }
 
 }  // namespace p2p

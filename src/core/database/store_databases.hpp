@@ -1,4 +1,4 @@
-// StoreDatabases: runs work on the stores' databases, in order, on a thread that starts with the first work.
+// StoreDatabases: runs work on the stores' databases, in order, outside the loop.
 //
 //   databases.run("shop", [](StoreDatabase& store) { return store.find("a"); }, [](Result<StoreRow> row) { ... });
 //
@@ -6,20 +6,15 @@
 // Lifetime: the destructor waits for the running work, and drops the rest. No `done` runs afterwards.
 #pragma once
 
-#include <condition_variable>
-#include <deque>
-#include <mutex>
-#include <thread>
-
-#include "base/threads/executor.hpp"
+#include "base/threads/work_queue.hpp"
 #include "database/store_folder.hpp"
 
 namespace p2p {
 
 class StoreDatabases {
  public:
-  StoreDatabases(Executor& loop, const StateDir& state)
-      : loop_(loop), state_(state), folder_(state, loop.clock()) {}
+  StoreDatabases(Executor& loop, const StateDir& state, std::unique_ptr<WorkQueue> work)
+      : loop_(loop), state_(state), folder_(state, loop.clock()), work_(std::move(work)) {}
 
   /// Checks all files, and fills `states`. It blocks, and must precede all work. Without databases it does not load SQLite.
   [[nodiscard]] Result<void> load();
@@ -53,19 +48,15 @@ class StoreDatabases {
   using Step = std::move_only_function<Job(StoreFolder&)>;
 
   void push(Step step);
-  void serve(const std::stop_token& stop);
   void remember(StoreStates states);
 
   Executor& loop_;
   const StateDir& state_;
-  StoreFolder folder_;  // belongs to the thread
+  StoreFolder folder_;  // only the work uses it
   StoreStates states_;
   std::size_t unfinished_ = 0;
-  std::mutex mutex_;  // for steps_
-  std::condition_variable has_steps_;
-  std::deque<Step> steps_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
-  std::jthread thread_;
+  const std::unique_ptr<WorkQueue> work_;  // last, so that its work has ended before the others are destroyed
 };
 
 }  // namespace p2p

@@ -9,7 +9,10 @@ namespace p2p {
 class Placements;
 
 struct ServiceStoreContext : ClusterContext {
-  ServiceRegistry& services;
+  /// The folder of this node's service with that name; none if the node has no such service.
+  std::function<std::optional<std::string>(std::string_view service)> folder_of;
+  /// Whether this node has a service in that folder.
+  std::function<bool(std::string_view folder)> has_folder;
   const Provided<Placements>& placements;
 };
 

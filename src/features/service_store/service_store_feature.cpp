@@ -1,7 +1,6 @@
 #include "service_store/service_store_feature.hpp"
 
 #include "bridge/node_methods.hpp"
-#include "framework/service_registry.hpp"
 #include "model/error_table.hpp"
 #include "service_store/cluster_stores.hpp"
 #include "service_store/local_stores.hpp"
@@ -14,10 +13,11 @@ namespace {
 
 class ServiceStoreFeature final : public Feature {
  public:
-  ServiceStoreFeature(ServiceStoreContext& node, NodeMethods& methods)
+  ServiceStoreFeature(ServiceStoreContext& node, NodeMethods& methods,
+                      std::unique_ptr<WorkQueue> database_work)
       : node_(node),
         files_(node),
-        databases_(node.loop, node.state),
+        databases_(node.loop, node.state, std::move(database_work)),
         snapshots_(node, databases_),
         etcd_(node, files_, pauses_, databases_,
               [this](const std::string& id) { return follower_.is_current(id); }),
@@ -71,10 +71,10 @@ class ServiceStoreFeature final : public Feature {
   }
 
   [[nodiscard]] Result<StoreRequest> from_service(const std::string& service, StoreRequest request) const {
-    const ServiceSlot* const slot = node_.services.find(service);
-    request.store = slot == nullptr ? service : slot->folder;
+    const std::optional<std::string> folder = node_.folder_of(service);
+    request.store = folder.value_or(service);
     request.node = node_.facts.node_id;
-    const auto epoch = slot == nullptr ? std::nullopt : writer_.epoch(request.store, request.node);
+    const auto epoch = folder ? writer_.epoch(request.store, request.node) : std::nullopt;
     request.epoch = epoch.value_or(0);
     if (auto placed = check_store_epoch(request, epoch); !placed) return fail(placed.error());
     return request;
@@ -113,8 +113,9 @@ class ServiceStoreFeature final : public Feature {
 
 }  // namespace
 
-Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods) {
-  auto feature = std::make_unique<ServiceStoreFeature>(node, methods);
+Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods,
+                                std::unique_ptr<WorkQueue> database_work) {
+  auto feature = std::make_unique<ServiceStoreFeature>(node, methods, std::move(database_work));
   if (auto loaded = feature->load(); !loaded) return fail(loaded.error());
   return feature;
 }

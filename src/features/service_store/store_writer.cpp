@@ -4,7 +4,6 @@
 
 #include "database/store_database.hpp"
 #include "feature/placements.hpp"
-#include "framework/service_registry.hpp"
 #include "service_store/store_responses.hpp"
 
 namespace p2p {
@@ -18,7 +17,7 @@ bool is_known_service(ServiceStoreContext& node, const std::string& folder) {
   const auto holds = [&](const ClusterMember& each) {
     return node.placements->epoch(folder, each.id).has_value();
   };
-  return node.services.find_folder(folder) != nullptr || node.placements->has_number(folder) ||
+  return node.has_folder(folder) || node.placements->has_number(folder) ||
          std::ranges::any_of(node.peers.members()->members(), holds);
 }
 

@@ -1,21 +1,18 @@
-// EtcdMember: this node's member of an etcd group. It keeps etcd running and connected, and on the leader it keeps the group's
-// members equal to the cluster's coordinators.
+// What EtcdStore needs of etcd. An EtcdMember is this node's member of one group, and the EtcdHost starts such members.
+// LocalEtcd runs the real program, and src/testing/cluster has a stand-in.
 //
-// The first three members start together. Every later one, and one that has lost its files, asks the leader to admit it as a
-// learner, which has no vote until it has caught up. So a member never votes after it has forgotten its earlier votes.
-//
-// Threads: the main loop. Lifetime: what `Parts` refers to outlives it. After its destruction no callback runs.
+// Threads: the main loop. Lifetime: after a member's destruction none of its callbacks runs.
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "etcd/etcd_client.hpp"
-#include "etcd/etcd_process.hpp"
 #include "etcd/etcd_space.hpp"
-#include "etcd/etcd_transport.hpp"
 #include "etcd/store_plan.hpp"
+#include "fleet/peers.hpp"
 
 namespace p2p {
 
@@ -30,72 +27,62 @@ class EtcdMember {
  public:
   static constexpr PeerRoute admission_route{
       .verb = "POST", .pattern = "/peer/store/members", .scope = "admin:access", .accepts_returning = true};
+  using Accepted = std::move_only_function<void(Result<RawConnectionHandler>)>;
 
-  struct Parts {
-    Loop& loop;
-    Log& log;
-    Peers& peers;
-    ChannelHost& channels;
-    std::string search_path;  ///< for etcd, as in PATH
-    CoordinatorAddressOf address_of;
-  };
-  /// `group` outlives it, and keeps its id.
-  EtcdMember(Parts parts, const StoreGroup& group, EtcdFolder folder);
+  EtcdMember() = default;
+  EtcdMember(const EtcdMember&) = delete;
+  EtcdMember& operator=(const EtcdMember&) = delete;
+  virtual ~EtcdMember() = default;
 
   /// Starts what does not run, and asks etcd for its state. `done` gets whether it has responded.
-  void refresh(std::move_only_function<void(bool is_up)> done);
-  void stop() { process_.stop(); }
-  [[nodiscard]] bool is_running() const noexcept { return process_.is_running(); }
+  virtual void refresh(std::move_only_function<void(bool is_up)> done) = 0;
+  virtual void stop() = 0;
+  [[nodiscard]] virtual bool is_running() const = 0;
   /// Why etcd does not work on this node; empty when nothing is known to be wrong.
-  [[nodiscard]] std::string problem() const {
-    if (!refusal_.empty()) return refusal_;
-    return process_.problem().empty() ? problem_ : process_.problem();
-  }
-  void mark_working();
+  [[nodiscard]] virtual std::string problem() const = 0;
+  virtual void mark_working() = 0;
 
-  [[nodiscard]] EtcdClient& client() noexcept { return client_; }
-  [[nodiscard]] EtcdTransport& transport() noexcept { return transport_; }
-  [[nodiscard]] EtcdSpace& space() noexcept { return space_; }
+  [[nodiscard]] virtual EtcdClient& client() = 0;
+  [[nodiscard]] virtual EtcdSpace& space() = 0;
+  /// Takes a connection of another member.
+  virtual void accept(const PeerCall& call, Accepted reply) = 0;
+  /// Whether that member's etcd has answered this one recently.
+  [[nodiscard]] virtual bool reaches(const std::string& node) const = 0;
+
   // As of the last `refresh`.
-  [[nodiscard]] bool is_leader() const noexcept { return status_.is_leader; }
-  [[nodiscard]] const EtcdStatus& status() const noexcept { return status_; }
+  [[nodiscard]] bool is_leader() const { return status().is_leader; }
+  [[nodiscard]] virtual const EtcdStatus& status() const = 0;
   /// Empty until etcd has responded.
-  [[nodiscard]] const std::vector<ListedMember>& listed() const noexcept { return listed_; }
+  [[nodiscard]] virtual const std::vector<ListedMember>& listed() const = 0;
   /// Whether that member has a vote, and is this one or is connected to it.
-  [[nodiscard]] bool votes(const std::string& node) const;
+  [[nodiscard]] virtual bool votes(const std::string& node) const = 0;
 
   // On the leader.
-
   /// Asks etcd to make another member its leader: `node`, or any if that is empty. False when none is connected.
-  bool hand_over(const std::string& node = {});
+  virtual bool hand_over(const std::string& node) = 0;
   /// The same, also if only `node` can open connections between the two.
-  void transfer_to(const std::string& node);
+  virtual void transfer_to(const std::string& node) = 0;
   /// Gives learners their vote, and removes members that are no longer coordinators.
-  void update_members();
+  virtual void update_members() = 0;
   /// For `admission_route`: replaces the member of `node`, if it has one, by a new learner.
-  void admit(const std::string& node, NodeDone done);
+  virtual void admit(const std::string& node, NodeDone done) = 0;
+};
 
- private:
-  void keep_running();
-  void request_admission();
-  void take_admission(const Result<HttpFetchResponse>& response);
-  void admit_among(const std::vector<ListedMember>& members, const std::string& node, NodeDone done);
-  void change(std::string_view path, const Value& body);
+class EtcdHost {
+ public:
+  EtcdHost() = default;
+  EtcdHost(const EtcdHost&) = delete;
+  EtcdHost& operator=(const EtcdHost&) = delete;
+  virtual ~EtcdHost() = default;
 
-  const Parts parts_;
-  const StoreGroup& group_;
-  const EtcdFolder folder_;
-  EtcdClient client_;
-  EtcdSpace space_{client_};
-  EtcdTransport transport_;
-  EtcdProcess process_;
-  std::vector<ListedMember> listed_;
-  EtcdStatus status_;
-  bool is_requesting_ = false, is_changing_ = false;
-  std::size_t admission_requests_ = 0;
-  std::string problem_;
-  std::string refusal_;  // why the writer does not admit this version of etcd
-  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+  /// Deletes the files of all groups but `group`, which may be empty.
+  virtual void remove_others(const std::string& group) = 0;
+  /// `group` outlives the member, and keeps its id.
+  [[nodiscard]] virtual Result<std::shared_ptr<EtcdMember>> make_member(const StoreGroup& group) = 0;
+  /// The path of this machine's etcd; empty when it is not installed.
+  [[nodiscard]] virtual std::string program() const = 0;
+  /// Sends an HTTP request to another coordinator, on a new connection. `done` runs in a later turn of the loop.
+  virtual HttpFetch send_to(const std::string& node, HttpFetchRequest request, HttpFetchCallback done) = 0;
 };
 
 }  // namespace p2p

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "etcd/etcd_program.hpp"
+#include "etcd/etcd_transport.hpp"
 #include "etcd/writer_key.hpp"
 
 namespace p2p {
@@ -26,10 +28,9 @@ void refuse_store_routes(Peers& peers) {
 }
 
 EtcdStore::EtcdStore(Parts parts) : parts_(std::move(parts)) {
-  Peers& peers = parts_.member.peers;
+  Peers& peers = parts_.peers;
   peers.accept(EtcdTransport::route, [this](const PeerCall& call, auto reply) {
-    member_ == nullptr ? reply(fail(not_a_store_member()))
-                       : member_->transport().accept(call, std::move(reply));
+    member_ == nullptr ? reply(fail(not_a_store_member())) : member_->accept(call, std::move(reply));
   });
   peers.handle(EtcdMember::admission_route, [this](const PeerCall& call, NodeDone reply) {
     if (!is_writer_ || call.body["group"] != Value(group_.id) ||
@@ -57,7 +58,7 @@ void EtcdStore::use_group(StoreGroup group) {
   readers_.clear();
   next_readers_.clear();
   for (auto& [number, done] : std::exchange(waiting_, {}))
-    parts_.member.loop.post([late = std::move(done)]() mutable { late(fail(not_a_store_member())); });
+    parts_.loop.post([late = std::move(done)]() mutable { late(fail(not_a_store_member())); });
   poll_after({});
 }
 
@@ -80,15 +81,15 @@ void EtcdStore::finish(Job done) {
     member_.reset();
     return done();
   }
-  parts_.member.loop.post_at(now() + short_poll_pause / 4,
-                             [this, done = std::move(done)]() mutable { finish(std::move(done)); });
+  parts_.loop.post_at(now() + short_poll_pause / 4,
+                      [this, done = std::move(done)]() mutable { finish(std::move(done)); });
 }
 
 // ---------------------------------------------------------------- following
 
 void EtcdStore::poll_after(std::chrono::milliseconds pause) {
-  parts_.member.loop.cancel(timer_);
-  timer_ = parts_.member.loop.post_at(now() + pause, [this] {
+  parts_.loop.cancel(timer_);
+  timer_ = parts_.loop.post_at(now() + pause, [this] {
     timer_ = 0;
     if (!is_stopping_) poll();
   });
@@ -96,13 +97,13 @@ void EtcdStore::poll_after(std::chrono::milliseconds pause) {
 
 void EtcdStore::poll() {
   if (member_ == nullptr) {
-    EtcdFolder::remove_others(parts_.state, group_.id);
+    parts_.host->remove_others(group_.id);
     if (group_.id.empty()) return;
-    Result<EtcdFolder> folder = EtcdFolder::open(parts_.state, group_.id);
-    problem_ = folder ? "" : "etcd cannot start: " + folder.error().message();
+    Result<std::shared_ptr<EtcdMember>> made = parts_.host->make_member(group_);
+    problem_ = made ? "" : "etcd cannot start: " + made.error().message();
     problem_code_ = ProblemCode::etcd_failing;
-    if (!folder) return poll_after(usual_poll_pause);
-    member_ = std::make_shared<EtcdMember>(parts_.member, group_, *std::move(folder));
+    if (!made) return poll_after(usual_poll_pause);
+    member_ = *std::move(made);
   }
   member_->refresh([this](bool is_up) {
     if (!is_up || alarms().contains(corruption_alarm)) return lose_majority();
@@ -189,7 +190,7 @@ void EtcdStore::settle() {
       break;
     case WriterStep::import_documents: import_documents(); break;
     case WriterStep::hand_to_first: member_->hand_over(group_.members.front()); break;
-    case WriterStep::hand_to_any: member_->hand_over(); break;
+    case WriterStep::hand_to_any: member_->hand_over({}); break;
     case WriterStep::claim:
       if (alarms().empty()) claim();
       break;
@@ -213,7 +214,7 @@ bool EtcdStore::apply_documents() {
           fmt::format("a change that the coordinators have committed ({}) cannot be applied on this node: {}",
                       name, applied.error().message());
   }
-  if (!problem.empty() && problem != problem_) parts_.member.log.error("Store", "{}; retrying", problem);
+  if (!problem.empty() && problem != problem_) parts_.log.error("Store", "{}; retrying", problem);
   problem_ = std::move(problem);
   problem_code_ = ProblemCode::change_not_applied;
   return problem_.empty();
@@ -225,7 +226,7 @@ std::string EtcdStore::new_term() const { return fmt::format("{} {:016x}", self(
 
 /// Once the term is stored, earlier writers can commit nothing more, so the reading that follows has all of their changes.
 void EtcdStore::claim() {
-  parts_.member.loop.cancel(std::exchange(timer_, 0));
+  parts_.loop.cancel(std::exchange(timer_, 0));
   own_term_ = new_term();
   Array operations;
   operations.push_back(etcd_put(writer_key, own_term_));
@@ -249,8 +250,7 @@ void EtcdStore::import_documents() {
   own_term_ = new_term();
   if (!commit_all(texts, {etcd_put(writer_key, own_term_)}, has_no_writer(), EtcdClient::bulk_timeout))
     return;
-  parts_.member.log.info("Store", "the {} coordinators now commit all changes to etcd",
-                         group_.members.size());
+  parts_.log.info("Store", "the {} coordinators now commit all changes to etcd", group_.members.size());
   begin_writing();
 }
 
@@ -260,21 +260,21 @@ void EtcdStore::begin_writing() {
   writer_seen_at_ = now();
   is_writer_ = true;
   const Result<void> begun = parts_.took_over();
-  if (begun) return parts_.member.log.info("Store", "this node is the writer of the coordinators");
-  parts_.member.log.warn("Store", "this node could not become the writer: {}", begun.error().message());
+  if (begun) return parts_.log.info("Store", "this node is the writer of the coordinators");
+  parts_.log.warn("Store", "this node could not become the writer: {}", begun.error().message());
   step_down();
 }
 
 void EtcdStore::step_down() {
   if (!std::exchange(is_writer_, false)) return;
-  parts_.member.log.info("Store", "this node is no longer the writer of the coordinators");
+  parts_.log.info("Store", "this node is no longer the writer of the coordinators");
   parts_.stepped_down();
 }
 
 // ---------------------------------------------------------------- its state
 
 bool EtcdStore::reaches(const std::string& node) const {
-  return member_ != nullptr && member_->transport().reaches(node);
+  return member_ != nullptr && member_->reaches(node);
 }
 
 std::vector<std::string> EtcdStore::voters() const {

@@ -26,8 +26,10 @@ namespace p2p {
 class EtcdStore final : public ControlStore {
  public:
   struct Parts {
-    EtcdMember::Parts member;
-    const StateDir& state;
+    Executor& loop;
+    Log& log;
+    Peers& peers;
+    std::unique_ptr<EtcdHost> host;
     Random& random;
     /// All members run: records in the access table that the group is active, and so calls `use_group`.
     std::function<Result<void>()> activate;
@@ -55,7 +57,7 @@ class EtcdStore final : public ControlStore {
   [[nodiscard]] std::size_t majority() const;
   [[nodiscard]] std::set<std::string, std::less<>> alarms() const;
   /// The path of this machine's etcd; empty when it is not installed.
-  [[nodiscard]] std::string program() const { return find_etcd(parts_.member.search_path); }
+  [[nodiscard]] std::string program() const { return parts_.host->program(); }
   /// That of the etcd that runs, or else of `program`.
   [[nodiscard]] std::string version() const;
 
@@ -73,7 +75,9 @@ class EtcdStore final : public ControlStore {
   [[nodiscard]] std::string writer() const override;
   [[nodiscard]] bool is_down() const override;
   [[nodiscard]] Error refusal() const override;
-  HttpFetch send_to(const std::string& node, HttpFetchRequest request, HttpFetchCallback done) override;
+  HttpFetch send_to(const std::string& node, HttpFetchRequest request, HttpFetchCallback done) override {
+    return parts_.host->send_to(node, std::move(request), std::move(done));
+  }
   [[nodiscard]] const StoredDocuments& documents() const override { return mirror_.documents(); }
   void replace(const std::string& name, std::optional<std::string> text, Confirmed done) override;
   void replace_as_writer(RecordChanges changes, Written done) override;
@@ -133,8 +137,8 @@ class EtcdStore final : public ControlStore {
   /// Wraps a callback for the member so that it also runs, with an error, if this node leaves the group first.
   [[nodiscard]] NodeDone outlasting_member(NodeDone done);
   [[nodiscard]] std::string new_term() const;
-  [[nodiscard]] Instant now() const { return parts_.member.loop.clock().now(); }
-  [[nodiscard]] const std::string& self() const { return parts_.member.peers.self(); }
+  [[nodiscard]] Instant now() const { return parts_.loop.clock().now(); }
+  [[nodiscard]] const std::string& self() const { return parts_.peers.self(); }
 
   const Parts parts_;
   StoreGroup group_;

@@ -99,7 +99,7 @@ Result<void> EtcdStore::commit_all(const Texts& texts, Array operations, Value c
 
 void EtcdStore::commit_with(std::string_view other, std::string_view name, std::string text) {
   attached_ = {std::string(other), std::string(name), std::move(text)};
-  parts_.member.loop.post([this] { attached_.reset(); });
+  parts_.loop.post([this] { attached_.reset(); });
 }
 
 /// A writer whose own copy is behind the store would undo the change with its next one.
@@ -169,15 +169,6 @@ void EtcdStore::write_records(RecordChanges changes, Written done) {
                             Value{{"compare", std::move(conditions)}, {"success", std::move(operations)}},
                             EtcdClient::write_timeout, outlasting_member(std::move(ended)));
   member_->space().pad_log(bytes);
-}
-
-HttpFetch EtcdStore::send_to(const std::string& node, HttpFetchRequest request, HttpFetchCallback done) {
-  if (const std::optional<ServerAddress> address = parts_.member.address_of(node))
-    return http_fetch(parts_.member.loop, *address, std::move(request), std::move(done));
-  parts_.member.loop.post([node, done = std::move(done)]() mutable {
-    done(fail(Errc::node_unreachable, "the address of " + node + " is not known", Value{{"sent", false}}));
-  });
-  return {};
 }
 
 }  // namespace p2p

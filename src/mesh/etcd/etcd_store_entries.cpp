@@ -27,7 +27,7 @@ void EtcdStore::transact(Value transaction, std::optional<std::size_t> bytes, No
 
 void EtcdStore::begin_entry_change() {
   if (now() < entry_pace_.next_at()) {
-    parts_.member.loop.post_at(entry_pace_.next_at(), [this] { begin_entry_change(); });
+    parts_.loop.post_at(entry_pace_.next_at(), [this] { begin_entry_change(); });
     return;
   }
   if (now() < confirmed_at_ + recent_confirmation) return send_entry_change();
@@ -54,7 +54,7 @@ void EtcdStore::send_entry_change() {
 void EtcdStore::end_entry_change(Result<Value> response) {
   NodeDone done = std::move(entry_changes_.front().done);
   entry_changes_.pop_front();
-  if (!entry_changes_.empty()) parts_.member.loop.post([this] { begin_entry_change(); });
+  if (!entry_changes_.empty()) parts_.loop.post([this] { begin_entry_change(); });
   done(std::move(response));
 }
 

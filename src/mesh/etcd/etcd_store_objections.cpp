@@ -39,7 +39,7 @@ void EtcdStore::check_writer() {
           [this, member = std::weak_ptr(member_),
            term = stored_term_](const Result<HttpFetchResponse>& response) {
             if (member.expired() || term != stored_term_) return;
-            check_.fault = fault_of_writer(response, parts_.member.loop.clock().wall());
+            check_.fault = fault_of_writer(response, parts_.loop.clock().wall());
             check_.failures =
                 check_.fault.empty() ? 0 : std::min(check_.failures + 1, failed_checks_to_object);
             const bool objects = check_.failures == failed_checks_to_object;
@@ -63,14 +63,13 @@ void EtcdStore::yield_to_objectors() {
     std::erase_if(others, [this](const std::string& node) { return node == self() || !reaches(node); });
     if (others.empty()) return;
     yield_at_ = now() + pause_after_stall;
-    parts_.member.log.warn(
-        "Store", "this node hands over, because {}",
-        can_save_entries() ? "its disk is stalled" : "it cannot save the store of a service");
+    parts_.log.warn("Store", "this node hands over, because {}",
+                    can_save_entries() ? "its disk is stalled" : "it cannot save the store of a service");
     return member_->transfer_to(others[parts_.random.next() % others.size()]);
   }
   if (now() < yield_at_ || !is_writer_rejected(voters(), objectors_)) return;
   yield_at_ = now() + pause_between_handovers;
-  parts_.member.log.warn(
+  parts_.log.warn(
       "Store", "this node hands over, because {} reject it as the writer; check its clock and its firewall",
       fmt::join(objectors_, " and "));
   member_->transfer_to(objectors_[parts_.random.next() % objectors_.size()]);

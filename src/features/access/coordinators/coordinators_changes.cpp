@@ -8,6 +8,7 @@
 #include "access/table/access_preview.hpp"
 #include "access/table/change_outcome.hpp"
 #include "access/table/earlier_nodes.hpp"
+#include "etcd/etcd_program.hpp"
 #include "model/protocol_level.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/generation.hpp"

@@ -1,6 +1,7 @@
 #include "access/documents/joins.hpp"
 
 #include "access/documents/access_fields.hpp"
+#include "etcd/etcd_program.hpp"
 
 namespace p2p {
 namespace {

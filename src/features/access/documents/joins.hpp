@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "etcd/etcd_program.hpp"
 #include "fleet/hub_loss.hpp"
 #include "model/documents/document.hpp"
 #include "pki/enrolment_register.hpp"

@@ -1,6 +1,8 @@
 // AccessFeature: connects its documents to the store that three or more coordinators share.
 #include "access/access.hpp"
 #include "access/joining/network_mode.hpp"
+#include "etcd/etcd_program.hpp"
+#include "etcd/local_etcd.hpp"
 
 namespace p2p {
 namespace {
@@ -21,10 +23,13 @@ void AccessFeature::open_shared_store() {
       return Result<void>();
     });
   };
+  const LocalEtcdMember::Parts member{
+      loop_, node_.log, node_.peers, node_.channels, etcd_search_path(node_.config.variables), address_of};
   node_.leadership.use_store(
-      etcd_.emplace(EtcdStore::Parts{.member = {loop_, node_.log, node_.peers, node_.channels,
-                                                etcd_search_path(node_.config.variables), address_of},
-                                     .state = node_.state,
+      etcd_.emplace(EtcdStore::Parts{.loop = loop_,
+                                     .log = node_.log,
+                                     .peers = node_.peers,
+                                     .host = std::make_unique<LocalEtcd>(member, node_.state),
                                      .random = node_.random,
                                      .activate = activate_group,
                                      .took_over = [this] { return begin_writing(); },

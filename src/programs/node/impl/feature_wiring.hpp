@@ -6,6 +6,7 @@
 #include "control/control_context.hpp"
 #include "deploy/deploy_context.hpp"
 #include "endpoints/endpoints_context.hpp"
+#include "framework/service_registry.hpp"
 #include "hubs/hubs_context.hpp"
 #include "jobs/jobs_context.hpp"
 #include "leases/leases_context.hpp"
@@ -35,8 +36,18 @@ struct FeatureWiring {
   JobsContext for_jobs{node, inventory, vars, fact_source, placements, notifications};
   LeasesContext for_leases{node, placements};
   NotifyContext for_notify{node, inventory, placements, jobs};
-  ServiceStoreContext for_service_store{node, node.services, placements};
+  ServiceStoreContext for_service_store{node, std::bind_front(&FeatureWiring::folder_of, this),
+                                        std::bind_front(&FeatureWiring::has_folder, this), placements};
   VarsContext for_vars{node, notifications};
+
+ private:
+  [[nodiscard]] std::optional<std::string> folder_of(std::string_view service) const {
+    const ServiceSlot* const slot = node.services.find(service);
+    return slot == nullptr ? std::nullopt : std::optional(slot->folder);
+  }
+  [[nodiscard]] bool has_folder(std::string_view folder) const {
+    return node.services.find_folder(folder) != nullptr;
+  }
 };
 
 }  // namespace p2p

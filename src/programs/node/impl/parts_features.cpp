@@ -1,5 +1,6 @@
 #include <unistd.h>
 
+#include "base/threads/work_thread.hpp"
 #include "control/control.hpp"
 #include "deploy/deploy.hpp"
 #include "endpoints/endpoints_feature.hpp"
@@ -81,7 +82,10 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return provide(wiring->placements, install_deploy(wiring->for_deploy, refuse)); },
       [&] { return install_leases(wiring->for_leases); },
       [&] { return install_endpoints(wiring->for_endpoints, announce, update_endpoints); },
-      [&] { return install_service_store(wiring->for_service_store, node_methods); },
+      [&] {
+        return install_service_store(wiring->for_service_store, node_methods,
+                                     std::make_unique<WorkThread>("stores"));
+      },
       [&] { return provide(wiring->fact_source, install_facts(*context)); },
       [&] { return install_history(*context); },
       reachability,

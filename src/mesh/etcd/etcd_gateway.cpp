@@ -1,4 +1,4 @@
-#include "etcd/etcd_client.hpp"
+#include "etcd/etcd_gateway.hpp"
 
 #include "base/json/json.hpp"
 
@@ -33,14 +33,14 @@ Result<Value> gateway_result(const Result<HttpFetchResponse>& response) {
 
 }  // namespace
 
-struct EtcdClient::Pending {
+struct EtcdGateway::Pending {
   std::chrono::milliseconds time_left;
   HttpFetchCallback done;
   HttpFetch fetch{};
   Executor::TimerId timer = 0;
 };
 
-void EtcdClient::fetch(HttpFetchRequest request, HttpFetchCallback done, StreamSocket kept) {
+void EtcdGateway::fetch(HttpFetchRequest request, HttpFetchCallback done, StreamSocket kept) {
   const auto pending = std::make_shared<Pending>(request.timeout, std::move(done));
   request.timeout += max_etcd_extension;
   auto ended = [this, alive = std::weak_ptr(alive_), pending](Result<HttpFetchResponse> response) {
@@ -53,7 +53,7 @@ void EtcdClient::fetch(HttpFetchRequest request, HttpFetchCallback done, StreamS
 }
 
 /// Counts in slices, so a long turn of the loop costs only one.
-void EtcdClient::expire_later(const std::shared_ptr<Pending>& pending) {
+void EtcdGateway::expire_later(const std::shared_ptr<Pending>& pending) {
   pending->timer =
       loop_.post_at(loop_.clock().now() + etcd_time_slice, [this, alive = std::weak_ptr(alive_), pending] {
         if (alive.expired()) return pending->fetch.cancel();
@@ -64,16 +64,16 @@ void EtcdClient::expire_later(const std::shared_ptr<Pending>& pending) {
       });
 }
 
-void EtcdClient::request(std::string_view path, const Value& body, std::chrono::milliseconds timeout,
-                         NodeDone done) {
+void EtcdGateway::request(std::string_view path, const Value& body, std::chrono::milliseconds timeout,
+                          NodeDone done) {
   fetch(gateway_request(path, body, timeout),
         [done = std::move(done)](const Result<HttpFetchResponse>& response) mutable {
           done(gateway_result(response));
         });
 }
 
-void EtcdClient::request_repeatable(std::string_view path, const Value& body,
-                                    std::chrono::milliseconds timeout, NodeDone done) {
+void EtcdGateway::request_repeatable(std::string_view path, const Value& body,
+                                     std::chrono::milliseconds timeout, NodeDone done) {
   HttpFetchRequest request = gateway_request(path, body, timeout);
   request.keeps_connection = true;
   StreamSocket socket;
@@ -89,8 +89,8 @@ void EtcdClient::request_repeatable(std::string_view path, const Value& body,
   fetch(std::move(request), std::move(ended), std::move(socket));
 }
 
-Result<Value> EtcdClient::request_now(std::string_view path, const Value& body,
-                                      std::chrono::milliseconds timeout) const {
+Result<Value> EtcdGateway::request_now(std::string_view path, const Value& body,
+                                       std::chrono::milliseconds timeout) const {
   Result<Value> result;
   Loop own(loop_.clock(), nullptr);
   http_fetch(own, server_, gateway_request(path, body, timeout),

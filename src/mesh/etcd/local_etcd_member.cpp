@@ -1,4 +1,4 @@
-#include "etcd/etcd_member.hpp"
+#include "etcd/local_etcd_member.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -8,7 +8,7 @@
 
 namespace p2p {
 
-EtcdMember::EtcdMember(Parts parts, const StoreGroup& group, EtcdFolder folder)
+LocalEtcdMember::LocalEtcdMember(Parts parts, const StoreGroup& group, EtcdFolder folder)
     : parts_(std::move(parts)),
       group_(group),
       folder_(std::move(folder)),
@@ -16,7 +16,7 @@ EtcdMember::EtcdMember(Parts parts, const StoreGroup& group, EtcdFolder folder)
       transport_(parts_.loop, parts_.channels, folder_, group.id, parts_.address_of),
       process_(parts_.loop, parts_.log, folder_, parts_.peers.self(), parts_.search_path) {}
 
-void EtcdMember::refresh(std::move_only_function<void(bool)> done) {
+void LocalEtcdMember::refresh(std::move_only_function<void(bool)> done) {
   keep_running();
   client_.request("maintenance/status", Value::object(), EtcdClient::read_timeout,
                   [this, done = std::move(done)](const Result<Value>& status) mutable {
@@ -30,13 +30,13 @@ void EtcdMember::refresh(std::move_only_function<void(bool)> done) {
                   });
 }
 
-void EtcdMember::mark_working() {
+void LocalEtcdMember::mark_working() {
   process_.mark_working();
   problem_.clear();
   refusal_.clear();
 }
 
-bool EtcdMember::votes(const std::string& node) const {
+bool LocalEtcdMember::votes(const std::string& node) const {
   const auto member = std::ranges::find(listed_, node, &ListedMember::node);
   return member != listed_.end() && member->has_vote() &&
          (node == parts_.peers.self() ? process_.is_running() : transport_.reaches(node));
@@ -44,7 +44,7 @@ bool EtcdMember::votes(const std::string& node) const {
 
 // ---------------------------------------------------------------- starting
 
-void EtcdMember::keep_running() {
+void LocalEtcdMember::keep_running() {
   std::vector<std::string> others = group_.members;
   std::erase(others, parts_.peers.self());
   if (auto listens = transport_.set_members(others); !listens)
@@ -55,7 +55,7 @@ void EtcdMember::keep_running() {
 }
 
 /// Only the writer admits, and without etcd this node may not know which one that is, so they are asked in turn.
-void EtcdMember::request_admission() {
+void LocalEtcdMember::request_admission() {
   const std::string& node = group_.members[admission_requests_++ % group_.members.size()];
   const std::optional<ServerAddress> address =
       node == parts_.peers.self() ? std::nullopt : parts_.address_of(node);
@@ -71,7 +71,7 @@ void EtcdMember::request_admission() {
 }
 
 /// Files that may be damaged are kept, and tried again, until a majority has admitted this node anew.
-void EtcdMember::take_admission(const Result<HttpFetchResponse>& response) {
+void LocalEtcdMember::take_admission(const Result<HttpFetchResponse>& response) {
   const Value reply =
       response && response->status == 200 ? json::parse(response->body).value_or(Value()) : Value();
   if (!reply.is_null()) refusal_ = reply["refused"].is_string() ? reply["refused"].as_string() : "";
@@ -93,7 +93,7 @@ void EtcdMember::take_admission(const Result<HttpFetchResponse>& response) {
 
 // ---------------------------------------------------------------- on the leader
 
-bool EtcdMember::hand_over(const std::string& node) {
+bool LocalEtcdMember::hand_over(const std::string& node) {
   const auto next = std::ranges::find_if(listed_, [&](const ListedMember& member) {
     return member.node != parts_.peers.self() && (node.empty() || member.node == node) && votes(member.node);
   });
@@ -102,18 +102,18 @@ bool EtcdMember::hand_over(const std::string& node) {
   return true;
 }
 
-void EtcdMember::transfer_to(const std::string& node) {
+void LocalEtcdMember::transfer_to(const std::string& node) {
   if (const auto next = std::ranges::find(listed_, node, &ListedMember::node); next != listed_.end())
     change("maintenance/transfer-leadership", Value{{"targetID", next->id}});
 }
 
-void EtcdMember::update_members() {
+void LocalEtcdMember::update_members() {
   if (const auto next = next_member_change(listed_, group_.members))
     change(next->path, Value{{"ID", next->id}});
 }
 
 /// One at a time. What fails is tried again after the next `refresh`.
-void EtcdMember::change(std::string_view path, const Value& body) {
+void LocalEtcdMember::change(std::string_view path, const Value& body) {
   if (std::exchange(is_changing_, true)) return;
   client_.request(path, body, EtcdClient::write_timeout,
                   [this, what = std::string(path)](const Result<Value>& response) {
@@ -123,15 +123,15 @@ void EtcdMember::change(std::string_view path, const Value& body) {
                   });
 }
 
-void EtcdMember::admit(const std::string& node, NodeDone done) {
+void LocalEtcdMember::admit(const std::string& node, NodeDone done) {
   client_.request("cluster/member/list", Value::object(), EtcdClient::read_timeout,
                   [this, node, done = std::move(done)](const Result<Value>& list) mutable {
                     list ? admit_among(read_etcd_members(*list), node, std::move(done)) : done(list);
                   });
 }
 
-void EtcdMember::admit_among(const std::vector<ListedMember>& members, const std::string& node,
-                             NodeDone done) {
+void LocalEtcdMember::admit_among(const std::vector<ListedMember>& members, const std::string& node,
+                                  NodeDone done) {
   const auto is_connected = [this](const std::string& other) { return transport_.reaches(other); };
   if (const ListedMember* const obsolete = obstacle_to_admission(members, node, is_connected))
     return client_.request("cluster/member/remove", Value{{"ID", obsolete->id}}, EtcdClient::write_timeout,
