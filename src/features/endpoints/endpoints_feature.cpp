@@ -16,24 +16,24 @@ class EndpointsFeature final : public Feature {
       : node_(node),
         announce_(std::move(announce)),
         files_(node.loop, endpoints_folder(node.config, node.state),
-               [&node] { node.services.signal_endpoints_changed(); }),
+               [&node] { node.services.program_listings().signal_endpoints_changed(); }),
         exchange_(node, std::bind_front(&EndpointsFeature::apply, this)) {
     if (Result<EndpointList> saved = files_.saved())
       list_ = *std::move(saved);
     else
       node.log.warn("Endpoints", "the saved list of endpoints is ignored: {}", saved.error().message());
     add_endpoint_routes(node, [this] { return next_list(true); });
-    node.services.confirm_listings = [this](Job done) {
+    node.services.program_listings().confirm = [this](Job done) {
       report();
       exchange_.confirm(std::move(done));
     };
-    node.services.prepare_endpoints = [this] { files_.create_missing(next_list(false)); };
+    node.services.program_listings().prepare_endpoints = [this] { files_.create_missing(next_list(false)); };
   }
 
   void tick() override {
     if (!std::exchange(has_ticked_, true)) {
       node_.placements->on_change([this] { schedule_update(); });
-      node_.services.stale_proxies = [this] { return stale_proxies(); };
+      node_.services.program_listings().stale_proxies = [this] { return stale_proxies(); };
     }
     update();
     if (writes()) files_.retry_reload();
@@ -58,11 +58,11 @@ class EndpointsFeature final : public Feature {
 
  private:
   [[nodiscard]] bool writes() const {
-    return node_.config.endpoints.write || node_.services.needs_endpoints();
+    return node_.config.endpoints.write || node_.services.versions().needs_endpoints();
   }
 
-  [[nodiscard]] ServiceRegistry::StaleProxies stale_proxies() {
-    ServiceRegistry::StaleProxies all;
+  [[nodiscard]] ProgramListings::StaleProxies stale_proxies() {
+    ProgramListings::StaleProxies all;
     for (const std::string& id : exchange_.overdue_writers())
       all[id] = "the node has not confirmed a change within 30 s; see the log of " + node_.peers.self();
     for (const std::string& id : exchange_.stopped_writers())
@@ -103,7 +103,7 @@ class EndpointsFeature final : public Feature {
   void report() {
     bool is_complete = true;
     ProgramReport own{.writes_files = writes()};
-    for (const auto& [name, listing] : node_.services.listings()) {
+    for (const auto& [name, listing] : node_.services.program_listings().all()) {
       const ServiceSlot& slot = *node_.services.find(name);
       const std::optional<bool> is_healthy = health_to_report(slot);
       is_complete = is_complete && is_healthy.has_value();

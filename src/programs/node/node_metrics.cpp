@@ -267,7 +267,7 @@ std::string NodeState::metrics(MetricsFormat format) const {
                  checked == Health::unhealthy ? 0 : 1, {{"service", slot->service}});
   text.gauge("p2p_services_leaked_generations",
              "Old versions of services whose shared library could not be unloaded",
-             static_cast<double>(parts_.services.leaked()));
+             static_cast<double>(parts_.services.versions().leaked()));
   HttpCounters http;
   std::vector<const P2PServiceLayer*> layers;
   for (const LoopParts& loop : loops_) {

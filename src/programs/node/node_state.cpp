@@ -238,13 +238,14 @@ Value NodeState::local_services() const {
 }
 
 Value NodeState::compiling() const {
-  const auto [done, total] = parts_.services.compiling();
+  const auto [done, total] = parts_.services.folder_reports().compiling();
   return total == 0 ? Value() : Value{{"done", done}, {"total", total}};
 }
 
 Value NodeState::folder_problems() const {
   Value problems = Value::array();
-  for (const std::string& problem : parts_.services.folder_problems()) problems.push_back(problem);
+  for (const std::string& problem : parts_.services.folder_reports().folder_problems())
+    problems.push_back(problem);
   return problems;
 }
 
@@ -276,7 +277,7 @@ std::vector<ReadyCheck> NodeState::ready_checks() const {
     services = "the services folder has not been scanned yet";
   else if (!parts_.services.is_settled())
     services += ", some are starting";
-  if (const auto [done, total] = parts_.services.compiling(); total > 0)
+  if (const auto [done, total] = parts_.services.folder_reports().compiling(); total > 0)
     services += ", " + std::to_string(done) + " of " + std::to_string(total) + " compiled";
   checks.push_back({"services", scanned && parts_.services.is_settled(), services});
   if (connected_.own_catalogue != nullptr &&

@@ -179,7 +179,7 @@ Value NodeState::own_problems() const {
   for (const auto& feature : parts_.features)
     std::ranges::move(feature->problems(), std::back_inserter(of_features));
   return OwnProblems{services,
-                     parts_.services.folder_problems(),
+                     parts_.services.folder_reports().folder_problems(),
                      parts_.audit.writable() ? std::string() : parts_.audit.problem(),
                      parts_.live.refusal(),
                      std::move(of_features),

@@ -146,7 +146,7 @@ int P2PAdminSystem::run() {
   p.cluster->stop();
   p.audit_log->stop();
   p.log.info("Main", "stopped");
-  if (p.services->leaked() > 0)
+  if (p.services->versions().leaked() > 0)
     _exit(p.exit_code);  // code of a service may still run: do not destroy anything
   for (const auto& side : p.sides) side->stop();
   return p.exit_code;

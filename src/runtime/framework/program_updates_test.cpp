@@ -26,7 +26,7 @@ struct ProgramWorld {
   [[nodiscard]] Instant now() const { return node->executor.clock().now(); }
   milliseconds up_to(unsigned most) { return milliseconds(random() % most); }
   std::uint16_t listed() {
-    const auto all = node->services.listings();
+    const auto all = node->services.program_listings().all();
     return all.empty() ? std::uint16_t{0} : *ever_listed.insert(all.at("shop").port).first;
   }
   void confirm(Job done) {
@@ -118,11 +118,12 @@ struct ProgramPlay {
   explicit ProgramPlay(unsigned seed = 0) {
     world.node = &node;
     world.random.seed(seed);
-    node.services.confirm_listings = [this](Job done) { world.confirm(std::move(done)); };
+    node.services.program_listings().confirm = [this](Job done) { world.confirm(std::move(done)); };
   }
   ~ProgramPlay() {
     bool has_stopped = false;
-    node.services.unlist_programs([&] { node.services.stop_all([&] { has_stopped = true; }); });
+    node.services.program_shutdown().unlist_programs(
+        [&] { node.services.stop_all([&] { has_stopped = true; }); });
     node.executor.advance(std::chrono::minutes(3));
     EXPECT_TRUE(has_stopped && world.alive.empty());
   }
@@ -157,7 +158,7 @@ struct ProgramPlay {
       case 3: world.seen["restart"] += node.services.restart("shop") ? 1 : 0; return;
       case 4:
         if (!is_idle) return;
-        return node.services.change_config(
+        return node.services.settings_changes().change_config(
             "shop", Value{{"KEY", world.random() % 2 == 0 ? "bad" : "new"}},
             [this](const FailureReason&) { ++world.seen["refused variable"]; });
       case 5: return node.services.report_failure("shop", {"settings", "a typing error", {}, 0, 0, {}});
@@ -245,12 +246,12 @@ TEST(ProgramUpdates, no_program_runs_before_a_reboot_until_that_is_called_off) {
   play.offer("good", true);
   play.wait();
   bool had_ended = false;
-  play.node.services.stop_programs([&] { had_ended = play.world.alive.empty(); });
+  play.node.services.program_shutdown().stop_programs([&] { had_ended = play.world.alive.empty(); });
   play.wait();
   play.offer("good 2", true);
   play.wait();
   EXPECT_TRUE(had_ended && play.world.alive.empty());
-  play.node.services.resume_programs();
+  play.node.services.program_shutdown().resume_programs();
   EXPECT_EQ(play.node.retries, Events{"shop"});
 }
 

@@ -43,7 +43,7 @@ struct ServiceChange : testing::Test {
     node.executor.run_ready();
   }
   bool apply(ServiceSettings settings) {
-    const bool taken = node.services.apply("a", std::move(settings), "content");
+    const bool taken = node.services.settings_changes().apply("a", std::move(settings), "content");
     node.executor.run_ready();
     return taken;
   }

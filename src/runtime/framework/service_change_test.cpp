@@ -70,7 +70,7 @@ TEST_F(StopFirst, the_old_version_has_ended_and_handed_over_before_the_new_one_s
   node.executor.advance(1s);
   EXPECT_EQ(node.events, (Events{"start a1", "cleanup a1", "take over a2", "start a2", "destroy a1"}));
   EXPECT_EQ(got, Value(7));
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
 }
 
 TEST_F(StopFirst, running_calls_end_on_the_old_version_and_new_ones_are_held_for_the_new_one) {
@@ -206,7 +206,7 @@ TEST_F(StopFirst, an_old_version_that_does_not_end_stays_mapped_and_the_new_one_
   node.rpc.cancel(stuck);
   node.executor.advance(50s);
   EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
-  EXPECT_EQ(node.services.leaked(), 1u);
+  EXPECT_EQ(node.services.versions().leaked(), 1u);
   EXPECT_EQ(node.count("destroy a1"), 0);
 }
 
@@ -260,7 +260,7 @@ TEST_F(StopFirst, a_hundred_reloads_under_load_lose_no_call) {
   }
   node.executor.advance(5s);
   for (const auto& call : calls) EXPECT_TRUE(call->response.starts_with("ok ")) << call->response;
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
   EXPECT_EQ(node.stats.running(), 0u);
 }
 

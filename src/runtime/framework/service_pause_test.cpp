@@ -170,7 +170,7 @@ TEST_F(Pause, a_hundred_reloads_under_load_lose_no_call) {
   }
   node.executor.advance(5s);
   for (const auto& call : calls) EXPECT_TRUE(call->response.starts_with("ok ")) << call->response;
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
   EXPECT_EQ(node.stats.running(), 0u);
 }
 

@@ -107,7 +107,7 @@ TEST_F(ServiceNamesTest, a_backup_of_a_removed_folder_serves_only_when_the_opera
   node.offer("report-2024-12-01", "report", "changed backup");
   EXPECT_EQ(node.status("report"), "none") << "a changed file is no wish to use it";
 
-  node.services.allow_copy("report-2024-12-01");
+  node.services.name_claims().allow_copy("report-2024-12-01");
   node.offer("report-2024-12-01", "report", "backup");
   EXPECT_EQ(node.call("report/version"), R"(ok "backup")");
 }
@@ -132,7 +132,7 @@ TEST_F(ServiceNamesTest, a_folder_with_a_new_name_serves_on_unless_the_name_is_t
     node.retries.clear();
     node.offer("hello", "hello", "current");
     node.offer(name, "hello", "current");
-    node.services.report_renamed(name);
+    node.services.name_claims().report_renamed(name);
     node.services.remove("hello");
     node.executor.advance(1s);
     EXPECT_EQ(node.retries, retries) << name;

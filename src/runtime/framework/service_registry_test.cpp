@@ -52,8 +52,8 @@ TEST_F(ServiceRegistryTest, a_service_starts_after_its_dependencies) {
   node.offer("b", "b1", needs({"a"}));
   EXPECT_EQ(node.events, Events{});
   EXPECT_EQ(node.services.describe("c")["step"], Value("wait for b"));
-  EXPECT_TRUE(node.services.is_awaited("b"));
-  EXPECT_FALSE(node.services.is_awaited("c"));
+  EXPECT_TRUE(node.services.dependency_waits().is_awaited("b"));
+  EXPECT_FALSE(node.services.dependency_waits().is_awaited("c"));
   node.offer("a", "a1");
   EXPECT_EQ(node.events, (Events{"start a1", "start b1", "start c1"}));
 }
@@ -180,7 +180,7 @@ TEST_F(ServiceRegistryTest, a_start_that_throws_is_tried_again_after_1_2_4_and_8
 }
 
 TEST_F(ServiceRegistryTest, a_service_that_is_always_retried_is_failed_between_its_tries) {
-  node.services.set_always_retried("a", true);
+  node.services.failures().set_always_retried("a", true);
   for (std::size_t tries = 1; tries < 30; ++tries) {
     node.offer("a", "a1", broken());
     EXPECT_EQ(node.status("a"), tries < 5 ? "error" : "failed");
@@ -198,12 +198,12 @@ TEST_F(ServiceRegistryTest, retries_can_begin_and_end_after_a_crash_or_a_process
   node.offer("a", "a1", once).broken("was killed");
   node.services.report_start_failure("b", {"load", "no database", {}, 0, 0, {}});
   node.services.report_failure("c", {"compile", "a typo", {}, 0, 0, {}});
-  node.services.set_always_retried("a", true);
-  node.services.set_always_retried("a", false);
+  node.services.failures().set_always_retried("a", true);
+  node.services.failures().set_always_retried("a", false);
   node.executor.advance(100s);
   EXPECT_TRUE(node.retries.empty());
   for (int second = 0; second < 31; ++second) {
-    node.services.set_all_retried(true);
+    node.services.failures().set_all_retried(true);
     node.executor.advance(1s);
   }
   EXPECT_EQ(node.retries, (Events{"a", "b"}));
@@ -362,7 +362,7 @@ TEST_F(ServiceRegistryTest, a_start_that_ignores_its_cancellation_stays_in_memor
   node.offer("a", "a1", initialize([&](Planned&) -> Task<> { co_await gate; }));
   node.executor.advance(41s);
   EXPECT_EQ(node.status("a"), "error");
-  EXPECT_EQ(node.services.leaked(), 1u);
+  EXPECT_EQ(node.services.versions().leaked(), 1u);
   EXPECT_EQ(node.count("destroy a1"), 0);
   gate.open();
   node.executor.run_ready();

@@ -34,7 +34,7 @@ TEST_F(ServiceReload, new_calls_use_the_new_version_and_running_calls_finish_on_
   node.executor.advance(2s);
   EXPECT_EQ(old.response, R"(ok "a1")");
   EXPECT_EQ(node.events, (Events{"start a1", "start a2", "cleanup a1", "destroy a1"}));
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
   EXPECT_EQ(node.loaded, (Events{"a a1", "a a2"}));
 }
 
@@ -64,7 +64,7 @@ TEST_F(ServiceReload, a_hundred_reloads_under_load_lose_no_call_and_leave_one_ob
   node.executor.advance(2s);
   for (const auto& call : calls) good += call->response.starts_with("ok ") ? 1 : 0;
   EXPECT_EQ(good, 100);
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
   EXPECT_EQ(std::ranges::count_if(node.events, [](const auto& e) { return e.starts_with("start"); }) -
                 std::ranges::count_if(node.events, [](const auto& e) { return e.starts_with("destroy"); }),
             1);
@@ -186,7 +186,7 @@ TEST_F(ServiceReload, a_call_that_never_ends_keeps_the_code_loaded_but_stops_bac
   begin(call, "a/stuck");
   node.offer("a", "a2");
   node.executor.advance(620s);
-  EXPECT_EQ(node.services.leaked(), 1u);
+  EXPECT_EQ(node.services.versions().leaked(), 1u);
   EXPECT_EQ(node.count("cleanup a1"), 0);
   EXPECT_EQ(node.count("destroy a1"), 0);
   EXPECT_TRUE(
@@ -207,9 +207,9 @@ TEST_F(ServiceReload, a_background_task_that_ignores_its_cancellation_keeps_the_
              }));
   node.offer("a", "a2");
   node.executor.advance(9s);
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
   node.executor.advance(2s);
-  EXPECT_EQ(node.services.leaked(), 1u);
+  EXPECT_EQ(node.services.versions().leaked(), 1u);
   EXPECT_EQ(node.count("destroy a1"), 0);
   EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
   gate.open();
@@ -236,7 +236,7 @@ TEST_F(ServiceReload, tasks_have_ended_before_cleanup_even_if_they_run_blocking_
   node.executor.run_pool();  // only now no thread runs its code
   node.executor.advance(10ms);
   EXPECT_EQ(node.events.back(), "destroy a1");
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
 }
 
 TEST_F(ServiceReload, blocking_work_that_never_ends_keeps_the_code_loaded) {
@@ -246,7 +246,7 @@ TEST_F(ServiceReload, blocking_work_that_never_ends_keeps_the_code_loaded) {
   node.executor.run_ready();
   node.offer("a", "a2");
   node.executor.advance(15s);
-  EXPECT_EQ(node.services.leaked(), 1u);
+  EXPECT_EQ(node.services.versions().leaked(), 1u);
   EXPECT_TRUE(node.log.has("work that it started with run_blocking did not finish in time"))
       << node.log.text();
   node.executor.run_pool();
@@ -257,7 +257,7 @@ TEST_F(ServiceReload, a_library_that_cannot_be_unloaded_is_counted) {
   node.offer("a", "a2");
   node.executor.advance(1s);
   EXPECT_EQ(node.count("destroy a1"), 1);
-  EXPECT_EQ(node.services.leaked(), 1u);
+  EXPECT_EQ(node.services.versions().leaked(), 1u);
 }
 
 TEST_F(ServiceReload, a_cleanup_that_throws_or_hangs_does_not_block_the_reload) {

@@ -73,7 +73,7 @@ struct ServiceSettings {
     std::vector<std::string> flags, include, link;
     [[nodiscard]] bool operator==(const Build&) const = default;
   };
-  /// When failed starts make the service `failed` (see ServiceRegistry::set_always_retried).
+  /// When failed starts make the service `failed` (see ServiceFailures::set_always_retried).
   struct Restart {
     int max_failures = 5;
     std::chrono::milliseconds window{60'000};  ///< plus the time that the starts themselves may take

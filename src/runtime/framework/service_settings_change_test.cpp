@@ -161,7 +161,7 @@ TEST_F(Settings, settings_cannot_change_while_a_service_is_stopped_or_being_repl
 
 TEST_F(Settings, a_change_that_waits_for_a_manual_reload_is_shown_as_pending) {
   node.offer("a", "a1");
-  node.services.mark_pending("a");
+  node.services.folder_reports().mark_pending("a");
   EXPECT_EQ(node.services.describe("a")["update"]["pending"], Value(true));
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   node.offer("a", "a2");

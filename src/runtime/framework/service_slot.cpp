@@ -80,6 +80,21 @@ bool ServiceSlot::is_called_by_folder() const noexcept {
   return false;
 }
 
+std::optional<ProgramListing> ServiceSlot::listing() const {
+  if (running == nullptr) return detached;
+  const ProgramSettings* const settings = running->program();
+  if (settings == nullptr || !settings->has_port() || running->is_unlisted()) return std::nullopt;
+  return ProgramListing{running->instance().program().port, settings->relay, !settings->check_path.empty(),
+                        running->instance().outlives_node()};
+}
+
+const ServiceSlot::Crash* ServiceSlot::crash_of_running_version() const {
+  const bool is_same = last_crash != nullptr && running != nullptr &&
+                       last_crash->content == running->instance().content_hash() &&
+                       last_crash->config == running->settings().config;
+  return is_same ? last_crash.get() : nullptr;
+}
+
 void ServiceSlot::queue(ServiceOffer offer) {
   if (queued != nullptr) queued->instance->unload();
   queued = std::make_unique<ServiceOffer>(std::move(offer));

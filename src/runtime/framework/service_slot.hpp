@@ -77,7 +77,7 @@ struct ServiceSlot {
     /// Arrived meanwhile, with the digest of the folder's contents.
     std::optional<std::pair<ServiceSettings, std::string>> next;
   };
-  /// See service_registry_finishing.cpp.
+  /// See CallFinisher.
   struct Finishing {
     Instant paused_at{};
     int rounds = 0;
@@ -87,7 +87,7 @@ struct ServiceSlot {
 
   std::string folder, service;
   std::string refused_name;  ///< the service's name, which another folder has; `service` is the folder's then
-  bool is_renamed = false;   ///< ServiceRegistry::report_renamed
+  bool is_renamed = false;   ///< NameClaims::report_renamed
   std::string copy_of;  ///< the removed folder that had `refused_name`; this one then waits for the operator
   ServiceStatus status = ServiceStatus::starting;
   Activity activity = Activity::idle;

@@ -178,7 +178,7 @@ TEST_F(TwoLoops, calls_that_do_not_end_are_cancelled_on_every_loop) {
   EXPECT_EQ(call.response, "cancelled: a/long_nap was cancelled: its service is stopping");
   EXPECT_EQ(at_home.response, call.response);
   EXPECT_EQ(node.count("destroy a1"), 1);
-  EXPECT_EQ(node.services.leaked(), 0u);
+  EXPECT_EQ(node.services.versions().leaked(), 0u);
 }
 
 TEST_F(TwoLoops, blocking_work_of_a_side_loop_keeps_the_code_loaded_until_it_returns) {

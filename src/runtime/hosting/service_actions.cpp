@@ -46,11 +46,11 @@ std::optional<ServiceAction> action_of(std::string_view name) noexcept {
 
 ServiceActions::ServiceActions(Executor& loop, ServiceRegistry& registry, ServicesFolder& folder)
     : loop_(loop), registry_(registry), folder_(folder) {
-  registry_.on_folder_changed([this](const std::string& moved) { check_finished(moved); });
+  registry_.publisher().on_folder_changed([this](const std::string& moved) { check_finished(moved); });
 }
 
 ServiceActions::~ServiceActions() {
-  registry_.on_folder_changed({});
+  registry_.publisher().on_folder_changed({});
   for (auto& [folder, waiting] : pending_) loop_.cancel(waiting.timer);
 }
 
@@ -104,7 +104,8 @@ void ServiceActions::run(ServiceAction action, std::string_view service, std::ch
 static ServiceActions::Done unless_proxies_are_stale(const ServiceRegistry& registry, std::string service,
                                                      ServiceActions::Done done) {
   return [&registry, service = std::move(service), done = std::move(done)](Result<Value> result) mutable {
-    if (const std::string problem = registry.proxy_problem(service); result && !problem.empty())
+    if (const std::string problem = registry.program_listings().proxy_problem(service);
+        result && !problem.empty())
       result = fail(Errc::conflict, service + " is running, but " + problem);
     done(std::move(result));
   };

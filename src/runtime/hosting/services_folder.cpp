@@ -101,7 +101,7 @@ bool ServicesFolder::reload(const std::string& name) {
   const auto found = folders_.find(name);
   if (stopped_ || found == folders_.end() || !found->second->is_registered) return false;
   LoadMark::remove(store_.folder(name));
-  registry_.allow_copy(name);
+  registry_.name_claims().allow_copy(name);
   request_load(name);
   return true;
 }
@@ -173,7 +173,7 @@ Result<void> ServicesFolder::enable(const std::string& name) {
     disabled_.insert(name);
     return saved;
   }
-  registry_.allow_copy(name);
+  registry_.name_claims().allow_copy(name);
   request_load(name);
   return {};
 }
@@ -330,7 +330,7 @@ void ServicesFolder::report_problems(const ServicesListing& all) {
   for (const std::string& name : all.stray_files)
     problems.push_back(services + '/' + name + " is ignored: each service needs a folder of its own in " +
                        services);
-  registry_.report_folder_problems(std::move(problems));
+  registry_.folder_reports().report_folder_problems(std::move(problems));
 }
 
 }  // namespace p2p

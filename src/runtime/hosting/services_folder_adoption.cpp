@@ -57,7 +57,7 @@ void ServicesFolder::adopt(Folder& at, const ProgramRecord& record, const Servic
       log_.info("Hosting", "{}: adopting the program, which has kept running", at.name);
       at.adopted_environment = record.environment;
       registry_.offer(at.name, *std::move(instance), settings);
-      registry_.report_program(at.name, record.program);
+      registry_.folder_reports().report_program(at.name, record.program);
     } else {
       log_.warn("Hosting", "{}: replacing the program, because it cannot be adopted: {}", at.name,
                 instance.error().message());

@@ -82,8 +82,9 @@ void ServicesFolder::on_listing(FolderListing listing) {
   at->lacks_program = false;
   if (!std::exchange(at->is_registered, true)) registry_.report_step(at->name, "load");
   notice_new_name(*at, listing);
-  registry_.report_problem(at->name, misnamed_files_text(listing.files, !listing.is_program));
-  registry_.report_page(at->name, listing.has_page() && !listing.problem);
+  registry_.folder_reports().report_problem(at->name,
+                                            misnamed_files_text(listing.files, !listing.is_program));
+  registry_.folder_reports().report_page(at->name, listing.has_page() && !listing.problem);
   if (!is_settled(*at, listing)) return;
   if (listing.stamp == at->examined_stamp && at->request < Request::examine) return;
   if (std::exchange(at->starting, nullptr) != nullptr) at->job = 0;  // the starting process has old files
@@ -99,7 +100,8 @@ void ServicesFolder::on_listing(FolderListing listing) {
 void ServicesFolder::notice_new_name(Folder& at, const FolderListing& listing) {
   if (std::exchange(at.inode, listing.inode) == listing.inode || listing.inode == 0) return;
   for (const auto& [name, other] : folders_)
-    if (other.get() != &at && other->inode == listing.inode) return registry_.report_renamed(at.name);
+    if (other.get() != &at && other->inode == listing.inode)
+      return registry_.name_claims().report_renamed(at.name);
 }
 
 /// Whether nothing has changed for long enough, by the times of the files or because two listings were equal.
@@ -262,7 +264,7 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
     case Outcome::disabled:
       stop_service(*at, "disabled by `enabled = false` in its service.toml");
       return on_work_done(*at);
-    case Outcome::pending: registry_.mark_pending(name); return on_work_done(*at);
+    case Outcome::pending: registry_.folder_reports().mark_pending(name); return on_work_done(*at);
     case Outcome::unchanged:
     case Outcome::settings_only: return apply_settings(*at, result);
     default: return load(*at, result);
@@ -278,7 +280,7 @@ void ServicesFolder::apply_settings(Folder& at, ExaminationResult& result) {
   const bool clean = runs && !slot->pending;
   if (result.outcome == ExaminationResult::Outcome::unchanged && (clean || !runs)) return on_work_done(at);
   at.settings = result.settings.hash;
-  if (!runs || !registry_.apply(at.name, std::move(result.settings), result.content))
+  if (!runs || !registry_.settings_changes().apply(at.name, std::move(result.settings), result.content))
     at.request = Request::load;
   on_work_done(at);
 }
@@ -310,12 +312,13 @@ void ServicesFolder::note_change(Folder& at) {
 /// What somebody has just changed comes first, then what loaded services wait for.
 std::int64_t ServicesFolder::urgency_of(const std::string& name) const {
   const auto found = folders_.find(name);
-  return found == folders_.end() ? 0 : 2 * found->second->change + (registry_.is_awaited(name) ? 1 : 0);
+  if (found == folders_.end()) return 0;
+  return 2 * found->second->change + (registry_.dependency_waits().is_awaited(name) ? 1 : 0);
 }
 
 void ServicesFolder::report_compiling() {
   if (compiling_.empty()) compiled_ = 0;
-  registry_.report_compiling({compiled_, compiled_ + compiling_.size()});
+  registry_.folder_reports().report_compiling({compiled_, compiled_ + compiling_.size()});
 }
 
 void ServicesFolder::on_compiled(const std::string& name) {
@@ -390,7 +393,7 @@ void ServicesFolder::register_service(Folder& at, ExaminationResult& result,
   if (!result.account.own) leave_account(at.name);
   note_loaded(at, result);
   registry_.offer(at.name, std::move(instance), std::move(result.settings));
-  registry_.report_program(at.name, std::move(result.program));
+  registry_.folder_reports().report_program(at.name, std::move(result.program));
   on_work_done(at);
 }
 

@@ -57,7 +57,7 @@ TEST(ServicesFolder, a_source_is_compiled_changed_broken_and_removed_while_calls
   node.take_out("greeter");
   ASSERT_TRUE(node.until_status("greeter", "none")) << node.log.text();
   EXPECT_TRUE(node.until([&] { return node.unloaded(); }));
-  EXPECT_EQ(node.registry.leaked(), 0u) << node.log.text();
+  EXPECT_EQ(node.registry.versions().leaked(), 0u) << node.log.text();
 }
 
 TEST(ServicesFolder, a_service_runs_on_while_its_program_is_briefly_missing) {
@@ -294,7 +294,7 @@ TEST(ServicesFolder, what_belongs_to_no_service_is_named_at_once) {
   const std::string& services = node.settings.services_dir;
   node.start();
   ASSERT_TRUE(node.until([&] { return node.services->first_scan_done(); }));
-  const auto problems = [&] { return node.registry.folder_problems(); };
+  const auto problems = [&] { return node.registry.folder_reports().folder_problems(); };
   node.put("hello world/main.py", "");
   ASSERT_TRUE(node.until([&] { return problems().size() == 1; }));
   EXPECT_EQ(problems()[0], "hello world: not a valid name for a service; run: mv '" + services +
@@ -319,14 +319,14 @@ TEST(ServicesFolder, services_run_on_while_a_link_above_them_leads_nowhere) {
   fs::rename(node.folder.path("next"), node.folder.path("current"));
   ASSERT_TRUE(
       node.until([&] { return node.log.has("current is a symbolic link to releases/5, which does not"); }));
-  EXPECT_EQ(node.registry.folder_problems().size(), 1U);
+  EXPECT_EQ(node.registry.folder_reports().folder_problems().size(), 1U);
   EXPECT_EQ(node.call("greeter", "say"), "one");
   const auto before = node.generation("greeter");
   node.folder.write("new/greeter/main.cpp", saying("five"));
   fs::rename(node.folder.path("new"), node.folder.path("releases/5"));
   node.services->rescan();
   ASSERT_TRUE(node.until_newer("greeter", before)) << node.log.text();
-  EXPECT_TRUE(node.registry.folder_problems().empty());
+  EXPECT_TRUE(node.registry.folder_reports().folder_problems().empty());
 }
 
 TEST(ServicesFolder, a_file_with_nearly_the_right_name_is_shown_as_a_problem_with_its_fix) {

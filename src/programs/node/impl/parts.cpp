@@ -271,7 +271,7 @@ void P2PAdminSystem::Parts::make_catalogue() {
 
 /// Each step of a service's stop has a time limit, but may block the main loop until then.
 void P2PAdminSystem::Parts::allow_time_for_cleanup() {
-  const std::chrono::milliseconds timeout = services->longest_stop_timeout();
+  const std::chrono::milliseconds timeout = services->versions().longest_stop_timeout();
   watchdog->set_cleanup_timeout(timeout);
   if (timeout.count() == 0) return;
   const std::chrono::microseconds longest = timeout + stop_margin;

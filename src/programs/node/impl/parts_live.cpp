@@ -39,7 +39,7 @@ void P2PAdminSystem::Parts::apply(const Config& config) {
   apply_limits(limits, server, *rpc, *runner, *layer);
   for (const auto& side : sides) side->set_limits(limits);
   health->set_default_interval(config.health_interval);
-  services->set_all_retried(config.retry_failed);
+  services->failures().set_all_retried(config.retry_failed);
   request_rates.set_limit(config.rate_per_user);
   watchdog->set_drain_timeout(config.drain_timeout);
   audit_log->set_limits({.age = config.audit_max_age, .bytes = config.audit_max_size});
@@ -58,7 +58,7 @@ void P2PAdminSystem::Parts::config_changed(const std::vector<ConfigChange>& chan
     audit->record_own("config.reload", std::string(change.key->name) + " = " + change.to,
                       change.applied ? "ok" : "after a restart");
   }
-  if (of_system && !services->apply("system", system_settings(live.current().system), {}))
+  if (of_system && !services->settings_changes().apply("system", system_settings(live.current().system), {}))
     services->request_reload("system");
 }
 
@@ -244,9 +244,9 @@ void P2PAdminSystem::Parts::tick() {
   for (const auto& feature : features) feature->tick();
   update_deployed_names();
   prepare_links();
-  services->explain_waits(*node->catalogue());
+  services->dependency_waits().explain_waits(*node->catalogue());
   // NOLINTBEGIN(bugprone-unchecked-optional-access): a running node has all its parts
-  if (!stopping && services->has_programs() && listen.is_unspecified() &&
+  if (!stopping && services->versions().has_programs() && listen.is_unspecified() &&
       is_local_address(cluster->advertised()))
     services->follow_address(cluster->advertised());
   // NOLINTEND(bugprone-unchecked-optional-access)

@@ -20,13 +20,13 @@ void P2PAdminSystem::Parts::stop() {
   watchdog->begin_stopping();
   allow_time_for_programs();
   if (exit_code == exit_not_startable || folder->must_end_programs())
-    return services->stop_programs([this] { stop_serving(); });
-  services->unlist_programs([this] { stop_serving(); });
+    return services->program_shutdown().stop_programs([this] { stop_serving(); });
+  services->program_shutdown().unlist_programs([this] { stop_serving(); });
 }
 
 /// Repeated, because some programs stop after others. Each has its own time limit.
 void P2PAdminSystem::Parts::allow_time_for_programs() {
-  if (!services->has_programs()) return;
+  if (!services->versions().has_programs()) return;
   allow_time_for_cleanup();
   loop.post_at(clock.now() + std::chrono::seconds(1), [this] { allow_time_for_programs(); });
 }

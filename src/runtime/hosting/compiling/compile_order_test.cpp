@@ -22,7 +22,7 @@ struct SlowNode : TestNode {
     settings.compile_jobs = 1;
   }
   bool until_waiting(std::size_t total) {
-    return until([&] { return registry.compiling().total == total; });
+    return until([&] { return registry.folder_reports().compiling().total == total; });
   }
   /// Whether this text was copied for a build. The build of an earlier text has then left the queue.
   [[nodiscard]] bool has_copied(const std::string& name, const std::string& text) const {
@@ -48,7 +48,7 @@ TEST(CompileOrder, what_somebody_has_changed_comes_before_the_crowd) {
   node.put("e/main.cpp", "//e\n");
   ASSERT_TRUE(node.until([&] { return node.has_copied(changed, "//new text\n"); })) << node.log.text();
   ASSERT_TRUE(node.until_waiting(5)) << node.log.text();
-  EXPECT_EQ(node.registry.compiling().done, 0u);
+  EXPECT_EQ(node.registry.folder_reports().compiling().done, 0u);
   node.folder.write("open", "");
   ASSERT_TRUE(node.until([&] { return node.registry.count(ServiceStatus::failed) == 5; }));
 
@@ -57,7 +57,7 @@ TEST(CompileOrder, what_somebody_has_changed_comes_before_the_crowd) {
               compiled.starts_with(first + "\ne\nnew text\n"))
       << compiled;
   EXPECT_EQ(std::ranges::count(compiled, '\n'), 5) << "the old text was not compiled: " << compiled;
-  EXPECT_EQ(node.registry.compiling().total, 0u);
+  EXPECT_EQ(node.registry.folder_reports().compiling().total, 0u);
 }
 
 }  // namespace

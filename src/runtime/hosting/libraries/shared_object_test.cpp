@@ -143,7 +143,7 @@ TEST_F(CodeOfAnOldVersion, stays_while_its_threads_run_and_goes_otherwise) {
   EXPECT_TRUE(node.log.has("2 threads that the service started are still running; stop threads in cleanup()"))
       << node.log.text();
   EXPECT_EQ(node.log.count("stays in memory"), 1u) << node.log.text();
-  EXPECT_EQ(node.registry.leaked(), 1u);
+  EXPECT_EQ(node.registry.versions().leaked(), 1u);
 
   node.folder.write(folder.substr(node.folder.path("").size()) + "/end", "");
   EXPECT_TRUE(node.until([&] { return thread_count() <= before; }));
@@ -161,7 +161,7 @@ TEST_F(CodeOfAnOldVersion, stays_with_a_thread_that_nobody_joins) {
   ASSERT_TRUE(reload(node, "mine"));
   ASSERT_TRUE(node.until([&] { return node.log.has("the service's destructor called std::terminate"); }))
       << node.log.text();
-  EXPECT_EQ(node.registry.leaked(), 1u);
+  EXPECT_EQ(node.registry.versions().leaked(), 1u);
   node.folder.write(folder.substr(node.folder.path("").size()) + "/end", "");
   EXPECT_TRUE(node.until([&] { return thread_count() <= before; }));
 }
@@ -178,7 +178,7 @@ TEST_F(CodeOfAnOldVersion, stays_callable_after_its_static_variables_were_destro
   fs::remove(file);
   ::raise(SIGUSR2);
   std::signal(SIGUSR2, SIG_DFL);
-  EXPECT_EQ(node.registry.leaked(), 0u);
+  EXPECT_EQ(node.registry.versions().leaked(), 0u);
 }
 
 }  // namespace
