@@ -7,7 +7,7 @@
 
 #include "base/log/log_line.hpp"
 #include "cli/command_line/node_files.hpp"
-#include "cli/commands/jobs/saved/job_text.hpp"
+#include "cli/commands/jobs/job_text.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);

@@ -6,7 +6,7 @@
 
 #include "base/json/json.hpp"
 #include "base/secrets/random.hpp"
-#include "cli/commands/jobs/routes/job_summary.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
 #include "cli/connection/absent_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/files/file_io.hpp"
-#include "cli/commands/jobs/routes/job_summary.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {

@@ -7,8 +7,8 @@
 
 #include "base/json/json.hpp"
 #include "base/log/log_line.hpp"
-#include "cli/commands/jobs/routes/job_summary.hpp"
-#include "cli/commands/jobs/saved/job_text.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
+#include "cli/commands/jobs/job_text.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
 

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 #include <p2p/detail/base64.hpp>
 
-#include "cli/commands/jobs/routes/job_summary.hpp"
-#include "cli/commands/jobs/saved/job_text.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
+#include "cli/commands/jobs/job_text.hpp"
 #include "cli/golden_test.hpp"
 
 namespace p2p {

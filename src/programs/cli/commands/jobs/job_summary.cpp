@@ -1,4 +1,4 @@
-#include "cli/commands/jobs/routes/job_summary.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
 
 #include <algorithm>
 #include <array>
@@ -9,8 +9,8 @@
 
 #include "base/log/log_line.hpp"
 #include "base/time/units.hpp"
+#include "cli/commands/jobs/job_text.hpp"
 #include "cli/commands/jobs/older_nodes.hpp"
-#include "cli/commands/jobs/saved/job_text.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
 

@@ -1,4 +1,4 @@
-#include "cli/commands/jobs/saved/job_text.hpp"
+#include "cli/commands/jobs/job_text.hpp"
 
 #include <algorithm>
 #include <utility>

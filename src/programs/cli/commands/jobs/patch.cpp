@@ -2,7 +2,7 @@
 #include "cli/commands/jobs/patch.hpp"
 
 #include "cli/commands/jobs/job_following.hpp"
-#include "cli/commands/jobs/routes/job_summary.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/output/errors.hpp"

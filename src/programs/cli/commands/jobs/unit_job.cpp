@@ -5,7 +5,7 @@
 
 #include "base/json/json.hpp"
 #include "cli/commands/jobs/job_following.hpp"
-#include "cli/commands/jobs/routes/job_summary.hpp"
+#include "cli/commands/jobs/job_summary.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
