@@ -30,6 +30,10 @@ bool skip(std::string_view& text, char c) {
 
 }  // namespace
 
+std::string string_or_empty(const Value& value) {
+  return value.is_string() ? value.as_string() : std::string();
+}
+
 std::string plain_text(const Value& value) {
   if (value.is_string()) return value.as_string();
   if (value.is_object()) {

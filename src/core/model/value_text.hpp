@@ -17,6 +17,8 @@ namespace p2p {
 [[nodiscard]] std::string plain_text(const Value& value);
 /// The same with control characters escaped, and `-` for null or an empty text.
 [[nodiscard]] std::string cell_text(const Value& value);
+/// The string as it is, without escaping; empty for any other kind of value.
+[[nodiscard]] std::string string_or_empty(const Value& value);
 [[nodiscard]] std::string first_line(std::string_view text);
 
 /// One line saying why a service does not run or was not updated. `reason` is a string, or an object with

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <iterator>
+#include <utility>
 
 #include <unistd.h>
 
@@ -11,8 +13,9 @@
 #include "config/config_text.hpp"
 #include "config/live_config.hpp"
 #include "config/shown_values.hpp"
-#include "jobs/planning/job_request.hpp"
-#include "jobs/settings_preview.hpp"
+#include "feature/settings_requests.hpp"
+#include "jobs/own_preview.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -42,7 +45,7 @@ class NodeSettings final : public Feature {
       if (call.body["instance"].is_null()) return reply(Value::object());
       const ClusterViewPtr view = node.peers.members();  // an earlier start may have had a better address
       if (const auto* from = view->find(call.from.subject);
-          !from || from->tag("inst") != text_in(call.body["instance"]))
+          !from || from->tag("inst") != string_or_empty(call.body["instance"]))
         return reply(fail(Errc::unavailable, "this start of the node is not known yet"));
       node.peers.request(settings_probe_route, {.node = call.from.subject, .body = Value::object()},
                          std::move(reply));
@@ -95,7 +98,8 @@ class NodeSettings final : public Feature {
       reply(end ? *end : Value{{"error", end.error().message()}, {"code", errc_name(end.error().code())}});
     };
     const Value& changes = call.body["config"];
-    Result<AuditEvent> event = forwarded_event(call, "config.change", text_in(call.body["job"]), Role::admin);
+    Result<AuditEvent> event =
+        forwarded_event(call, "config.change", string_or_empty(call.body["job"]), Role::admin);
     if (auto valid = event ? admit(changes) : fail(event.error()); !valid)
       return respond(fail(valid.error()));
     event->params = changes;

@@ -11,12 +11,6 @@
 
 namespace p2p {
 
-/// Takes {actor, job, config}. Responds with {lines}, or with {error, code} if nothing has changed or the change was undone.
-inline constexpr PeerRoute change_settings_route{.verb = "POST",
-                                                 .pattern = "/peer/config/change",
-                                                 .scope = "admin:nodes",
-                                                 .timeout = std::chrono::minutes(1)};
-
 /// `store` outlives the feature. Without one, the node refuses changes.
 [[nodiscard]] std::unique_ptr<Feature> install_node_settings(NodeContext& node, ManagedStore* store);
 /// `read_own` responds with GET /config of this node, and either `stored` or `stored_error`.

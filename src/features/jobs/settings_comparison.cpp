@@ -1,6 +1,14 @@
 // POST /cluster/config: the settings of running nodes, grouped by value. Each node masks its own passwords.
+#include <array>
+#include <map>
+#include <optional>
+
+#include "base/json/json.hpp"
+#include "fleet/fan_out.hpp"
 #include "jobs/node_settings.hpp"
-#include "jobs/planning/job_plan.hpp"
+#include "model/documents/known_members.hpp"
+#include "model/value_text.hpp"
+#include "service_layer/lists/selection.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/node_view.hpp"
 
@@ -17,7 +25,7 @@ void add_stored_settings(const std::vector<FanOutRow>& rows, Value& response) {
   for (const FanOutRow& row : rows) {
     if (!row.result["keys"].is_array()) continue;
     if (!row.result["stored"].is_object()) {
-      const std::string why = text_in(row.result["stored_error"]);
+      const std::string why = string_or_empty(row.result["stored_error"]);
       unknown.push_back(Value{{"node_id", row.node}, {"error", why.empty() ? settings_of_old_node : why}});
       continue;
     }
@@ -37,7 +45,7 @@ Value compared_settings(const std::vector<FanOutRow>& rows) {
   for (const FanOutRow& row : rows) {
     if (row.result["keys"].is_array())
       for (const Value& entry : row.result["keys"].as_array()) {
-        auto& [shown, nodes] = by_key[text_in(entry["key"])][json::dump(entry)];
+        auto& [shown, nodes] = by_key[string_or_empty(entry["key"])][json::dump(entry)];
         if (nodes.empty()) shown = entry;
         nodes.emplace_back(row.node);
       }
@@ -62,7 +70,7 @@ void compare_settings(NodeContext& node, const std::function<void(NodeDone)>& re
   for (const auto& valid : {check_known_members(*body, std::array<std::string_view, 1>{"select"}),
                             node.leadership.check_may_order()})
     if (!valid) return respond(fail(valid.error()));
-  auto nodes = select_job_nodes({.select = (*body)["select"]}, node.view.known_nodes());
+  auto nodes = selected_node_ids((*body)["select"], node.view.known_nodes());
   if (!nodes) return respond(fail(nodes.error()));
   fan_out(
       node.loop, *std::move(nodes), Peers::request_rules,

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "fleet/broadcast.hpp"
 #include "fleet/broadcast_options.hpp"
 
 namespace p2p {
@@ -67,6 +68,18 @@ void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller
                      select.set("among", Array(match->ids.begin(), match->ids.end()));
                      done(ResolvedSelection{std::move(select), *std::move(match)});
                    });
+}
+
+Result<std::vector<std::string>> selected_node_ids(const Value& select, const NodeRows& rows) {
+  Result<NodeSelector> selector = read_targets(select);
+  if (!selector) return fail(selector.error());
+  BroadcastOptions options;
+  options.select = *std::move(selector);
+  options.include_left = true;
+  if (options.select.empty()) options.include_self = true;
+  std::vector<std::string> ids = choose_nodes(options, rows, {}).ids;
+  if (ids.empty()) return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
+  return ids;
 }
 
 }  // namespace p2p

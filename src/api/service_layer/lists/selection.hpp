@@ -1,4 +1,4 @@
-// Resolves the conditions of the selector `where` to node ids, with or without an HTTP request. Threads: the main loop.
+// Resolves a selector and its conditions (`where`) to node ids, with or without an HTTP request. Threads: the main loop.
 #pragma once
 
 #include <functional>
@@ -22,5 +22,9 @@ struct ResolvedSelection {
 /// The same for the member `select` of a request, which has `where`.
 void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller& by, Value select,
                        std::move_only_function<void(Result<ResolvedSelection>)> done);
+
+/// The ids that `select` chooses among the rows of GET /cluster/nodes, including nodes that have left; node_not_found if there
+/// are none. `where` must have been resolved.
+[[nodiscard]] Result<std::vector<std::string>> selected_node_ids(const Value& select, const NodeRows& rows);
 
 }  // namespace p2p

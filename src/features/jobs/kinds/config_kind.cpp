@@ -1,7 +1,8 @@
 // The kind of job that changes settings of nodes, with one request to each. node_settings.hpp has the machine's side.
+#include "config/managed_settings.hpp"
 #include "config/shown_values.hpp"
+#include "feature/settings_requests.hpp"
 #include "jobs/kinds/job_kind.hpp"
-#include "jobs/node_settings.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {

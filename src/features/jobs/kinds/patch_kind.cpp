@@ -4,6 +4,7 @@
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/remote_command.hpp"
+#include "model/documents/known_members.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {

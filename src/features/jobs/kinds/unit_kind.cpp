@@ -4,6 +4,7 @@
 #include <array>
 
 #include "jobs/kinds/job_kind.hpp"
+#include "model/documents/known_members.hpp"
 #include "model/failure_rule.hpp"
 #include "model/may_have_run.hpp"
 #include "model/protocol_level.hpp"

@@ -7,6 +7,7 @@
 #include "jobs/planning/job_plan.hpp"
 #include "jobs/restarts/restart_rule.hpp"
 #include "jobs/running/remote_command.hpp"
+#include "model/documents/known_members.hpp"
 #include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 

@@ -4,12 +4,13 @@
 #include <map>
 #include <set>
 
-#include "fleet/broadcast.hpp"
+#include "fleet/broadcast_options.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/restarts/restart_rule.hpp"
 #include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
+#include "service_layer/lists/selection.hpp"
 
 namespace p2p {
 namespace {
@@ -41,15 +42,7 @@ std::vector<std::vector<std::string>> planned_batches(const JobRecord& job) {
 }  // namespace
 
 Result<std::vector<std::string>> select_job_nodes(const JobSpec& spec, const NodeRows& rows) {
-  Result<NodeSelector> select = read_targets(spec.select);
-  if (!select) return fail(select.error());
-  BroadcastOptions options;
-  options.select = *std::move(select);
-  options.include_left = true;
-  if (options.select.empty()) options.include_self = true;
-  std::vector<std::string> ids = choose_nodes(options, rows, {}).ids;
-  if (ids.empty()) return fail(Errc::node_not_found, "no node matches", Value{{"hint", "p2p_admin nodes"}});
-  return ids;
+  return selected_node_ids(spec.select, rows);
 }
 
 Result<std::vector<std::string>> within_runbook(const JobSpec& spec, std::vector<std::string> nodes,

@@ -34,8 +34,6 @@ namespace p2p {
 [[nodiscard]] inline std::unexpected<Error> invalid_job(std::string message) {
   return fail(Errc::invalid_params, std::move(message));
 }
-/// invalid_request unless `object` is one, and has only these members.
-[[nodiscard]] Result<void> check_known_members(const Value& object, std::span<const std::string_view> known);
 /// A command line or a script: neither blank nor with a NUL byte.
 [[nodiscard]] Result<void> check_shell_text(const std::string& text, const std::string& member);
 /// These two leave `to` alone if the member is null.

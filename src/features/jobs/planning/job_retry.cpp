@@ -4,6 +4,7 @@
 #include <set>
 
 #include "jobs/planning/job_intake.hpp"
+#include "model/documents/known_members.hpp"
 
 namespace p2p {
 namespace {

@@ -104,10 +104,6 @@ std::string cut_to(std::string_view text, std::size_t width) {
   return std::string(text.substr(0, at)) + std::string("...").substr(0, std::min<std::size_t>(3, width));
 }
 
-std::string string_or_empty(const Value& value) {
-  return value.is_string() ? value.as_string() : std::string();
-}
-
 std::vector<std::string_view> split_text(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
   while (!text.empty()) {

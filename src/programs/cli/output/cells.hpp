@@ -49,9 +49,6 @@ enum class Cell {
 /// Cut to `width` characters; ends with ... when something was cut.
 [[nodiscard]] std::string cut_to(std::string_view text, std::size_t width);
 
-/// The string as it is, without escaping; empty for any other kind of value.
-[[nodiscard]] std::string string_or_empty(const Value& value);
-
 /// The parts of `text` between separators, as views into it. A separator at the end adds no empty part.
 [[nodiscard]] std::vector<std::string_view> split_text(std::string_view text, char separator);
 
