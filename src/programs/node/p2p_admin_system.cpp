@@ -12,10 +12,10 @@
 #include "config/gossip_timing.hpp"
 #include "config/written_path.hpp"
 #include "hosting/libraries/crash_line.hpp"
-#include "jobs/node_settings.hpp"
 #include "node/impl/parts.hpp"
 #include "node/listening.hpp"
 #include "node/version.hpp"
+#include "settings/node_settings.hpp"
 #include "state/machine_traits.hpp"
 #include "state/node_id.hpp"
 

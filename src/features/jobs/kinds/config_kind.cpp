@@ -1,4 +1,4 @@
-// The kind of job that changes settings of nodes, with one request to each. node_settings.hpp has the machine's side.
+// The kind of job that changes settings of nodes, with one request to each. The feature `settings` has the machine's side.
 #include "config/managed_settings.hpp"
 #include "config/shown_values.hpp"
 #include "feature/settings_requests.hpp"

@@ -9,10 +9,10 @@
 #include "base/secrets/digest.hpp"
 #include "jobs/planning/job_obstacles.hpp"
 #include "jobs/planning/service_plan.hpp"
+#include "jobs/planning/settings_preview.hpp"
 #include "jobs/restarts/restart_rule.hpp"
 #include "jobs/running/job_vars.hpp"
 #include "jobs/saved/job_keepers.hpp"
-#include "jobs/settings_preview.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {

@@ -1,4 +1,4 @@
-// A machine's side of `config set`, and the route that compares the settings of nodes.
+// The feature `settings`: a machine's side of `config set`, and the route that compares the settings of nodes.
 //
 // A new value is on trial until another node has reached this one while it was in effect: at once for a live setting, and
 // after the next start for the others. If that fails, the node restores the old value.

@@ -1,4 +1,4 @@
-#include "jobs/settings_preview.hpp"
+#include "jobs/planning/settings_preview.hpp"
 
 #include <map>
 

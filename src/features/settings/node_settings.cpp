@@ -1,4 +1,4 @@
-#include "jobs/node_settings.hpp"
+#include "settings/node_settings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,8 +14,8 @@
 #include "config/live_config.hpp"
 #include "config/shown_values.hpp"
 #include "feature/settings_requests.hpp"
-#include "jobs/own_preview.hpp"
 #include "model/value_text.hpp"
+#include "settings/own_preview.hpp"
 
 namespace p2p {
 namespace {

@@ -5,12 +5,12 @@
 
 #include "base/json/json.hpp"
 #include "fleet/fan_out.hpp"
-#include "jobs/node_settings.hpp"
 #include "model/documents/known_members.hpp"
 #include "model/value_text.hpp"
 #include "service_layer/lists/selection.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/node_view.hpp"
+#include "settings/node_settings.hpp"
 
 namespace p2p {
 namespace {

@@ -1,4 +1,4 @@
-#include "jobs/own_preview.hpp"
+#include "settings/own_preview.hpp"
 
 #include "model/value_text.hpp"
 
