@@ -9,16 +9,6 @@ constexpr std::array label_request_fields{
     coded_field<CheckedLabels, &LabelRequest::set>("set"), field<&LabelRequest::remove>("remove", "Keys"),
     field<&LabelRequest::nodes>("nodes", "Node ids, without globs").required()};
 
-constexpr std::array labelled_machine_fields{
-    field<&LabelledMachine::node_id>("node_id"),
-    field<&LabelledMachine::labels>("labels"),
-    field<&LabelledMachine::is_changed>("changed"),
-    field<&LabelledMachine::warning>("warning", "Why another machine could use these labels").omit_empty(),
-    field<&LabelledMachine::secrets_granted>("secrets_granted").omit_empty(),
-    field<&LabelledMachine::secrets_to_replace>("secrets_to_replace").omit_empty(),
-    field<&LabelledMachine::is_confirmed>("confirmed", "Whether the machine itself has stored its labels"),
-    field<&LabelledMachine::reason>("reason", "Why it has not confirmed").omit_empty()};
-
 constexpr std::array label_response_fields{field<&LabelResponse::nodes>("nodes"),
                                            embedded<&LabelResponse::impact>()};
 
@@ -27,8 +17,6 @@ constexpr std::array label_response_fields{field<&LabelResponse::nodes>("nodes")
 constinit const DocumentType LabelRequest::document = document_type<LabelRequest>(
     label_request_fields, {.rules = {.unknown_text = "unknown member {0}; expected nodes, set and remove",
                                      .null_is_absent = true}});
-constinit const DocumentType LabelledMachine::document =
-    document_type<LabelledMachine>(labelled_machine_fields);
 constinit const DocumentType LabelResponse::document = document_type<LabelResponse>(label_response_fields);
 
 Result<void> LabelRequest::validate() const {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "access/inventory/labelled_machine.hpp"
 #include "feature/impact_report.hpp"
 #include "model/documents/document.hpp"
 #include "model/labels.hpp"
@@ -17,15 +18,6 @@ struct LabelRequest {
   std::optional<std::vector<std::string>> remove{};
 
   [[nodiscard]] Result<void> validate() const;
-  static const DocumentType document;
-};
-
-struct LabelledMachine {
-  std::string node_id{};
-  Labels labels{};
-  bool is_changed = false, is_confirmed = false;
-  std::string warning{}, reason{};
-  std::vector<std::string> secrets_granted{}, secrets_to_replace{};
   static const DocumentType document;
 };
 

@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "access/documents/labels.hpp"
 #include "access/inventory/inventory.hpp"
+#include "access/inventory/labelled_machine.hpp"
 #include "auth/access_table.hpp"
 #include "base/files/write_queue.hpp"
 #include "base/log/log.hpp"

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "access/documents/labels.hpp"
 #include "access/route_checks.hpp"
 #include "access/users/rule_texts.hpp"
 #include "feature/service_impact.hpp"
