@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "access/inventory/inventory.hpp"
+#include "inventory/inventory.hpp"
 #include "state/journal.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

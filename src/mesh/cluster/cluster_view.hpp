@@ -41,7 +41,7 @@ struct ClusterMember {
   bool is_self = false;
   std::vector<std::string> via{};  ///< of a node that dials out: the hubs that connect it with this one
 
-  // From the inventory (access/inventory/inventory.hpp); gossip does not know them.
+  // From the inventory (inventory/inventory.hpp); gossip does not know them.
   std::string hostname;       ///< empty: unknown
   Labels labels{};            ///< signed by the coordinator
   bool is_ephemeral = false;  ///< joined with `token join --ephemeral`

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "access/inventory/labelled_machine.hpp"
 #include "feature/impact_report.hpp"
+#include "inventory/labelled_machine.hpp"
 #include "model/documents/document.hpp"
 #include "model/labels.hpp"
 

@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "access/inventory/inventory.hpp"
 #include "access/table/access_sync.hpp"
 #include "access/tokens/peer_identity.hpp"
 #include "feature/feature.hpp"
+#include "inventory/inventory.hpp"
 
 namespace p2p {
 

@@ -1,7 +1,7 @@
 // How machines get into the cluster: join tokens, joining with one, the renewal of certificates, and the inventory.
 // Only a coordinator in network mode has these routes; the response to a change is sent when the audit record is on disk.
 #include "access/access.hpp"
-#include "access/inventory/label_routes.hpp"
+#include "access/machines/label_routes.hpp"
 #include "access/route_checks.hpp"
 #include "access/table/access_preview.hpp"
 

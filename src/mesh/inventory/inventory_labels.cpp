@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "access/inventory/inventory.hpp"
+#include "inventory/inventory.hpp"
 
 namespace p2p {
 

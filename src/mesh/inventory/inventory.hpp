@@ -24,10 +24,10 @@
 
 #include <p2p/value.hpp>
 
-#include "access/inventory/signed_labels.hpp"
 #include "base/result.hpp"
 #include "base/time/clock.hpp"
 #include "cluster/cluster_view.hpp"
+#include "inventory/signed_labels.hpp"
 
 namespace p2p {
 

@@ -6,8 +6,8 @@
 
 #include <gtest/gtest.h>
 
-#include "access/inventory/inventory.hpp"
 #include "base/json/json.hpp"
+#include "inventory/inventory.hpp"
 #include "testing/manual_clock.hpp"
 
 namespace p2p {

@@ -1,4 +1,4 @@
-#include "access/inventory/labelled_machine.hpp"
+#include "inventory/labelled_machine.hpp"
 
 #include <array>
 

@@ -1,4 +1,4 @@
-#include "access/inventory/signed_labels.hpp"
+#include "inventory/signed_labels.hpp"
 
 #include <charconv>
 #include <utility>

@@ -1,5 +1,5 @@
 // Inventory and InventorySync on a coordinator and a worker, without a network: requests are function calls.
-#include "access/inventory/inventory.hpp"
+#include "inventory/inventory.hpp"
 
 #include <map>
 #include <optional>
@@ -8,9 +8,9 @@
 
 #include <gtest/gtest.h>
 
-#include "access/inventory/inventory_sync.hpp"
 #include "audit/audit_record.hpp"
 #include "base/json/json.hpp"
+#include "inventory/inventory_sync.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
 #include "testing/manual_clock.hpp"

@@ -1,4 +1,4 @@
-#include "access/inventory/inventory.hpp"
+#include "inventory/inventory.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -1,7 +1,7 @@
 // What the Inventory keeps of machines that it has dropped.
 #include <gtest/gtest.h>
 
-#include "access/inventory/inventory.hpp"
+#include "inventory/inventory.hpp"
 
 namespace p2p {
 namespace {

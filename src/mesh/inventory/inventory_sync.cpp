@@ -1,4 +1,4 @@
-#include "access/inventory/inventory_sync.hpp"
+#include "inventory/inventory_sync.hpp"
 
 #include <algorithm>
 #include <ctime>

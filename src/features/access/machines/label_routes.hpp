@@ -4,7 +4,7 @@
 #pragma once
 
 #include "access/access_context.hpp"
-#include "access/inventory/inventory_sync.hpp"
+#include "inventory/inventory_sync.hpp"
 
 namespace p2p {
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "access/inventory/inventory.hpp"
+#include "inventory/inventory.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {

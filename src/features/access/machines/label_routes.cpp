@@ -1,4 +1,4 @@
-#include "access/inventory/label_routes.hpp"
+#include "access/machines/label_routes.hpp"
 
 #include <algorithm>
 #include <functional>

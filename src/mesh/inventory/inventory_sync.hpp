@@ -18,8 +18,6 @@
 #include <utility>
 #include <vector>
 
-#include "access/inventory/inventory.hpp"
-#include "access/inventory/labelled_machine.hpp"
 #include "auth/access_table.hpp"
 #include "base/files/write_queue.hpp"
 #include "base/log/log.hpp"
@@ -28,6 +26,8 @@
 #include "fleet/control_store.hpp"
 #include "fleet/peers.hpp"
 #include "fleet/table_signer.hpp"
+#include "inventory/inventory.hpp"
+#include "inventory/labelled_machine.hpp"
 #include "model/problems/problem.hpp"
 #include "state/journal.hpp"
 #include "state/state_dir.hpp"
