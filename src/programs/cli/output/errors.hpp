@@ -14,7 +14,7 @@ namespace p2p {
 class Terminal;
 
 inline constexpr int exit_usage = 2, exit_unreachable = 3, exit_partial = 7, exit_nothing_matched = 8,
-                     exit_try_again = 75, exit_refused = 78, exit_interrupted = 130;
+                     exit_interrupted = 130;
 
 [[nodiscard]] int exit_code_of(const Error& error);
 

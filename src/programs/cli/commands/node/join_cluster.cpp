@@ -6,13 +6,15 @@
 #include "access/table/access_store.hpp"
 #include "base/json/json.hpp"
 #include "base/secrets/digest.hpp"
-#include "cli/output/cells.hpp"
+#include "base/secrets/random.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
 #include "config/dial_out.hpp"
 #include "fleet/control_store.hpp"
+#include "model/value_text.hpp"
 #include "net/addresses/host_port.hpp"
 #include "net/addresses/local_address.hpp"
+#include "net/loop/loop.hpp"
 #include "node/cluster_files.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate_request.hpp"
@@ -26,7 +28,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds retry_pause{1}, request_timeout{15};
+constexpr std::chrono::seconds join_retry_pause{1}, join_request_timeout{15};
 
 /// Whether the state directory belongs to the token's cluster.
 bool is_cluster_of(const StateDir& state, const EnrolmentToken& token) {
@@ -70,7 +72,7 @@ std::unexpected<Error> not_saved(const Error& error) {
 /// The decoded bytes; empty when the text is none.
 std::string bytes_of(const Value& value) { return from_base64url(string_or_empty(value)).value_or(""); }
 
-Result<JoinedCluster> read_cluster(const Value& response, const EnrolmentToken& token) {
+Result<JoinedCluster> read_joined_cluster(const Value& response, const EnrolmentToken& token) {
   const auto invalid = [](const std::string& why) {
     return fail(Errc::unavailable, "the coordinator sent an invalid response: " + why);
   };
@@ -117,7 +119,7 @@ Result<JoinResponse> send_request(const Endpoint& to, const std::string& coordin
   P2PClient::Settings settings{.address = through_hub ? coordinator : to.text(),
                                .tls = tls,
                                .through_hub = through_hub,
-                               .timeout = request_timeout};
+                               .timeout = join_request_timeout};
   settings.check_server = [&coordinator, &through_hub](const TlsPeer& peer) -> Result<void> {
     const Result<CertificateIdentity> identity = CertificateIdentity::parse(peer.uri);
     if (identity && identity->role == "coordinator") return {};
@@ -183,27 +185,28 @@ Result<JoinResponse> try_coordinators(const JoinOrder& order, const TlsClientPtr
 
 /// Waits until a coordinator responds.
 Result<JoinResponse> request_certificate(const JoinOrder& order, const EnrolmentToken& token,
-                                         const Value& request, const TlsCertificate* own, CliContext& cli) {
+                                         const Value& request, const TlsCertificate* own, const Clock& clock,
+                                         const PrintMessage& print) {
   const Result<TlsClientPtr> tls = TlsClient::make({.server_name = node_server_name,
                                                     .ca_key_hash = token.ca_key_hash,
                                                     .checks_name = false,
                                                     .certificate = own});
   if (!tls) return fail(tls.error());
   const std::string body = json::dump(request);
-  const Instant began = cli.clock.now();
+  const Instant began = clock.now();
   std::string reported;
   for (;;) {
-    Result<JoinResponse> response = try_coordinators(order, *tls, body, cli.clock);
-    const bool is_late = order.timeout.count() > 0 && cli.clock.now() - began >= order.timeout;
+    Result<JoinResponse> response = try_coordinators(order, *tls, body, clock);
+    const bool is_late = order.timeout.count() > 0 && clock.now() - began >= order.timeout;
     if (response || is_late || !is_temporary(response.error())) return response;
     const Value& cause = response.error().detail()["cause"];
     const std::string text =
         response.error().message() + (cause.is_string() ? " (" + cause.as_string() + ")" : "");
     if (text != reported)
-      cli.terminal.err(
+      print(
           fmt::format("waiting for a {}: {}\n", order.through_hub ? "hub" : "coordinator", reported = text));
-    Loop pause(cli.clock, nullptr);
-    pause.post_at(cli.clock.now() + retry_pause, [&pause] { pause.stop(); });
+    Loop pause(clock, nullptr);
+    pause.post_at(clock.now() + join_retry_pause, [&pause] { pause.stop(); });
     pause.run();
   }
 }
@@ -291,10 +294,11 @@ Result<bool> needs_join(const JoinOrder& order, const StateDir& state, const Clo
   return !*is_done;
 }
 
-Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state, CliContext& cli) {
+Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state,
+                                             const Clock& clock, const PrintMessage& print) {
   const Result<EnrolmentToken> token = join_token_of(order);
   if (!token) return fail(token.error());
-  const Result<bool> is_done = has_joined(order, *token, state, cli.clock);
+  const Result<bool> is_done = has_joined(order, *token, state, clock);
   if (!is_done) return fail(is_done.error());
   if (*is_done) return std::optional<Endpoint>();
   if (!is_cluster_of(state, *token) || order.coordinator_port)  // else other nodes may run here
@@ -303,7 +307,7 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
   // A worker that becomes a coordinator proves its name, and keeps the key by which witnesses know its audit log.
   const bool is_promotion = order.coordinator_port && !order.is_copy &&
                             is_member(state, *token, order.node_id) &&
-                            !was_removed(order, state, cli.clock).value_or(false);
+                            !was_removed(order, state, clock).value_or(false);
   const std::optional<TlsCertificate> own =
       is_promotion ? own_tls_certificate(state, order.node_id) : std::nullopt;
   Result<Secret> key = own ? own->private_key.clone() : make_private_key();
@@ -326,7 +330,7 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
                                     state.read(format_permit_file).has_value());
   if (order.etcd_version) request.set("etcd_version", *order.etcd_version);
   const Result<JoinResponse> response =
-      request_certificate(order, *token, request, own ? &*own : nullptr, cli);
+      request_certificate(order, *token, request, own ? &*own : nullptr, clock, print);
   if (!response && order.coordinator_port && response.error().code() == Errc::unauthenticated &&
       response.error().detail()["hint"].is_null())
     return fail(
@@ -337,7 +341,7 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
     return not_saved(
         {Errc::unavailable,
          "the coordinator runs an earlier release, which admits no second coordinator; upgrade it"});
-  const Result<JoinedCluster> joined = read_cluster(response->document, *token);
+  const Result<JoinedCluster> joined = read_joined_cluster(response->document, *token);
   if (!joined) return fail(joined.error());
   const std::string certificate = string_or_empty(response->document["certificate"]);
   if (auto fits = check_key_matches(*key, certificate); !fits) return fail(fits.error());
@@ -346,11 +350,10 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
     return not_saved(adopted.error());
   if (auto written = write_node_certificate(state, order.node_id, {certificate, std::move(*key)}); !written)
     return not_saved(written.error());
-  cli.terminal.err(fmt::format("joined the cluster {} as {}{}\n", joined->cluster_id.substr(0, 4) + "…",
-                               order.node_id,
-                               joined->uses_etcd && order.coordinator_port ? ", one of its coordinators"
-                               : order.coordinator_port                    ? ", its standby coordinator"
-                                                                           : ""));
+  print(fmt::format("joined the cluster {} as {}{}\n", joined->cluster_id.substr(0, 4) + "…", order.node_id,
+                    joined->uses_etcd && order.coordinator_port ? ", one of its coordinators"
+                    : order.coordinator_port                    ? ", its standby coordinator"
+                                                                : ""));
   return response->from;
 }
 

@@ -9,7 +9,8 @@
 #include "base/endpoint.hpp"
 #include "base/result.hpp"
 #include "base/secrets/secret.hpp"
-#include "cli/cli_context.hpp"
+#include "base/time/clock.hpp"
+#include "cli/commands/node/print_message.hpp"
 #include "config/config.hpp"
 #include "net/http_client/http_proxy.hpp"
 #include "state/state_dir.hpp"
@@ -34,7 +35,7 @@ struct JoinOrder {
 /// nothing if the node is already a member, so that a script may repeat the command. Returns the coordinator's
 /// address, if it was needed.
 [[nodiscard]] Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const StateDir& state,
-                                                           CliContext& cli);
+                                                           const Clock& clock, const PrintMessage& print);
 
 /// Whether join_cluster would use the token. Changes nothing.
 [[nodiscard]] Result<bool> needs_join(const JoinOrder& order, const StateDir& state, const Clock& clock);

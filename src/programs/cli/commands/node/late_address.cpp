@@ -2,7 +2,6 @@
 
 #include <chrono>
 
-#include "cli/output/terminal.hpp"
 #include "net/addresses/host_port.hpp"
 #include "net/loop/loop.hpp"
 #include "net/sockets/udp_socket.hpp"
@@ -11,8 +10,8 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::milliseconds check_interval{250};
-constexpr std::chrono::seconds longest_wait{30};
+constexpr std::chrono::milliseconds late_address_pause{250};
+constexpr std::chrono::seconds longest_address_wait{30};
 
 /// Such a worker is refused whatever its address.
 bool lacks_cluster(const Config& config) {
@@ -33,15 +32,16 @@ Result<void> check_own_address(const Config& config) {
 
 }  // namespace
 
-Result<void> await_own_address(const Config& config, bool will_join, const Clock& clock, Terminal& terminal) {
+Result<void> await_own_address(const Config& config, bool will_join, const Clock& clock,
+                               const PrintMessage& print) {
   Result<void> checked = check_own_address(config);
   if (!checked && !will_join && lacks_cluster(config)) return {};
   if (checked || config.notify_socket.empty()) return checked;
-  terminal.err(checked.error().message() + "; waiting for it\n");
-  const auto end = clock.now() + longest_wait;
+  print(checked.error().message() + "; waiting for it\n");
+  const auto end = clock.now() + longest_address_wait;
   while (!checked && clock.now() < end) {
     Loop pause(clock, nullptr);
-    pause.post_at(clock.now() + check_interval, [&pause] { pause.stop(); });
+    pause.post_at(clock.now() + late_address_pause, [&pause] { pause.stop(); });
     pause.run();
     checked = check_own_address(config);
   }

@@ -4,15 +4,14 @@
 
 #include "base/result.hpp"
 #include "base/time/clock.hpp"
+#include "cli/commands/node/print_message.hpp"
 #include "config/config.hpp"
 
 namespace p2p {
 
-class Terminal;
-
 /// Waits for both, for 30 s at most: long enough that systemd's limit on the rate of restarts is never reached. Only a
 /// node that systemd has started waits; elsewhere the cause is more often a typing error.
 [[nodiscard]] Result<void> await_own_address(const Config& config, bool will_join, const Clock& clock,
-                                             Terminal& terminal);
+                                             const PrintMessage& print);
 
 }  // namespace p2p

@@ -54,8 +54,8 @@ Result<Config> ManagedFile::check(const ManagedSettings::Texts& values, CliConte
                 "allow it, run there: systemctl enable --now p2p-admin-root.socket");
   Result<Config> config = read(values);
   if (config) config->notify_socket.clear();  // so nothing waits for a late address
-  Result<void> valid =
-      config ? await_own_address(*config, true, cli.clock, cli.terminal) : fail(config.error());
+  const auto print = [&cli](const std::string& text) { cli.terminal.err(text); };
+  Result<void> valid = config ? await_own_address(*config, true, cli.clock, print) : fail(config.error());
   if (valid && (values.contains("tls.cert") || values.contains("tls.key")))
     valid = check_certificate(*config, cli.clock.wall());
   if (!valid)

@@ -9,9 +9,8 @@
 #include "access/joining/network_mode.hpp"
 #include "access/table/access_store.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/trimmed.hpp"
 #include "cli/commands/node/join_cluster.hpp"
-#include "cli/connection/secret_file.hpp"
-#include "cli/settings/credentials.hpp"
 #include "client/p2p_client.hpp"
 #include "etcd/etcd_program.hpp"
 #include "node/node_cluster.hpp"
@@ -30,7 +29,7 @@ std::string machine_name() { return node_id_for_host(host_name()); }
 /// The id of the node at this port, if it has a certificate; else empty.
 std::string member_at(const StateDir& state, std::uint16_t port) {
   const Result<Secret> stored = state.read(node_folder(port) + "/node_id");
-  const std::string id(stored ? without_white_space(stored->reveal()).reveal() : "");
+  const std::string id(stored ? trimmed(stored->reveal(), " \t\r\n") : "");
   const auto certificate = read_node_certificate(state, id);
   return certificate && *certificate ? id : std::string();
 }
@@ -222,22 +221,6 @@ std::string node_id_for_host(std::string name) {
   return is_node_id(name) ? name : std::string();
 }
 
-Result<Secret> read_join_token(const Invocation& args, const Environment& environment) {
-  // The first coordinator may share its environment with workers.
-  if (args.command->name != "worker" && !args.has("coord")) {
-    if (!args.has("join-token") && !args.has("join-token-file")) return Secret();
-    return fail(Errc::invalid_params, "a coordinator that joins a cluster needs --coord HOST:PORT");
-  }
-  if (args.has("join-token")) return without_white_space(args.text("join-token"));
-  if (args.has("join-token-file")) return read_token_file(args.text("join-token-file"));
-  if (const auto text = environment.get("P2P_JOIN_TOKEN"); !text.empty()) return without_white_space(text);
-  if (const std::string path(environment.get("P2P_JOIN_TOKEN_FILE")); !path.empty())
-    return read_token_file(path);
-  if (const std::string path = find_credential(environment, "join_token"); !path.empty())
-    return read_token_file(path);
-  return Secret();
-}
-
 Result<void> add_network_defaults(Config& config) {
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return {};  // the start of the node reports it
@@ -316,7 +299,7 @@ Result<void> check_dial_out_options(const Config& config, const Secret& token) {
   return {};
 }
 
-Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
+Result<void> join_if_ordered(Secret token, Config& config, const Clock& clock, const PrintMessage& print) {
   if (token.empty()) {
     if (auto alone = check_other_workers(config); !alone) return alone;
     return check_same_machine(config);
@@ -327,8 +310,8 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
   const Result<JoinOrder> planned = order_of_this_machine(std::move(token), *state, config, copy);
   if (!planned) return fail(planned.error());
   const JoinOrder& order = *planned;
-  if (order.is_copy) cli.terminal.err(copy + "; trying the join token\n");
-  const Result<std::optional<Endpoint>> joined = join_cluster(order, *state, cli);
+  if (order.is_copy) print(copy + "; trying the join token\n");
+  const Result<std::optional<Endpoint>> joined = join_cluster(order, *state, clock, print);
   if (!joined) {
     const Error& error = joined.error();
     const bool is_refused = error.code() == Errc::conflict || error.code() == Errc::unauthenticated;
@@ -346,7 +329,7 @@ Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli) {
                            {config.address, *order.coordinator_port, config.node_id, {}, config.advertise});
 }
 
-Result<bool> preview_join(Secret token, Config& config, const CliContext& cli) {
+Result<bool> preview_join(Secret token, Config& config, const Clock& clock) {
   const Result<StateDir> state = StateDir::open(config.state_dir);
   if (!state) return fail(state.error());
   std::string copy;
@@ -356,32 +339,7 @@ Result<bool> preview_join(Secret token, Config& config, const CliContext& cli) {
   if (!is_configured(config, "node.address") && !config.dials_out() && !config.coordinators.empty() &&
       config.coordinators.front().starts_with('['))
     config.address = "::";
-  return needs_join(*order, *state, cli.clock);
-}
-
-std::vector<Option> dial_out_options() {
-  return {
-      {.names = "--hub",
-       .value = "HOST:PORT",
-       .purpose = "instead of --coord: dial out to this hub, and accept no connections; further addresses "
-                  "are fallbacks",
-       .repeatable = true,
-       .list = true},
-      {"--proxy", "URL", "with --hub: reach the hubs through this HTTP proxy, or `none`", "env HTTPS_PROXY"},
-      {.names = "--roaming",
-       .purpose =
-           "with --hub: this machine is often away, so its absence is no problem and fails no rollout"},
-      {"--site", "NAME", "with --hub: machines of the same site connect to each other directly"}};
-}
-
-std::vector<FlagSetting> dial_out_settings(const Invocation& args) {
-  std::vector<FlagSetting> settings;
-  if (args.command->name != "worker") return settings;
-  for (const auto& [flag, key] :
-       {std::pair{"hub", "join.hubs"}, {"proxy", "join.proxy"}, {"site", "join.site"}})
-    if (args.has(flag)) settings.push_back({key, std::string("--") + flag, args.all(flag)});
-  if (args.has("roaming")) settings.push_back({"join.roaming", "--roaming", {"true"}});
-  return settings;
+  return needs_join(*order, *state, clock);
 }
 
 }  // namespace p2p

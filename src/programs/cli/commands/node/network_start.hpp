@@ -8,23 +8,19 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "cli/cli_context.hpp"
-#include "cli/command_line/invocation.hpp"
-#include "cli/settings/config_sources.hpp"
-#include "cli/settings/environment.hpp"
+#include "base/secrets/secret.hpp"
+#include "base/time/clock.hpp"
+#include "cli/commands/node/print_message.hpp"
 #include "config/config.hpp"
 
 namespace p2p {
 
-/// The join token of --join-token, --join-token-file, P2P_JOIN_TOKEN, P2P_JOIN_TOKEN_FILE or systemd's credential
-/// join_token; empty when there is none.
-[[nodiscard]] Result<Secret> read_join_token(const Invocation& args, const Environment& environment);
-
 /// Joins the cluster with this token, if it is not empty. Without one, a worker whose state directory was copied from
 /// another machine is refused; errors that a restart cannot fix have the detail "refused".
-[[nodiscard]] Result<void> join_if_ordered(Secret token, Config& config, CliContext& cli);
+[[nodiscard]] Result<void> join_if_ordered(Secret token, Config& config, const Clock& clock,
+                                           const PrintMessage& print);
 /// Whether that would use the token. It completes `config` likewise, but writes nothing and does not send the token.
-[[nodiscard]] Result<bool> preview_join(Secret token, Config& config, const CliContext& cli);
+[[nodiscard]] Result<bool> preview_join(Secret token, Config& config, const Clock& clock);
 
 /// The first part of a machine's host name as a node id; empty when it cannot be one.
 [[nodiscard]] std::string node_id_for_host(std::string name);
@@ -47,9 +43,5 @@ struct NetworkSettings {
 
 /// invalid_params for options that contradict the worker's way of joining. Call it after `add_network_defaults`.
 [[nodiscard]] Result<void> check_dial_out_options(const Config& config, const Secret& token);
-
-/// --hub, --proxy, --roaming and --site, and the settings that they give.
-[[nodiscard]] std::vector<Option> dial_out_options();
-[[nodiscard]] std::vector<FlagSetting> dial_out_settings(const Invocation& args);
 
 }  // namespace p2p

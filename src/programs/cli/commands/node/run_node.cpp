@@ -1,22 +1,16 @@
-// coordinator, worker: runs a node in this process.
+// coordinator, worker: their options and output. `launch_node` runs the node in this process.
 #include "cli/commands/node/run_node.hpp"
 
 #include <algorithm>
 #include <array>
 #include <iterator>
 
-#include <sys/prctl.h>
-#include <sys/resource.h>
-
-#include "base/processes/process_limits.hpp"
 #include "cli/command_line/invocation.hpp"
-#include "cli/commands/node/late_address.hpp"
+#include "cli/commands/node/join_options.hpp"
 #include "cli/commands/node/managed_file.hpp"
-#include "cli/commands/node/network_start.hpp"
+#include "cli/commands/node/node_launch.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
-#include "node/p2p_admin_system.hpp"
-#include "state/network_files.hpp"
 
 namespace p2p {
 namespace {
@@ -40,27 +34,6 @@ constexpr std::array flag_keys = std::to_array<FlagKey>({{"port", "node.port"},
 constexpr std::array join_keys =
     std::to_array<FlagKey>({{"coord", "join.coordinators"}, {"join-timeout", "join.timeout"}});
 
-/// Protects the keys in memory: no core dumps, and no access by other processes of the same user.
-void keep_memory_private() {
-  const rlimit none{0, 0};
-  setrlimit(RLIMIT_CORE, &none);
-  prctl(PR_SET_DUMPABLE, 0);
-}
-
-/// Found now, a limit has a name; later it is a crash or an error of something else.
-Result<void> check_limits(std::vector<std::string>& warnings) {
-  for (LowLimit& low : low_process_limits()) {
-    if (low.is_fatal) return fail(Errc::unavailable, std::move(low.text));
-    warnings.push_back(std::move(low.text));
-  }
-  return {};
-}
-
-int print_refusal(CliContext& cli, const Error& error) {
-  print_error(cli.terminal, cli.output, error);
-  return exit_refused;
-}
-
 /// Shows how other machines join. Without a terminal the text would end up in a log, so it goes to a private file.
 void introduce(const std::string& text, const std::string& state_dir, CliContext& cli) {
   if (text.empty()) return;
@@ -71,54 +44,7 @@ void introduce(const std::string& text, const std::string& state_dir, CliContext
   cli.terminal.err("instructions for joining other machines: " + path + '\n');
 }
 
-/// One start of the node. With `undone`, it uses those values of `config set`, and saves them if the start succeeds.
-Result<int> start_node(const Invocation& args, CliContext& cli, ManagedFile& managed,
-                       const Secret& join_token, const std::optional<ManagedSettings>& undone,
-                       bool& has_run) {
-  std::vector<std::string> warnings;
-  if (auto enough = check_limits(warnings); !enough) return print_refusal(cli, enough.error());
-  Result<Config> config = undone ? managed.read(undone->values) : managed.read();
-  if (auto added = config ? add_network_defaults(*config) : Result<void>(); !added)
-    config = fail(added.error());
-  if (!config && config.error().detail()["usage"] == Value(true)) return fail(config.error());
-  if (!config) return print_refusal(cli, config.error());
-  if (config->role == "coordinator" && args.has("coord") && join_token.empty() &&
-      !std::filesystem::exists(std::filesystem::path(config->state_dir) / joined_coordinator_file))
-    return fail(
-        Errc::invalid_params, "--coord: a coordinator needs --join-token to join an existing cluster",
-        Value{{"hint", "create the token on the first coordinator: p2p_admin token join --coordinator"}});
-  if (auto there = await_own_address(*config, !join_token.empty(), cli.clock, cli.terminal); !there) {
-    print_error(cli.terminal, cli.output, there.error());
-    return exit_try_again;
-  }
-  if (auto fits = check_dial_out_options(*config, join_token); !fits) return fail(fits.error());
-  if (auto joined = join_if_ordered(Secret(std::string(join_token.reveal())), *config, cli); !joined)
-    return joined.error().detail()["refused"] == Value(true) ? Result<int>(print_refusal(cli, joined.error()))
-                                                             : fail(joined.error());
-  std::ranges::move(warnings, std::back_inserter(config->warnings));
-  const std::string state_dir = config->state_dir;
-  if (has_run) config->ready_fd = -1;  // it is closed
-  const auto read_again = [&managed, network = NetworkSettings(*config)] {
-    Result<Config> changed = managed.read();
-    if (changed) network.complete(*changed);
-    return changed;
-  };
-  P2PAdminSystem system(*std::move(config), read_again, &managed.store);
-  if (auto started = system.start(); !started) {
-    if (started.error().code() == Errc::conflict) return fail(started.error());
-    return print_refusal(cli, started.error());
-  }
-  if (auto saved = undone ? managed.store.save(*undone) : Result<void>(); !saved)
-    cli.terminal.err(saved.error().message() + '\n');
-  has_run = true;
-  introduce(system.introduction(), state_dir, cli);
-  system.print_warnings([&cli](const std::string& line) { cli.terminal.err(line + '\n'); });
-  return system.run();
-}
-
-/// Starts the node again if new values of `config set` have failed. Their starts are counted, since they may also crash it.
 Result<int> run_node(const Invocation& args, CliContext& cli) {
-  constexpr int max_trial_starts = 3, exit_not_joined = 3;
   keep_memory_private();
   Environment environment = Environment::capture();
   const bool has_systemd = !environment.get("NOTIFY_SOCKET").empty();
@@ -127,19 +53,18 @@ Result<int> run_node(const Invocation& args, CliContext& cli) {
   Result<ConfigSources> sources = node_sources(args, std::move(environment));
   if (!sources) return fail(sources.error());
   ManagedFile managed(*std::move(sources), cli);
-  bool has_run = false;
-  const auto start = [&](const std::optional<ManagedSettings>& undone) {
-    return start_node(args, cli, managed, *join_token, undone, has_run);
-  };
-  const ManagedSettings trial = managed.store.load().value_or(ManagedSettings());
-  if (trial.is_on_trial() && trial.starts >= max_trial_starts)
-    return start(trial.undone("the node stopped three times before it reached the cluster"));
-  Result<int> status = start({});
-  if (managed.store.needs_restart && status == 0) return has_systemd ? exit_try_again : start({});
-  if (!trial.is_on_trial() || (has_run && status != exit_not_joined)) return status;
-  if (!status) print_error(cli.terminal, cli.output, status.error());
-  cli.terminal.err("trying again without the latest values of `config set`\n");
-  return start(trial.undone(has_run ? "the node did not reach the cluster" : "the node failed to start"));
+  return launch_node(
+      {.clock = cli.clock,
+       .join_token = *join_token,
+       .store = managed.store,
+       .read_config =
+           [&managed](const std::optional<ManagedSettings::Texts>& values) { return managed.read(values); },
+       .has_coord_flag = args.has("coord"),
+       .has_systemd = has_systemd,
+       .print = [&cli](const std::string& text) { cli.terminal.err(text); },
+       .print_error = [&cli](const Error& error) { print_error(cli.terminal, cli.output, error); },
+       .introduce = [&cli](const std::string& text,
+                           const std::string& state_dir) { introduce(text, state_dir, cli); }});
 }
 
 std::vector<Option> node_options() {

@@ -14,6 +14,8 @@
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/node_start.hpp"
 #include "cli/commands/setup/setup_config.hpp"
+#include "cli/settings/config_sources.hpp"
+#include "cli/settings/environment.hpp"
 #include "config/dial_out.hpp"
 #include "config/managed_settings.hpp"
 #include "node/p2p_admin_system.hpp"
@@ -87,8 +89,9 @@ class StandInState {
 
 Result<void> join_or_preview(Config& config, EnrolOrder& order, EnrolPlan& plan, CliContext& cli) {
   config.join_timeout = order.timeout;
-  if (!order.preview) return join_if_ordered(std::move(order.token), config, cli);
-  const Result<bool> joins = preview_join(std::move(order.token), config, cli);
+  const auto print = [&cli](const std::string& text) { cli.terminal.err(text); };
+  if (!order.preview) return join_if_ordered(std::move(order.token), config, cli.clock, print);
+  const Result<bool> joins = preview_join(std::move(order.token), config, cli.clock);
   if (!joins) return fail(joins.error());
   plan.result.would_join = *joins;
   return {};

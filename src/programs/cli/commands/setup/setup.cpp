@@ -10,7 +10,7 @@
 #include "base/files/unique_fd.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/doctor/programs.hpp"
-#include "cli/commands/node/network_start.hpp"
+#include "cli/commands/node/join_options.hpp"
 #include "cli/commands/setup/enrol.hpp"
 #include "cli/commands/setup/node_start.hpp"
 #include "cli/commands/setup/setup_config.hpp"

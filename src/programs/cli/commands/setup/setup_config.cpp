@@ -11,7 +11,7 @@
 #include "base/files/file_io.hpp"
 #include "base/files/staged_file.hpp"
 #include "base/text/toml.hpp"
-#include "cli/commands/node/network_start.hpp"
+#include "cli/commands/node/join_options.hpp"
 #include "cli/commands/setup/packaged_node.hpp"
 #include "cli/settings/config_edit.hpp"
 #include "config/guarded_file.hpp"

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/command_line/invocation.hpp"
 #include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/setup_preview.hpp"
 #include "cli/connection/transport.hpp"
