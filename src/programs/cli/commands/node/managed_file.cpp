@@ -6,11 +6,11 @@
 
 #include "base/files/staged_file.hpp"
 #include "cli/commands/doctor/programs.hpp"
-#include "cli/commands/node/late_address.hpp"
-#include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/packaged_node.hpp"
 #include "client/p2p_client.hpp"
 #include "node/p2p_admin_system.hpp"
+#include "node/start/late_address.hpp"
+#include "node/start/network_start.hpp"
 #include "pki/public_certificate.hpp"
 #include "state/network_files.hpp"
 

@@ -8,9 +8,9 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/node/join_options.hpp"
 #include "cli/commands/node/managed_file.hpp"
-#include "cli/commands/node/node_launch.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
+#include "node/start/node_launch.hpp"
 
 namespace p2p {
 namespace {

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "cli/command_line/invocation.hpp"
-#include "cli/commands/node/network_start.hpp"
 #include "cli/commands/setup/setup_preview.hpp"
 #include "cli/connection/transport.hpp"
 #include "cli/output/cells.hpp"
+#include "node/start/network_start.hpp"
 #include "pki/ca_bundle.hpp"
 #include "pki/certificate.hpp"
 #include "pki/enrolment_token.hpp"

@@ -1,4 +1,4 @@
-#include "cli/commands/node/late_address.hpp"
+#include "node/start/late_address.hpp"
 
 #include <chrono>
 

@@ -1,4 +1,4 @@
-#include "cli/commands/node/node_launch.hpp"
+#include "node/start/node_launch.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -10,9 +10,9 @@
 #include <sys/resource.h>
 
 #include "base/processes/process_limits.hpp"
-#include "cli/commands/node/late_address.hpp"
-#include "cli/commands/node/network_start.hpp"
 #include "node/p2p_admin_system.hpp"
+#include "node/start/late_address.hpp"
+#include "node/start/network_start.hpp"
 #include "state/network_files.hpp"
 
 namespace p2p {

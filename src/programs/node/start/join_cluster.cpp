@@ -1,4 +1,4 @@
-#include "cli/commands/node/join_cluster.hpp"
+#include "node/start/join_cluster.hpp"
 
 #include <fmt/format.h>
 

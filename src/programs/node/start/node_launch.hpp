@@ -11,9 +11,9 @@
 #include "base/result.hpp"
 #include "base/secrets/secret.hpp"
 #include "base/time/clock.hpp"
-#include "cli/commands/node/print_message.hpp"
 #include "config/config.hpp"
 #include "config/managed_settings.hpp"
+#include "node/start/print_message.hpp"
 
 namespace p2p {
 

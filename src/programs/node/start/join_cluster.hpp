@@ -10,9 +10,9 @@
 #include "base/result.hpp"
 #include "base/secrets/secret.hpp"
 #include "base/time/clock.hpp"
-#include "cli/commands/node/print_message.hpp"
 #include "config/config.hpp"
 #include "net/http_client/http_proxy.hpp"
+#include "node/start/print_message.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p {

@@ -10,8 +10,8 @@
 #include "base/result.hpp"
 #include "base/secrets/secret.hpp"
 #include "base/time/clock.hpp"
-#include "cli/commands/node/print_message.hpp"
 #include "config/config.hpp"
+#include "node/start/print_message.hpp"
 
 namespace p2p {
 

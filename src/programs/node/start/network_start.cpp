@@ -1,4 +1,4 @@
-#include "cli/commands/node/network_start.hpp"
+#include "node/start/network_start.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -10,10 +10,10 @@
 #include "access/table/access_store.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/text/trimmed.hpp"
-#include "cli/commands/node/join_cluster.hpp"
 #include "client/p2p_client.hpp"
 #include "etcd/etcd_program.hpp"
 #include "node/node_cluster.hpp"
+#include "node/start/join_cluster.hpp"
 #include "state/machine_traits.hpp"
 #include "state/network_files.hpp"
 #include "state/node_id.hpp"
