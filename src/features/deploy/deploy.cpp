@@ -9,7 +9,7 @@
 #include "framework/program_times.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
-#include "hosting/services_folder.hpp"
+#include "hosting/service_loader.hpp"
 
 namespace p2p {
 namespace {
@@ -26,7 +26,7 @@ std::string line_of(const FailureReason& reason, const std::string& folder) {
   return line + reason.message.substr(0, reason.message.find('\n'));
 }
 
-ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name) {
+ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& name) {
   using State = ServiceKeeper::Loaded::State;
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot != nullptr && slot->activity == ServiceSlot::Activity::waiting)
@@ -35,10 +35,9 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
     return {.state = State::busy,
             .waits = slot->step.empty() ? slot->disabled_reason : slot->step,
             .is_leaving = slot->activity == ServiceSlot::Activity::stopping};
-  if (slot != nullptr && slot->waits_for_long_calls() && !node.services_folder.is_busy(name))
+  if (slot != nullptr && slot->waits_for_long_calls() && !node.loader.is_busy(name))
     return {.state = State::busy, .waits = slot->step, .waits_for_calls = true};
-  if (node.services_folder.is_busy(name) || (slot != nullptr && !slot->is_idle()))
-    return {.state = State::busy};
+  if (node.loader.is_busy(name) || (slot != nullptr && !slot->is_idle())) return {.state = State::busy};
   if (slot == nullptr) return {};
   if (slot->status == ServiceStatus::running)
     return {State::running, slot->update_reason ? line_of(*slot->update_reason, name) : ""};
@@ -48,7 +47,7 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
   return {.state = State::busy};
 }
 
-void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
+void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
   loaded.is_program = true;
   loaded.is_stopping =
       slot.ending_versions > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
@@ -61,7 +60,7 @@ void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper
   }
   if (slot.running == nullptr) return;
   loaded.program_digest = slot.program;
-  if (node.services_folder.has_stopping_unit(slot.folder)) loaded.is_stopping = true;
+  if (node.loader.has_stopping_unit(slot.folder)) loaded.is_stopping = true;
   loaded.ends_with_node = !slot.running->instance().outlives_node();
   if (slot.running->is_unlisted()) loaded.facts.runs = false;
   if (const ServiceSlot::Crash* const crash = slot.crash_of_running_version()) {
@@ -73,7 +72,7 @@ void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper
     loaded.healthy_since = slot.running_since;
 }
 
-ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
+ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return loaded;
@@ -107,10 +106,10 @@ ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
   return loaded;
 }
 
-void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
+void reload_deployed(DeployContext& node, const std::string& name, ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) {
-    (void)node.services_folder.reload(name);  // a new one is found by itself too
+    (void)node.loader.reload(name);  // a new one is found by itself too
     return done({});
   }
   std::chrono::milliseconds limit = longest_reload;
@@ -126,7 +125,7 @@ void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::
       ServiceActions::Until::long_wait);
 }
 
-void check_service_health(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
+void check_service_health(DeployContext& node, const std::string& name, ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return done(fail(Errc::service_not_found, "no service " + name));
   node.health.check(slot->service, std::move(done));
@@ -139,7 +138,7 @@ int distance_of(const ClusterMember* member, const Config& own) {
   return own.dials_out() && member->role() != "coordinator" ? 2 : 1;
 }
 
-PackageFetches::Network package_sources(NodeContext& node) {
+PackageFetches::Network package_sources(DeployContext& node) {
   PackageFetches::Network network;
   network.nodes = [&node] {  // in any order, so that the nodes of a rollout do not all read from the same one
     std::vector<std::string> nodes = node.peers.live_others();
@@ -209,7 +208,7 @@ class DeployFeature final : public Feature {
     return hooks;
   }
 
-  NodeContext& node_;
+  DeployContext& node_;
   PackageVersions versions_;
   PackageAccess packages_;
   ServiceKeeper keeper_;

@@ -18,7 +18,7 @@ inline constexpr PeerRoute piece_route{.verb = "GET",
                                        .max_response = package_piece,
                                        .timeout = std::chrono::seconds(60)};  // for a megabyte: 140 kbit/s
 
-void add_deployment_routes(NodeContext& node, Deployments& deployments);
-void add_package_routes(NodeContext& node, PackageAccess& packages);
+void add_deployment_routes(ClusterContext& node, Deployments& deployments);
+void add_package_routes(ClusterContext& node, PackageAccess& packages);
 
 }  // namespace p2p

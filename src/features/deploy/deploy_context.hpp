@@ -8,7 +8,15 @@
 
 namespace p2p {
 
-struct DeployContext : NodeContext {
+class ServiceLoader;
+
+struct DeployContext : ClusterContext {
+  const Config& config;
+  NodeView& view;
+  ServiceRegistry& services;
+  HealthChecker& health;
+  ServiceLoader& loader;
+  ServiceActions& actions;
   const Provided<Variables>& vars;
   const Provided<NotificationSink>& notifications;
 };

@@ -13,7 +13,7 @@ class LeaseLink {
   /// `refusal` is empty if the lease was granted.
   using Responded = std::function<void(const LeaseGrant& grant, const std::string& refusal)>;
 
-  LeaseLink(NodeContext& node, LeaseServer& server) : node_(node), server_(server) {}
+  LeaseLink(ClusterContext& node, LeaseServer& server) : node_(node), server_(server) {}
   /// Replaces a request for the same service that still waits. `deadline` is that of the LeaseHolder. `responded` runs only
   /// if a writer responds, and never inside this call.
   void send(const LeaseMessage& message, LeaseTime deadline, Responded responded);
@@ -35,7 +35,7 @@ class LeaseLink {
   void send_singly(PeerMessage to);
   void end_attempt(bool has_writer_responded);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   LeaseServer& server_;
   LeaseRouter router_;
   Batch waiting_, in_flight_;

@@ -7,8 +7,12 @@
 namespace p2p {
 
 class Placements;
+class ServiceLoader;
 
-struct LeasesContext : NodeContext {
+struct LeasesContext : ClusterContext {
+  NodeView& view;
+  ServiceRegistry& services;
+  ServiceLoader& loader;
   const Provided<Placements>& placements;
 };
 

@@ -2,12 +2,14 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
+#include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
 #include "bridge/catalogue_view.hpp"
 #include "feature/placements.hpp"
 #include "host/process_fence.hpp"
-#include "hosting/services_folder.hpp"
+#include "hosting/service_loader.hpp"
 #include "leases/lease_link.hpp"
 
 namespace p2p {
@@ -21,7 +23,7 @@ constexpr const char* placed_elsewhere = "it is exclusive, and its copy is not p
 class LeasesFeature final : public Feature {
  public:
   explicit LeasesFeature(LeasesContext& node) : node_(node), server_(node), link_(node, server_) {
-    node.services_folder.ask_lease = std::bind_front(&LeasesFeature::ask, this);
+    node.loader.ask_lease = std::bind_front(&LeasesFeature::ask, this);
   }
 
   void tick() override {
@@ -61,7 +63,7 @@ class LeasesFeature final : public Feature {
     return slot != nullptr && slot->lease == ServiceSlot::Lease::elsewhere;
   }
 
-  ServicesFolder::LeaseAnswer ask(const std::string& folder) {
+  ServiceLoader::LeaseAnswer ask(const std::string& folder) {
     using enum ServiceSlot::Lease;
     const bool is_deployed = node_.placements->has_number(folder);
     if (!is_deployed && node_.leadership.is_networked())
@@ -132,7 +134,7 @@ class LeasesFeature final : public Feature {
     own->has_ticked = true;
     const bool is_here = is_placed(folder);
     if (is_here && !node_.is_stopping && stands_by(folder) && lock(folder, own))
-      node_.services_folder.force_load(folder);
+      node_.loader.force_load(folder);
     if (own->lock) keep_locked(folder, *own, is_here);
     if (node_.leadership.is_networked()) send(folder, own);
   }
@@ -146,9 +148,9 @@ class LeasesFeature final : public Feature {
           "Leases",
           "{}: killed, because no writer has renewed its lease for {} s; it starts again when it gets one",
           folder, std::chrono::duration<double>(own.holder.length()).count());
-      node_.services_folder.force_load(folder);
+      node_.loader.force_load(folder);
     }
-    if (!is_here && is_used && !stands_by(folder)) node_.services_folder.stand_by(folder, placed_elsewhere);
+    if (!is_here && is_used && !stands_by(folder)) node_.loader.stand_by(folder, placed_elsewhere);
     if (!own.fence->is_empty() || (is_here && !finished_ && now - own.used_at < lease_grace)) return;
     std::exchange(own.fence, {})->set_deadline({});
     own.lock = UniqueFd();

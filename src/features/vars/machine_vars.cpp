@@ -35,7 +35,7 @@ Value var_labels_of(const ClusterMember& machine) {
   return labels;
 }
 
-MachineVars::MachineVars(NodeContext& node, Serve serve)
+MachineVars::MachineVars(VarsContext& node, Serve serve)
     : node_(node),
       serve_(std::move(serve)),
       file_(node.home + '/' + own_vars_file.file_name()),

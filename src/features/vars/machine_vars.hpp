@@ -37,7 +37,7 @@ class MachineVars {
  public:
   /// Answers `own_vars_route` where this node is the writer itself.
   using Serve = std::function<Result<Value>(const std::string& machine, const Value& request)>;
-  MachineVars(NodeContext& node, Serve serve);
+  MachineVars(VarsContext& node, Serve serve);
 
   /// Call it once a second.
   void tick();
@@ -56,7 +56,7 @@ class MachineVars {
   void save();
   [[nodiscard]] Value report_with(VarProgress progress) const;
 
-  NodeContext& node_;
+  VarsContext& node_;
   const Serve serve_;
   const std::string file_;
   ServiceVars services_;

@@ -7,12 +7,12 @@
 #include "base/secrets/known_secrets.hpp"
 #include "framework/health_checker.hpp"
 #include "framework/program_times.hpp"
-#include "hosting/services_folder.hpp"
+#include "hosting/service_loader.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
 
-ServiceVars::ServiceVars(NodeContext& node) : node_(node) {
+ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
   node.services.add_vars = [this](const std::string& folder, const std::string& service,
                                   ServiceSettings& settings) -> std::optional<FailureReason> {
     if (settings.vars.empty() && !readers_.contains(folder)) return std::nullopt;
@@ -113,7 +113,7 @@ void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
 
 bool ServiceVars::is_busy(const std::string& folder) const {
   const ServiceSlot* const slot = node_.services.find_folder(folder);
-  return node_.services_folder.is_busy(folder) ||
+  return node_.loader.is_busy(folder) ||
          (slot != nullptr && !slot->is_idle() && slot->activity != ServiceSlot::Activity::waiting);
 }
 
@@ -250,7 +250,7 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
 void ServiceVars::judge(std::function<void(VarProgress)> done) {
   using Kind = VarProgress::Kind;
   update();
-  if (!node_.services_folder.first_scan_done() || node_.is_stopping)
+  if (!node_.loader.first_scan_done() || node_.is_stopping)
     return done({Kind::busy, "the node is starting or stopping"});
   if (is_trial_ && !stopped_.empty())
     return done({Kind::failed, stopped_ + " was stopped or moved while it tried the value"});

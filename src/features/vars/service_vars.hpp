@@ -8,16 +8,16 @@
 
 #include <map>
 
-#include "feature/feature.hpp"
 #include "framework/service_registry.hpp"
 #include "vars/var_reload.hpp"
 #include "vars/var_report.hpp"
+#include "vars/vars_context.hpp"
 
 namespace p2p {
 
 class ServiceVars {
  public:
-  explicit ServiceVars(NodeContext& node);
+  explicit ServiceVars(VarsContext& node);
 
   /// `change`: the id of the cluster's latest one.
   void use(VarEntries entries, std::int64_t change, bool is_trial = false);
@@ -57,7 +57,7 @@ class ServiceVars {
   [[nodiscard]] bool is_busy(const std::string& folder) const;
   void judge_one(const std::string& folder, NodeDone done);
 
-  NodeContext& node_;
+  VarsContext& node_;
   VarEntries entries_;
   std::int64_t change_ = 0;
   bool is_trial_ = false;

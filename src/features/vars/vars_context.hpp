@@ -7,7 +7,12 @@
 
 namespace p2p {
 
-struct VarsContext : NodeContext {
+class ServiceLoader;
+
+struct VarsContext : ClusterContext {
+  ServiceRegistry& services;
+  HealthChecker& health;
+  ServiceLoader& loader;
   const Provided<NotificationSink>& notifications;
 };
 

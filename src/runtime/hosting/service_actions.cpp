@@ -1,5 +1,8 @@
 #include "hosting/service_actions.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include <p2p/detail/nearest.hpp>
 
 namespace p2p {
@@ -44,7 +47,7 @@ std::optional<ServiceAction> action_of(std::string_view name) noexcept {
   return std::nullopt;
 }
 
-ServiceActions::ServiceActions(Executor& loop, ServiceRegistry& registry, ServicesFolder& folder)
+ServiceActions::ServiceActions(Executor& loop, ServiceRegistry& registry, ServiceLoader& folder)
     : loop_(loop), registry_(registry), folder_(folder) {
   registry_.on_folder_changed([this](const std::string& moved) { check_finished(moved); });
 }

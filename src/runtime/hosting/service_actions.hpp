@@ -24,7 +24,8 @@
 
 #include "base/result.hpp"
 #include "base/threads/executor.hpp"
-#include "hosting/services_folder.hpp"
+#include "framework/service_registry.hpp"
+#include "hosting/service_loader.hpp"
 
 namespace p2p {
 
@@ -38,7 +39,7 @@ class ServiceActions {
   /// this service, or not now); unavailable with the `reason` in the detail (the action failed); timeout.
   using Done = std::move_only_function<void(Result<Value>)>;
 
-  ServiceActions(Executor& loop, ServiceRegistry& registry, ServicesFolder& folder);
+  ServiceActions(Executor& loop, ServiceRegistry& registry, ServiceLoader& folder);
   ServiceActions(const ServiceActions&) = delete;
   ServiceActions& operator=(const ServiceActions&) = delete;
   ~ServiceActions();
@@ -87,7 +88,7 @@ class ServiceActions {
 
   Executor& loop_;
   ServiceRegistry& registry_;
-  ServicesFolder& folder_;
+  ServiceLoader& folder_;
   SystemGuard guard_;
   std::map<std::string, PendingAction, std::less<>> pending_;  // by folder; one action at a time
 };

@@ -38,6 +38,7 @@
 #include "hosting/processes/host_launch.hpp"
 #include "hosting/processes/start_queue.hpp"
 #include "hosting/processes/surviving_programs.hpp"
+#include "hosting/service_loader.hpp"
 
 namespace p2p {
 
@@ -62,7 +63,7 @@ struct HostingSettings {
   std::function<Result<void>(const std::string&)> write_disabled = {};
 };
 
-class ServicesFolder {
+class ServicesFolder final : public ServiceLoader {
  public:
   /// A folder is loaded when nothing has changed for this time; copying files does not pause for so long.
   static constexpr std::chrono::milliseconds settle_time{300};
@@ -81,37 +82,21 @@ class ServicesFolder {
 
   /// For a node that is stopping: whether even the programs that could outlive it must stop.
   [[nodiscard]] bool must_end_programs() const;
-  /// Whether a unit that the registry does not know still runs, such as an old version from before the node's start.
-  [[nodiscard]] bool has_stopping_unit(const std::string& folder) const;
 
   /// Scans the whole folder now.
   void rescan();
-  /// Loads the service of this folder again, even if nothing has changed.
-  void force_load(const std::string& folder);
 
-  /// The same on the operator's request. Also loads a version that has crashed a node while loading, or that
-  /// waits because of reload = "manual". False when the folder does not exist.
-  [[nodiscard]] bool reload(const std::string& folder);
-  /// Stops the service until `enable`, also across restarts of the node. Fails when that cannot be saved.
-  [[nodiscard]] Result<void> disable(const std::string& folder);
-  [[nodiscard]] Result<void> enable(const std::string& folder);
-  [[nodiscard]] bool is_disabled(std::string_view folder) const { return disabled_.contains(folder); }
-  /// Whether the folder is being examined or built, or is about to be.
-  [[nodiscard]] bool is_busy(std::string_view folder) const;
-
-  /// With a `fence` the service starts. Otherwise it waits, stands by or, with Lease::none, fails.
-  struct LeaseAnswer {
-    ServiceSlot::Lease lease{};
-    std::string reason{};
-    std::shared_ptr<ProcessFence> fence{};
-  };
-  /// Asked before a process of an exclusive service is started, and repeatedly while it waits.
-  std::function<LeaseAnswer(const std::string& folder)> ask_lease;
-  /// Stops the service until it is loaded again, because another node is to run it.
-  void stand_by(const std::string& folder, const std::string& why);
-
-  /// Whether the registry knows all services that were in the folder at the start.
-  [[nodiscard]] bool first_scan_done() const noexcept { return first_scan_done_; }
+  void force_load(const std::string& folder) override;
+  [[nodiscard]] bool reload(const std::string& folder) override;
+  void stand_by(const std::string& folder, const std::string& why) override;
+  [[nodiscard]] Result<void> disable(const std::string& folder) override;
+  [[nodiscard]] Result<void> enable(const std::string& folder) override;
+  [[nodiscard]] bool is_disabled(std::string_view folder) const override {
+    return disabled_.contains(folder);
+  }
+  [[nodiscard]] bool is_busy(std::string_view folder) const override;
+  [[nodiscard]] bool has_stopping_unit(const std::string& folder) const override;
+  [[nodiscard]] bool first_scan_done() const override { return first_scan_done_; }
 
  private:
   /// What is to happen to a folder as soon as its running job has ended. Each includes the ones before.

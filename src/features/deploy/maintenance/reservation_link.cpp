@@ -23,7 +23,8 @@ bool claims_only_itself(const std::string& node, const ReservationRequest& reque
 
 }  // namespace
 
-ReservationLink::ReservationLink(NodeContext& node, Decide decide) : node_(node), decide_(std::move(decide)) {
+ReservationLink::ReservationLink(ClusterContext& node, Decide decide)
+    : node_(node), decide_(std::move(decide)) {
   node.peers.handle(reservation_route, [this](const PeerCall& call, NodeDone reply) {
     if (const auto writer = writer_to_relay_to(node_.peers, node_.leadership))
       return relay_request(node_.peers, relayed_reservation_route, call.from.subject,

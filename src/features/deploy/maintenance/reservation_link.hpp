@@ -14,7 +14,7 @@ class ReservationLink {
   /// Decides on this node. `done` runs later.
   using Decide = std::function<void(const std::string& from, const ReservationRequest& request, Done done)>;
 
-  ReservationLink(NodeContext& node, Decide decide);
+  ReservationLink(ClusterContext& node, Decide decide);
   /// As Placements::reserve.
   void send(const ReservationRequest& request, Done done);
 
@@ -24,7 +24,7 @@ class ReservationLink {
                  const Done& done);
   void serve(const std::string& from, const Value& body, NodeDone reply);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   const Decide decide_;
   std::string last_path_;  // that has worked
 };

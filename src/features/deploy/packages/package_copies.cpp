@@ -28,7 +28,7 @@ struct PackageCopies::Securing {
   bool is_copying = false;
 };
 
-PackageCopies::PackageCopies(NodeContext& node, PackageStore store, PackageFetches& fetches)
+PackageCopies::PackageCopies(ClusterContext& node, PackageStore store, PackageFetches& fetches)
     : node_(node), store_(std::move(store)), fetches_(fetches) {
   node.peers.handle(copy_route,
                     [this](const PeerCall& call, NodeDone reply) { handle(call.body, std::move(reply)); });

@@ -27,7 +27,7 @@ class PackageCopies {
   };
 
   /// Registers its route.
-  PackageCopies(NodeContext& node, PackageStore store, PackageFetches& fetches);
+  PackageCopies(ClusterContext& node, PackageStore store, PackageFetches& fetches);
 
   /// Among three or more coordinators, `done` runs when a majority of them has the package. Otherwise it runs inside the call.
   void secure(const std::string& hash, Done done);
@@ -49,7 +49,7 @@ class PackageCopies {
   void copy(const std::shared_ptr<Securing>& securing, const std::string& holder);
   void handle(const Value& request, NodeDone reply);
 
-  NodeContext& node_;
+  ClusterContext& node_;
   const PackageStore store_;
   PackageFetches& fetches_;
   std::map<std::string, Instant> check_at_;  // by hash

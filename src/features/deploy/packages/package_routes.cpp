@@ -73,7 +73,7 @@ void send_piece(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
 
 }  // namespace
 
-void add_package_routes(NodeContext& node, PackageAccess& packages) {
+void add_package_routes(ClusterContext& node, PackageAccess& packages) {
   node.peers.handle(piece_route, std::bind_front(&send_piece, std::ref(packages)));
   // clang-format off
   node.add_routes({

@@ -4,7 +4,7 @@
 
 #include "deploy/deployments.hpp"
 #include "deploy/table/kept_options.hpp"
-#include "hosting/services_folder.hpp"
+#include "hosting/service_loader.hpp"
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "state/cluster_keys.hpp"
@@ -191,12 +191,12 @@ void Deployments::stop_if_replaced(const Deployment& deployment, const Wanted& w
   const bool is_replaced = deployment.move_of(node_.facts.node_id) == CopyMove::stopping ||
                            (wanted.kind == Wanted::Kind::nothing && !deployment.is_exclusive() &&
                             (deployment.copies || is_program || stopped_.contains(name)));
-  if (!is_replaced && stopped_.erase(name) > 0) node_.services_folder.force_load(name);
+  if (!is_replaced && stopped_.erase(name) > 0) node_.loader.force_load(name);
   if (!is_replaced || slot->status != ServiceStatus::running || !slot->is_idle() ||
-      node_.services_folder.is_busy(name))
+      node_.loader.is_busy(name))
     return;
   stopped_.insert(name);
-  node_.services_folder.stand_by(name, why);
+  node_.loader.stand_by(name, why);
   // An exclusive service that merely stands by is started again while it is placed here.
   if (deployment.is_exclusive()) node_.services.disable(name, why, ServiceSlot::Lease::awaited);
 }

@@ -141,7 +141,7 @@ void report_services(Deployments& deployments, const PeerCall& call, NodeDone re
 
 }  // namespace
 
-void add_deployment_routes(NodeContext& node, Deployments& deployments) {
+void add_deployment_routes(ClusterContext& node, Deployments& deployments) {
   node.peers.handle(report_route, std::bind_front(&report_services, std::ref(deployments)));
   // clang-format off
   node.add_routes({

@@ -6,6 +6,7 @@
 #include "control/control_context.hpp"
 #include "deploy/deploy_context.hpp"
 #include "endpoints/endpoints_context.hpp"
+#include "hosting/services_folder.hpp"
 #include "hubs/hubs_context.hpp"
 #include "jobs/jobs_context.hpp"
 #include "leases/leases_context.hpp"
@@ -29,14 +30,16 @@ struct FeatureWiring {
 
   AccessContext for_access{node, vars, placements, jobs};
   ControlContext for_control{node, inventory, placements};
-  DeployContext for_deploy{node, vars, notifications};
+  DeployContext for_deploy{node,          node.config, node.view,
+                           node.services, node.health, node.services_folder,
+                           node.actions,  vars,        notifications};
   EndpointsContext for_endpoints{node, placements};
   HubsContext for_hubs{node, vars, placements};
   JobsContext for_jobs{node, inventory, vars, fact_source, placements, notifications};
-  LeasesContext for_leases{node, placements};
+  LeasesContext for_leases{node, node.view, node.services, node.services_folder, placements};
   NotifyContext for_notify{node, inventory, placements, jobs};
   ServiceStoreContext for_service_store{node, node.services, placements};
-  VarsContext for_vars{node, notifications};
+  VarsContext for_vars{node, node.services, node.health, node.services_folder, notifications};
 };
 
 }  // namespace p2p

@@ -1,0 +1,54 @@
+// ServiceLoader: loads and stops the services of this node, by the name of their folder. ServicesFolder implements it with
+// files and processes. Features and ServiceActions use only this interface, so that a simulation can supply the services.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/result.hpp"
+#include "framework/service_registry.hpp"
+
+namespace p2p {
+
+class ProcessFence;
+
+class ServiceLoader {
+ public:
+  /// Loads the service of this folder again, even if nothing has changed.
+  virtual void force_load(const std::string& folder) = 0;
+  /// The same on the operator's request. Also loads a version that has crashed a node while loading, or that
+  /// waits because of reload = "manual". False when the folder does not exist.
+  [[nodiscard]] virtual bool reload(const std::string& folder) = 0;
+  /// Stops the service until it is loaded again, because another node is to run it.
+  virtual void stand_by(const std::string& folder, const std::string& why) = 0;
+
+  /// Stops the service until `enable`, also across restarts of the node. Fails when that cannot be saved.
+  [[nodiscard]] virtual Result<void> disable(const std::string& folder) = 0;
+  [[nodiscard]] virtual Result<void> enable(const std::string& folder) = 0;
+  [[nodiscard]] virtual bool is_disabled(std::string_view folder) const = 0;
+
+  /// Whether the folder is being examined or built, or is about to be.
+  [[nodiscard]] virtual bool is_busy(std::string_view folder) const = 0;
+  /// Whether a unit that the registry does not know still runs, such as an old version from before the node's start.
+  [[nodiscard]] virtual bool has_stopping_unit(const std::string& folder) const = 0;
+  /// Whether the registry knows all services that were in the folder at the start.
+  [[nodiscard]] virtual bool first_scan_done() const = 0;
+
+  /// With a `fence` the service starts. Otherwise it waits, stands by or, with Lease::none, fails.
+  struct LeaseAnswer {
+    ServiceSlot::Lease lease{};
+    std::string reason{};
+    std::shared_ptr<ProcessFence> fence{};
+  };
+  /// Asked before a process of an exclusive service is started, and repeatedly while it waits.
+  std::function<LeaseAnswer(const std::string& folder)> ask_lease;
+
+ protected:
+  ~ServiceLoader() = default;
+};
+
+}  // namespace p2p
