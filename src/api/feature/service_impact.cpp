@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "feature/placements.hpp"
+#include "feature/maintenance.hpp"
 #include "model/documents/fields.hpp"
 #include "service_layer/change_route.hpp"
 
@@ -76,17 +76,17 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
  public:
   using Done = std::move_only_function<void(AssessedImpact)>;
 
-  Assessment(const NodeContext& node, Placements& placements, ImpactQuestion question, Done done)
-      : node_(node), placements_(placements), question_(std::move(question)), done_(std::move(done)) {}
+  Assessment(const NodeContext& node, Maintenance& maintenance, ImpactQuestion question, Done done)
+      : node_(node), maintenance_(maintenance), question_(std::move(question)), done_(std::move(done)) {}
 
   void begin() {
-    Availability placed = with_all_copies_ready(placements_.availability(began_));
+    Availability placed = with_all_copies_ready(maintenance_.availability(began_));
     if (!may_stop_copies(placed, question_.change)) {
       known_ = std::move(placed);
       return conclude();
     }
     if (is_hurried()) after(longest_urgent_survey, &Assessment::conclude_early);
-    placements_.survey([self = shared_from_this()](const Availability& now) { self->on_survey(now); });
+    maintenance_.survey([self = shared_from_this()](const Availability& now) { self->on_survey(now); });
   }
 
  private:
@@ -132,7 +132,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
 
   void claim() {
     if (!done_) return;
-    placements_.reserve(reservation(false), [self = shared_from_this()](const Clearances& all) {
+    maintenance_.reserve(reservation(false), [self = shared_from_this()](const Clearances& all) {
       self->clearance_ = std::ranges::max(std::views::values(all), {}, &Clearance::verdict);
       if (self->clearance_.verdict != Clearance::Verdict::pending) return self->conclude();
       self->after(claim_pause, &Assessment::claim);
@@ -142,14 +142,14 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   void repeat_claims() {
     if (changing_.expired()) return;
     if (const ReservationRequest request = reservation(true); !request.claims.empty())
-      placements_.reserve(request, [self = shared_from_this()](const Clearances&) {
+      maintenance_.reserve(request, [self = shared_from_this()](const Clearances&) {
         self->after(claim_pause, &Assessment::repeat_claims);
       });
   }
 
   void conclude_early() {
     if (is_surveyed_) return;
-    known_ = placements_.availability(began_);
+    known_ = maintenance_.availability(began_);
     conclude();
   }
 
@@ -173,7 +173,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   }
 
   const NodeContext& node_;
-  Placements& placements_;
+  Maintenance& maintenance_;
   const ImpactQuestion question_;
   const Instant began_ = node_.clock.now();
   Done done_;  // null once it is concluded
@@ -227,15 +227,15 @@ ImpactOptions ImpactOptions::of(const ChangeCall& call) {
   return impact_options_in(call.query, call.request);
 }
 
-void reserve_impact(const NodeContext& node, Placements& placements, ImpactQuestion question,
+void reserve_impact(const NodeContext& node, Maintenance& maintenance, ImpactQuestion question,
                     std::move_only_function<void(AssessedImpact)> done) {
-  std::make_shared<Assessment>(node, placements, std::move(question), std::move(done))->begin();
+  std::make_shared<Assessment>(node, maintenance, std::move(question), std::move(done))->begin();
 }
 
-void assess_impact(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
+void assess_impact(const NodeContext& node, Maintenance& maintenance, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed) {
   reserve_impact(
-      node, placements, std::move(question),
+      node, maintenance, std::move(question),
       [done = std::move(done), proceed = std::move(proceed)](const AssessedImpact& impact) mutable {
         if (!impact) return done(fail(impact.error()));
         proceed(**impact, [held = *impact, respond = std::move(done)](Result<Value> result) mutable {

@@ -1,6 +1,6 @@
 // ServiceImpact: what an administrator's change costs the deployed services, as its response reports it.
 //
-//   assess_impact(node, *node.placements, {.change = {.stopped = {id}}, .options = *options}, std::move(done),
+//   assess_impact(node, *node.maintenance, {.change = {.stopped = {id}}, .options = *options}, std::move(done),
 //                 [](const ServiceImpact&, NodeDone changed) { make_the_change(std::move(changed)); });
 //
 // Threads: the main loop.
@@ -12,7 +12,7 @@
 namespace p2p {
 
 class ChangeCall;
-class Placements;
+class Maintenance;
 
 struct ImpactOptions {
   bool is_dry_run = false, keeps_available = false;
@@ -39,20 +39,20 @@ struct ImpactQuestion {
 /// Runs `proceed`, also for a dry run, and adds `service_losses`, `warnings` and `dry_run` to its result. With
 /// `keep_available`, a change that leaves no ready copy alone is a conflict instead. If the change stops no copy, no machine
 /// is asked, and `proceed` runs inside this call. Otherwise the writer reserves the copies until `proceed` has responded.
-void assess_impact(const NodeContext& node, Placements& placements, ImpactQuestion question, NodeDone done,
+void assess_impact(const NodeContext& node, Maintenance& maintenance, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed);
 
 /// The copies stay reserved as long as the pointer is held.
 using AssessedImpact = Result<std::shared_ptr<const ServiceImpact>>;
-void reserve_impact(const NodeContext& node, Placements& placements, ImpactQuestion question,
+void reserve_impact(const NodeContext& node, Maintenance& maintenance, ImpactQuestion question,
                     std::move_only_function<void(AssessedImpact)> done);
 
 /// `assess_impact` for a document `Out` that embeds a member `impact`. `proceed` gets the callback for its result.
 template <class Out, class Done, class Proceed>
-void assess_change(const NodeContext& node, Placements& placements, ImpactQuestion question, Done done,
+void assess_change(const NodeContext& node, Maintenance& maintenance, ImpactQuestion question, Done done,
                    Proceed proceed) {
   reserve_impact(
-      node, placements, std::move(question),
+      node, maintenance, std::move(question),
       [done = std::move(done), proceed = std::move(proceed)](AssessedImpact impact) mutable {
         if (!impact) return done(Result<Out>(fail(impact.error())));
         proceed([held = *std::move(impact), respond = std::move(done)](Result<Out> result) mutable {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "feature/feature.hpp"
+#include "feature/maintenance.hpp"
 #include "feature/provided.hpp"
 #include "feature/variables.hpp"
 
@@ -13,6 +14,7 @@ class Placements;
 struct AccessContext : NodeContext {
   const Provided<Variables>& vars;
   const Provided<Placements>& placements;
+  const Provided<Maintenance>& maintenance;
   const Provided<JobSubmitter>& jobs;
 };
 

@@ -4,7 +4,7 @@
 #include "control/own_copies.hpp"
 #include "control/raised_problems.hpp"
 #include "control/superseded_report.hpp"
-#include "feature/placements.hpp"
+#include "feature/node_drain.hpp"
 
 namespace p2p {
 namespace {
@@ -12,7 +12,7 @@ namespace {
 NodeDetail row_with_moves(const ControlContext& node) {
   using enum LeavingCopy::State;
   NodeDetail detail{.row = node.view.self()};
-  for (const Placements::Move& move : node.placements->moves())
+  for (const NodeDrain::Move& move : node.drain->moves())
     detail.copies.push_back(
         {.service = move.service,
          .state = move.is_moving          ? moving
@@ -22,7 +22,7 @@ NodeDetail row_with_moves(const ControlContext& node) {
          .reason = move.obstacle + (move.is_program && !move.obstacle.empty()
                                         ? ", so proxies keep using it unless another copy is healthy"
                                         : "")});
-  const Placements::DrainStatus status = node.placements->drain_status();
+  const NodeDrain::DrainStatus status = node.drain->drain_status();
   if (status.is_asking || status.is_lingering) detail.waits_for = status.waits_for;
   detail.warnings = status.warnings;
   return detail;
@@ -44,14 +44,14 @@ class ControlFeature final : public Feature {
              .running = [&node] { return node.view.running_calls(); },
              .set_drained =
                  [&node](bool is_so, OutagePolicy policy) {
-                   is_so ? node.placements->drain_after_moves({policy}) : node.placements->set_drained(false);
+                   is_so ? node.drain->drain_after_moves({policy}) : node.drain->set_drained(false);
                  },
              .forget = [&node](std::string id,
                                auto done) { node.inventory->forget_machine(std::move(id), std::move(done)); },
              .unlisted = [&node](const std::string& id) { return node.inventory->unlisted_machine(id); },
-             .is_moving = [&node] { return node.placements->is_moving(); },
-             .drain_status = [&node] { return node.placements->drain_status(); },
-             .survey = [&node](auto done) { node.placements->survey(std::move(done)); },
+             .is_moving = [&node] { return node.drain->is_moving(); },
+             .drain_status = [&node] { return node.drain->drain_status(); },
+             .survey = [&node](auto done) { node.maintenance->survey(std::move(done)); },
              .check_forget =
                  [&node](const std::string& id) { return check_forgetting(node.leadership, id); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},

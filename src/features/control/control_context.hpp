@@ -3,15 +3,16 @@
 
 #include "feature/feature.hpp"
 #include "feature/machine_inventory.hpp"
+#include "feature/maintenance.hpp"
+#include "feature/node_drain.hpp"
 #include "feature/provided.hpp"
 
 namespace p2p {
 
-class Placements;
-
 struct ControlContext : NodeContext {
   const Provided<MachineInventory>& inventory;
-  const Provided<Placements>& placements;
+  const Provided<Maintenance>& maintenance;
+  const Provided<NodeDrain>& drain;
 };
 
 }  // namespace p2p

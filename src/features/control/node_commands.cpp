@@ -139,7 +139,7 @@ void NodeCommands::finish_idle(const std::function<bool(const IdleWaiter&)>& end
 
 bool NodeCommands::is_over(const IdleWaiter& wait) const {
   const Instant now = loop_.clock().now();
-  const Placements::DrainStatus status = node_.drain_status();
+  const NodeDrain::DrainStatus status = node_.drain_status();
   if (status.is_asking && status.waits_for.empty() && now < wait.until_answered) return false;
   return !status.refusal.empty() || wait.until <= now || (node_.running() == 0 && !node_.is_moving());
 }

@@ -25,7 +25,7 @@
 
 #include "base/result.hpp"
 #include "base/threads/executor.hpp"
-#include "feature/placements.hpp"
+#include "feature/node_drain.hpp"
 #include "fleet/peers.hpp"
 #include "model/differences.hpp"
 #include "service_layer/node_detail.hpp"
@@ -60,8 +60,8 @@ class NodeCommands {
     /// A machine that has this name without being listed, because it has not come online. May be empty.
     std::function<std::optional<ClusterMember>(const std::string&)> unlisted = {};
     std::function<bool()> is_moving = [] { return false; };  ///< whether copies are still leaving this node
-    /// As in Placements.
-    std::function<Placements::DrainStatus()> drain_status = [] { return Placements::DrainStatus(); };
+    /// As in NodeDrain.
+    std::function<NodeDrain::DrainStatus()> drain_status = [] { return NodeDrain::DrainStatus(); };
     std::function<void(std::move_only_function<void(const Availability&)>)> survey = [](auto done) {
       done({});
     };

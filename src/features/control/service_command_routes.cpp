@@ -117,7 +117,7 @@ void disable_service(ControlContext& node, const AuditEvent& event, const std::v
       return respond(result);
     node.audit.record_outcome(event, std::move(result), respond);
   };
-  assess_impact(node, *node.placements, std::move(question), record_refusal,
+  assess_impact(node, *node.maintenance, std::move(question), record_refusal,
                 [run](const ServiceImpact&, NodeDone done) { run(std::move(done)); });
 }
 

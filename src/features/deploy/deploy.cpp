@@ -179,7 +179,7 @@ class DeployFeature final : public Feature {
     versions_.start();
   }
 
-  [[nodiscard]] Placements& placements() { return deployments_; }
+  [[nodiscard]] DeployInterfaces interfaces() { return {deployments_, deployments_, deployments_, keeper_}; }
 
   void tick() override {
     if (node_.is_stopping) return;
@@ -218,11 +218,11 @@ class DeployFeature final : public Feature {
 
 }  // namespace
 
-Result<Providing<Placements>> install_deploy(DeployContext& node, std::function<void(bool)> refuse_calls) {
+Result<InstalledDeploy> install_deploy(DeployContext& node, std::function<void(bool)> refuse_calls) {
   const Result<std::filesystem::path> directory = node.state.directory("packages");
   if (!directory) return fail(directory.error());
   auto feature = std::make_unique<DeployFeature>(node, PackageStore(*directory), std::move(refuse_calls));
-  return Providing<Placements>{feature->placements(), std::move(feature)};
+  return InstalledDeploy{feature->interfaces(), std::move(feature)};
 }
 
 }  // namespace p2p

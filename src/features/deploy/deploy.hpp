@@ -8,9 +8,22 @@
 
 namespace p2p {
 
+/// The parts of the feature that other features may call.
+struct DeployInterfaces {
+  Placements& placements;
+  Maintenance& maintenance;
+  NodeDrain& drain;
+  StoreProblems& store_problems;
+};
+
+struct InstalledDeploy {
+  DeployInterfaces provided;
+  std::unique_ptr<Feature> feature;
+};
+
 /// `refuse_calls` drains or resumes this node.
-[[nodiscard]] Result<Providing<Placements>> install_deploy(DeployContext& node,
-                                                           std::function<void(bool)> refuse_calls);
+[[nodiscard]] Result<InstalledDeploy> install_deploy(DeployContext& node,
+                                                     std::function<void(bool)> refuse_calls);
 
 inline constexpr PeerRoute piece_route{.verb = "GET",
                                        .pattern = "/peer/packages/{hash}/{offset}",

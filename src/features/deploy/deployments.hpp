@@ -29,13 +29,15 @@
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/routes/deployment_responses.hpp"
 #include "deploy/table/fleet.hpp"
+#include "feature/maintenance.hpp"
+#include "feature/node_drain.hpp"
 #include "feature/placements.hpp"
 #include "fleet/replicated_table.hpp"
 #include "fleet/table_file.hpp"
 
 namespace p2p {
 
-class Deployments final : public Placements {
+class Deployments final : public Placements, public Maintenance, public NodeDrain {
  public:
   using Done = std::move_only_function<void(Result<DeploymentPage>)>;
 
@@ -86,9 +88,6 @@ class Deployments final : public Placements {
   [[nodiscard]] std::vector<Program> programs() const override;
   [[nodiscard]] bool may_be_stopping(std::string_view folder, std::string_view node) const override;
   void on_change(const std::function<void()>& changed) override { changed_ = changed; }
-  void set_store_problem(const std::string& folder, const std::string& why) override {
-    keeper_.set_store_problem(folder, why);
-  }
   [[nodiscard]] bool has_services() const override;
   [[nodiscard]] Availability availability(Instant fresh_from) const override;
   void survey(std::move_only_function<void(const Availability&)> done) override;

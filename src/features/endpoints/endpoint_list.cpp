@@ -1,5 +1,6 @@
 #include "endpoints/endpoint_list.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "model/method_path.hpp"

@@ -124,7 +124,7 @@ void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& op
                   Removed done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
-  reserve_impact(node_, *node_.placements,
+  reserve_impact(node_, *node_.maintenance,
                  {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}}, .options = options},
                  std::bind_front(&Hubs::remove_now, this, id, is_forced, preview, std::move(done)));
 }

@@ -2,16 +2,15 @@
 #pragma once
 
 #include "feature/feature.hpp"
+#include "feature/maintenance.hpp"
 #include "feature/provided.hpp"
 #include "feature/variables.hpp"
 
 namespace p2p {
 
-class Placements;
-
 struct HubsContext : NodeContext {
   const Provided<Variables>& vars;
-  const Provided<Placements>& placements;
+  const Provided<Maintenance>& maintenance;
 };
 
 }  // namespace p2p

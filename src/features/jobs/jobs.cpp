@@ -116,7 +116,7 @@ JobRun& Jobs::add(JobRecord job, std::shared_ptr<JobLog> log) {
   hooks.check_rights = std::bind_front(&Jobs::check_rights, this);
   hooks.machines = std::bind_front(&Jobs::machines, this);
   hooks.restarting = std::bind_front(&Jobs::restarting, this);
-  hooks.placements = parts_.placements;
+  hooks.maintenance = parts_.maintenance;
   hooks.shared = shared_ ? &*shared_ : nullptr;
   return runs_.emplace_front(calls_, *files_, std::move(job), std::move(log), std::move(hooks));
 }

@@ -61,7 +61,7 @@ class Jobs final : public system_service::NodeJobs {
     /// Repeated until it succeeds.
     std::function<Result<void>(const JobRecord& job, bool was_watched)> report_failure{};
     std::function<ClusterViewPtr()> fleet{};  ///< the view from which `known_nodes` makes its rows
-    std::function<Placements&()> placements{};
+    std::function<Maintenance&()> maintenance{};
     /// Whether a service still has the runbook from which it has started a job.
     std::function<Result<void>(const std::string& folder, const std::string& runbook)> check_grant{};
   };

@@ -4,6 +4,8 @@
 #include "feature/fact_source.hpp"
 #include "feature/feature.hpp"
 #include "feature/machine_inventory.hpp"
+#include "feature/maintenance.hpp"
+#include "feature/node_drain.hpp"
 #include "feature/notification_sink.hpp"
 #include "feature/provided.hpp"
 #include "feature/variables.hpp"
@@ -17,6 +19,8 @@ struct JobsContext : NodeContext {
   const Provided<Variables>& vars;
   const Provided<FactSource>& fact_source;
   const Provided<Placements>& placements;
+  const Provided<Maintenance>& maintenance;
+  const Provided<NodeDrain>& drain;
   const Provided<NotificationSink>& notifications;
 };
 

@@ -58,24 +58,24 @@ class JobsFeature final : public Feature, public JobSubmitter {
  public:
   JobsFeature(JobsContext& node, NodeMethods& methods)
       : detached_(node, [this] { return jobs_.running_commands(); }),
-        jobs_(
-            {node.loop, node.peers, node.state, node.log, node.random,
-             [&node] { return node.view.known_nodes(); },
-             [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_,
-             &node.leadership,
-             [&node](const JobRecord& job, const std::string& from) {
-               node.audit.record_own("job.takeover", job.id + " from " + from);
-             },
-             [&node] { return node.inventory->hub_ids(); }, std::bind_front(&JobsFeature::retry, this),
-             [&node](const std::string& machine, const std::string& name) {
-               return node.vars->resolve(machine, name);
-             },
-             [&node](const JobRecord& job, bool was_watched) {
-               return node.notifications->report(failure_of(job, was_watched));
-             },
-             [&node] { return node.peers.machines(); }, [&node]() -> Placements& { return *node.placements; },
-             std::bind_front(&GrantWriter::check_grant, &grants_)},
-            node.facts.node_id, node.home + "/jobs"),
+        jobs_({node.loop, node.peers, node.state, node.log, node.random,
+               [&node] { return node.view.known_nodes(); },
+               [&node](const JobRecord& job) { node.audit.append(job_end_record(job)); }, &detached_,
+               &node.leadership,
+               [&node](const JobRecord& job, const std::string& from) {
+                 node.audit.record_own("job.takeover", job.id + " from " + from);
+               },
+               [&node] { return node.inventory->hub_ids(); }, std::bind_front(&JobsFeature::retry, this),
+               [&node](const std::string& machine, const std::string& name) {
+                 return node.vars->resolve(machine, name);
+               },
+               [&node](const JobRecord& job, bool was_watched) {
+                 return node.notifications->report(failure_of(job, was_watched));
+               },
+               [&node] { return node.peers.machines(); },
+               [&node]() -> Maintenance& { return *node.maintenance; },
+               std::bind_front(&GrantWriter::check_grant, &grants_)},
+              node.facts.node_id, node.home + "/jobs"),
         permissions_(node),
         intake_({jobs_, node.peers, node.leadership, node.state, node.home + "/job-keys.json",
                  std::bind_front(&record_job_start, std::ref(node.audit)),
@@ -83,7 +83,7 @@ class JobsFeature final : public Feature, public JobSubmitter {
                  [&node](const auto& done) { node.inventory->refresh_labels(done); },
                  std::bind_front(&RestartChecks::forecast, &detached_.checks()),
                  std::bind_front(&Runbooks::expand, &runbooks_),
-                 [&node](const auto& done) { node.placements->survey(done); },
+                 [&node](const auto& done) { node.maintenance->survey(done); },
                  std::bind_front(&PermissionForecast::ask, &permissions_)}),
         runbooks_(node, jobs_, *this),
         grants_(node, jobs_, intake_, runbooks_),

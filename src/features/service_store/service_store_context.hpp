@@ -3,6 +3,7 @@
 
 #include "feature/feature.hpp"
 #include "feature/provided.hpp"
+#include "feature/store_problems.hpp"
 
 namespace p2p {
 
@@ -11,6 +12,7 @@ class Placements;
 struct ServiceStoreContext : ClusterContext {
   ServiceRegistry& services;
   const Provided<Placements>& placements;
+  const Provided<StoreProblems>& store_problems;
 };
 
 }  // namespace p2p

@@ -147,7 +147,7 @@ void StoreLink::on_writer_reached() {
   unserved_.clear();
   for (const std::string& store : std::exchange(cut_off_, {})) {
     node_.log.info("Store", "{}: reaches its store again", store);
-    node_.placements->set_store_problem(store, "");
+    node_.store_problems->set_store_problem(store, "");
   }
 }
 
@@ -162,7 +162,7 @@ void StoreLink::on_writer_missed(const Error& error, Instant asked_at) {
     for (const std::string& store : unserved_) {
       if (!cut_off_.insert(store).second) continue;
       node_.log.warn("Store", "{}: {}", store, last_error_.message());
-      node_.placements->set_store_problem(store, last_error_.message());
+      node_.store_problems->set_store_problem(store, last_error_.message());
     }
   resume_after(store_retry_pause);
 }

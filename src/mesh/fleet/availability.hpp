@@ -1,6 +1,6 @@
 // The question that every disruptive command asks: which deployed services would lose ready copies, and how many would remain?
 //
-//   node.placements->survey([](const Availability& now) {
+//   node.maintenance->survey([](const Availability& now) {
 //     for (const std::string& line : availability_warnings(now, {.stopped = {"web-1"}})) ...
 //   });
 //

@@ -244,7 +244,7 @@ void Machine::keep_lease() {
 
 // ---------------------------------------------------------------- its drain
 
-void Machine::drain(const Placements::DrainOptions& options) {
+void Machine::drain(const NodeDrain::DrainOptions& options) {
   if (!drain_ || drain_->phase() == Drain::Phase::refused)
     drain_ = std::make_unique<Drain>(
         Drain::Node{id, [this](const std::string& service) { return copies.at(index_of(service)).report; },
@@ -277,12 +277,12 @@ void Machine::note_last_copies(bool keeps_programs) {
       last_copy_taken = service_names.at(service);
 }
 
-std::vector<Placements::Move> Machine::moves() const {
-  return drain_ ? drain_->moves(*table_, cluster_.now()) : std::vector<Placements::Move>();
+std::vector<NodeDrain::Move> Machine::moves() const {
+  return drain_ ? drain_->moves(*table_, cluster_.now()) : std::vector<NodeDrain::Move>();
 }
 
 bool Machine::is_moving() const {
-  return drain_status().is_asking || std::ranges::any_of(moves(), &Placements::Move::is_moving);
+  return drain_status().is_asking || std::ranges::any_of(moves(), &NodeDrain::Move::is_moving);
 }
 
 DrainStage Machine::stage() const { return drain_ ? drain_->stage(false, cluster_.now()) : DrainStage::none; }

@@ -46,17 +46,17 @@ class Machine {
   void receive(const TablePtr& table);
   /// Ends the node, and the services that do not outlive it. `is_planned`: by a job.
   void stop(Seconds length, bool is_reboot, bool is_planned);
-  void drain(const Placements::DrainOptions& options);
+  void drain(const NodeDrain::DrainOptions& options);
   void resume();
 
   [[nodiscard]] bool responds() const { return is_on && !is_frozen && !is_isolated; }
   [[nodiscard]] bool is_drained() const { return drain_ && drain_->phase() == Drain::Phase::drained; }
   [[nodiscard]] bool is_moving() const;
   [[nodiscard]] DrainStage stage() const;
-  [[nodiscard]] Placements::DrainStatus drain_status() const {
-    return drain_ ? drain_->status() : Placements::DrainStatus();
+  [[nodiscard]] NodeDrain::DrainStatus drain_status() const {
+    return drain_ ? drain_->status() : NodeDrain::DrainStatus();
   }
-  [[nodiscard]] std::vector<Placements::Move> moves() const;
+  [[nodiscard]] std::vector<NodeDrain::Move> moves() const;
   /// The truth, whatever the node reports.
   [[nodiscard]] bool works(std::size_t service) const {
     return copies.at(service).runs && defect(service) == Defect::none;

@@ -79,7 +79,7 @@ bool PlannedWork::follow(Machine& machine, OperatorDrain& drain) {
     machine.resume();
     return true;
   }
-  const Placements::DrainStatus status = machine.drain_status();
+  const NodeDrain::DrainStatus status = machine.drain_status();
   if (!status.refusal.empty()) {
     ++cluster_.counts["refused drains"];
     return true;

@@ -138,7 +138,7 @@ void assess_labels(AccessContext& node, InventorySync& inventory, const LabelCha
     changed.labels = row.labels;
   }
   assess_change<LabelResponse>(
-      node, *node.placements, std::move(question), std::move(done),
+      node, *node.maintenance, std::move(question), std::move(done),
       [&node, &inventory, change, preview, &call](AccessDone<LabelResponse> changed) {
         apply_labels(node, inventory, change, preview, call, std::move(changed));
       });

@@ -81,7 +81,7 @@ void plan_removal(const AccessContext& node, AccessControl* control, ApiContext&
                                                                          table->coordinators().size() > 1)}});
   }
   plan.set("records", std::move(records));
-  assess_impact(node, *node.placements, std::move(question),
+  assess_impact(node, *node.maintenance, std::move(question),
                 with_program_warning(*node.placements, nodes, responder(api, request, exchange)),
                 [plan = std::move(plan)](const ServiceImpact&, NodeDone done) { done(plan); });
 }

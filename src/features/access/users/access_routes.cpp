@@ -52,7 +52,7 @@ void remove_node(const AccessContext& node, AccessControl* control, const Access
     if (has_handed_over) return control->preview_own_removal(std::move(report), preview);
     control->remove_node(id, std::move(report), preview);
   };
-  assess_change<AccessChange>(node, *node.placements, std::move(question), ending(change, preview), remove);
+  assess_change<AccessChange>(node, *node.maintenance, std::move(question), ending(change, preview), remove);
 }
 
 Result<void> prepare_node_removal(NoBody& body, ChangeCall& call) {

@@ -188,7 +188,7 @@ void remove_rule(const AccessContext& node, AccessControl* control,
     if (removed) change.call().event.params = audited_rule(removed->row);
     ending(change, preview)(std::move(removed));
   };
-  assess_change<RuleChange>(node, *node.placements, std::move(question), record, remove);
+  assess_change<RuleChange>(node, *node.maintenance, std::move(question), record, remove);
 }
 
 // ---------------------------------------------------------------- can

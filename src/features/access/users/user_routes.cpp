@@ -84,7 +84,7 @@ void change_user(const AccessContext& node, AccessControl* control,
     ending(change, preview)(std::move(made));
   };
   assess_change<AccessChange>(
-      node, *node.placements, {.change = {.revokes = revokes}, .options = ImpactOptions::of(change.call())},
+      node, *node.maintenance, {.change = {.revokes = revokes}, .options = ImpactOptions::of(change.call())},
       report,
       [control, change,
        commit = std::bind_front(std::move(proceed), is_local, preview)](AccessControl::Done done) {

@@ -19,10 +19,11 @@
 #include "deploy/machine/service_versions.hpp"
 #include "deploy/reports/service_report.hpp"
 #include "deploy/table/deployment.hpp"
+#include "feature/store_problems.hpp"
 
 namespace p2p {
 
-class ServiceKeeper {
+class ServiceKeeper final : public StoreProblems {
  public:
   /// The nodes that share a services folder know each other by then.
   static constexpr std::chrono::seconds before_removal{5};
@@ -78,8 +79,7 @@ class ServiceKeeper {
   /// False for a folder that was put there by hand.
   [[nodiscard]] bool has_installed(const std::string& name) const;
   [[nodiscard]] bool is_removing(const std::string& service) const;
-  /// As Placements::set_store_problem.
-  void set_store_problem(const std::string& service, const std::string& why);
+  void set_store_problem(const std::string& service, const std::string& why) override;
 
  private:
   enum class Work { none, installing, removing, loading };

@@ -149,7 +149,7 @@ void Deployments::continue_drain() {
   });
 }
 
-Placements::DrainStatus Deployments::drain_status() const {
+NodeDrain::DrainStatus Deployments::drain_status() const {
   if (!drain_) return {};
   DrainStatus status = drain_->status();
   if (const std::string name = drain_->lingering_program(table_.snapshot(), node_.clock.now());
@@ -166,7 +166,7 @@ DrainStage Deployments::drain_stage() const {
   return drain_ ? drain_->stage(node_.view.running_calls() > 0, node_.clock.now()) : DrainStage::none;
 }
 
-std::vector<Placements::Move> Deployments::moves() const {
+std::vector<NodeDrain::Move> Deployments::moves() const {
   return drain_ ? drain_->moves(table_.snapshot(), node_.clock.now()) : std::vector<Move>();
 }
 

@@ -18,11 +18,11 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
   }
   if (phase_ == Phase::drained || (phase_ == Phase::beginning && has_earlier_outcome(table, now)))
     return std::nullopt;
-  const std::vector<Placements::Move> all = moves(table, now);
-  for (const Placements::Move& move : all)
+  const std::vector<NodeDrain::Move> all = moves(table, now);
+  for (const NodeDrain::Move& move : all)
     if (const auto leaving = services_.find(move.service); leaving != services_.end())
       leaving->second.obstacle = move.obstacle;
-  if (std::ranges::any_of(all, &Placements::Move::is_needed)) {
+  if (std::ranges::any_of(all, &NodeDrain::Move::is_needed)) {
     phase_ = Phase::moving;
     status_ = {};
     return std::nullopt;
@@ -94,11 +94,11 @@ std::string Drain::lingering_program(const DeploymentTable& table, Instant now) 
   return {};
 }
 
-Placements::Move Drain::move_of(const Deployment& deployment, const Leaving& leaving, Instant now) const {
+NodeDrain::Move Drain::move_of(const Deployment& deployment, const Leaving& leaving, Instant now) const {
   const std::optional<CopyMove> noted = deployment.move_of(node_.id);
   const bool is_held = deployment.epochs.contains(node_.id);
   const auto age = now - leaving.since;
-  Placements::Move move{.service = deployment.service, .nodes = deployment.select.exact_ids()};
+  NodeDrain::Move move{.service = deployment.service, .nodes = deployment.select.exact_ids()};
   if (noted == CopyMove::stuck)
     move.obstacle = "no other matching machine can run it";
   else if (is_held && !noted && age > longest_unnoticed && std::ranges::count(move.nodes, node_.id) > 0)
@@ -117,8 +117,8 @@ Placements::Move Drain::move_of(const Deployment& deployment, const Leaving& lea
   return move;
 }
 
-std::vector<Placements::Move> Drain::moves(const DeploymentTable& table, Instant now) const {
-  std::vector<Placements::Move> all;
+std::vector<NodeDrain::Move> Drain::moves(const DeploymentTable& table, Instant now) const {
+  std::vector<NodeDrain::Move> all;
   if (phase_ == Phase::refused) return all;
   for (const auto& [service, leaving] : services_)
     if (const Deployment* const deployment = table.find(service);

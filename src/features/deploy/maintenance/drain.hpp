@@ -11,7 +11,7 @@
 
 #include "deploy/reports/service_report.hpp"
 #include "deploy/table/deployment.hpp"
-#include "feature/placements.hpp"
+#include "feature/node_drain.hpp"
 
 namespace p2p {
 
@@ -29,7 +29,7 @@ class Drain {
     std::function<bool(const std::string& service)> is_removing;
   };
 
-  Drain(Node node, Placements::DrainOptions options) : node_(std::move(node)), options_(options) {}
+  Drain(Node node, NodeDrain::DrainOptions options) : node_(std::move(node)), options_(options) {}
 
   /// Call it once a second, and when the table has changed. Returns what to ask the writer.
   [[nodiscard]] std::optional<ReservationRequest> advance(const DeploymentTable& table, Instant now);
@@ -43,10 +43,10 @@ class Drain {
 
   [[nodiscard]] Phase phase() const noexcept { return phase_; }
   [[nodiscard]] DrainStage stage(bool runs_calls, Instant now) const;
-  [[nodiscard]] const Placements::DrainStatus& status() const noexcept { return status_; }
+  [[nodiscard]] const NodeDrain::DrainStatus& status() const noexcept { return status_; }
   /// A program that stays on the node, and may still be finishing requests; empty if there is none.
   [[nodiscard]] std::string lingering_program(const DeploymentTable& table, Instant now) const;
-  [[nodiscard]] std::vector<Placements::Move> moves(const DeploymentTable& table, Instant now) const;
+  [[nodiscard]] std::vector<NodeDrain::Move> moves(const DeploymentTable& table, Instant now) const;
 
  private:
   struct Leaving {
@@ -57,13 +57,13 @@ class Drain {
   };
 
   [[nodiscard]] bool has_earlier_outcome(const DeploymentTable& table, Instant now) const;
-  [[nodiscard]] Placements::Move move_of(const Deployment& deployment, const Leaving& leaving,
-                                         Instant now) const;
+  [[nodiscard]] NodeDrain::Move move_of(const Deployment& deployment, const Leaving& leaving,
+                                        Instant now) const;
 
   Node node_;
-  Placements::DrainOptions options_;
+  NodeDrain::DrainOptions options_;
   Phase phase_ = Phase::beginning;
-  Placements::DrainStatus status_;
+  NodeDrain::DrainStatus status_;
   std::map<std::string, Leaving> services_;  // whose copies have to leave
   std::optional<ClearanceWait> wait_;
   Instant drained_at_{};

@@ -15,7 +15,7 @@ class ReservationLink {
   using Decide = std::function<void(const std::string& from, const ReservationRequest& request, Done done)>;
 
   ReservationLink(ClusterContext& node, Decide decide);
-  /// As Placements::reserve.
+  /// As Maintenance::reserve.
   void send(const ReservationRequest& request, Done done);
 
  private:

@@ -50,7 +50,7 @@ std::function<bool(const std::string&)> Deployments::placed_so_far() const {
     if (table_.snapshot().last_epoch > 0) known.insert(deployment.service);
   for (const SkippedEntry& row : skipped_entries(table_.snapshot())) known.insert(row.name);
   if (known.size() >= DeploymentTable::max_deployments || !problem_.empty())
-    return Placements::placed_so_far();
+    return [](const std::string&) { return true; };
   return [known](const std::string& folder) { return known.contains(folder); };
 }
 

@@ -3,7 +3,6 @@
 #include <set>
 #include <tuple>
 
-#include "feature/placements.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {

@@ -44,52 +44,50 @@ NodeDetached::NodeDetached(JobsContext& node, std::function<std::vector<std::str
 
 Reboot::Machine NodeDetached::machine() {
   const std::string boot_id = read_text("/proc/sys/kernel/random/boot_id");
-  return {.boot_id = boot_id.substr(0, boot_id.find('\n')),
-          .has_systemd = ::access("/run/systemd/system/", F_OK) == 0,  // see sd_booted(3)
-          .reboot_reason = [this] { return node_.fact_source->reboot_reason(); },
-          .is_drained =
-              [this] {
-                return node_.view.health()["state"] == Value("draining") || node_.placements->is_moving();
-              },
-          .set_drained =
-              [this](bool is_drained) {
-                if (!node_.is_stopping) node_.placements->set_drained(is_drained);
-              },
-          .running_calls = [this] { return node_.view.running_calls(); },
-          .run =
-              [this](const std::string& command, std::chrono::milliseconds limit,
-                     std::function<void(Value)> done) {
-                reboot_step_ = "reboot " + std::to_string(node_.random.next());
-                tasks_.run(
-                    {.job = reboot_step_, .user = "root", .command = command, .timeout_ms = limit.count()},
-                    std::move(done));
-              },
-          .stop_command = [this] { tasks_.stop(reboot_step_, [](const Result<Value>&) {}); },
-          .save = std::bind_front(&NodeDetached::save_reboot, this),
-          .on_progress = [this] { answer_readers(); },
-          .is_revoked =
-              [this](const Value& credential) {
-                return node_.peers.revocations().is_revoked(TokenOrigin::read(credential));
-              },
-          .check_restart = std::bind_front(&RestartChecks::check, &checks_, true),
-          .start_patch =
-              [this](const Reboot::Order& order, Reply done) {
-                tasks_.start(patch_command(order, patch_task(order.job)), std::move(done));
-              },
-          .read_patch = std::bind_front(&NodeDetached::read_patch, this),
-          .stop_patch =
-              [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); },
-          .kernel_warning = [this] { return node_.fact_source->kernel_warning(); },
-          .drain_after_moves = [this](const auto& options) { node_.placements->drain_after_moves(options); },
-          .moves = [this] { return node_.placements->moves(); },
-          .drain_status = [this] { return node_.placements->drain_status(); },
-          .stop_programs =
-              [this](const auto& done) {
-                node_.services.stop_programs([this, done] {
-                  if (!node_.is_stopping) done();
-                });
-              },
-          .resume_programs = [this] { node_.services.resume_programs(); }};
+  return {
+      .boot_id = boot_id.substr(0, boot_id.find('\n')),
+      .has_systemd = ::access("/run/systemd/system/", F_OK) == 0,  // see sd_booted(3)
+      .reboot_reason = [this] { return node_.fact_source->reboot_reason(); },
+      .is_drained =
+          [this] { return node_.view.health()["state"] == Value("draining") || node_.drain->is_moving(); },
+      .set_drained =
+          [this](bool is_drained) {
+            if (!node_.is_stopping) node_.drain->set_drained(is_drained);
+          },
+      .running_calls = [this] { return node_.view.running_calls(); },
+      .run =
+          [this](const std::string& command, std::chrono::milliseconds limit,
+                 std::function<void(Value)> done) {
+            reboot_step_ = "reboot " + std::to_string(node_.random.next());
+            tasks_.run({.job = reboot_step_, .user = "root", .command = command, .timeout_ms = limit.count()},
+                       std::move(done));
+          },
+      .stop_command = [this] { tasks_.stop(reboot_step_, [](const Result<Value>&) {}); },
+      .save = std::bind_front(&NodeDetached::save_reboot, this),
+      .on_progress = [this] { answer_readers(); },
+      .is_revoked =
+          [this](const Value& credential) {
+            return node_.peers.revocations().is_revoked(TokenOrigin::read(credential));
+          },
+      .check_restart = std::bind_front(&RestartChecks::check, &checks_, true),
+      .start_patch =
+          [this](const Reboot::Order& order, Reply done) {
+            tasks_.start(patch_command(order, patch_task(order.job)), std::move(done));
+          },
+      .read_patch = std::bind_front(&NodeDetached::read_patch, this),
+      .stop_patch =
+          [this](const std::string& job) { tasks_.stop(patch_task(job), [](const Result<Value>&) {}); },
+      .kernel_warning = [this] { return node_.fact_source->kernel_warning(); },
+      .drain_after_moves = [this](const auto& options) { node_.drain->drain_after_moves(options); },
+      .moves = [this] { return node_.drain->moves(); },
+      .drain_status = [this] { return node_.drain->drain_status(); },
+      .stop_programs =
+          [this](const auto& done) {
+            node_.services.stop_programs([this, done] {
+              if (!node_.is_stopping) done();
+            });
+          },
+      .resume_programs = [this] { node_.services.resume_programs(); }};
 }
 
 /// Whoever sees the end of the patch also sees the new facts.

@@ -49,7 +49,7 @@ class JobIntake {
     std::function<void(const JobRecord& plan, std::function<void(std::vector<std::string>)> done)>
         forecast_restart{};
     std::function<Result<JobSpec>(const JobSpec& request)> expand_runbook{};
-    /// Placements::survey.
+    /// Maintenance::survey.
     std::function<void(std::function<void(const Availability&)> done)> survey{};
     /// PermissionForecast::ask.
     std::function<void(const JobRecord& plan, RowsDone done)> ask_permission{};

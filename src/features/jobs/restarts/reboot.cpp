@@ -227,7 +227,7 @@ void Reboot::undo_drain() {
 
 /// The wait for copies on other machines has a time limit of its own.
 bool Reboot::may_stop_services() {
-  const Placements::DrainStatus status = machine_.drain_status();
+  const NodeDrain::DrainStatus status = machine_.drain_status();
   if (!status.refusal.empty()) {
     record_.was_drained = false;
     give_up(status.refusal);
@@ -252,7 +252,7 @@ void Reboot::drain() {
     return give_up("not rebooted: the time limit was reached while the node was draining; raise --timeout");
   if (!may_stop_services()) return;
   std::string copies;
-  for (const Placements::Move& move : machine_.moves()) {
+  for (const NodeDrain::Move& move : machine_.moves()) {
     if (move.is_needed) waiting_since_ = clock_.now();
     if (move.is_stopping) record_.limit_ms = elapsed_ms() + time_for_reboot_.count();
     if (move.is_moving) return;

@@ -17,7 +17,7 @@
 #include <system/detached_commands.hpp>
 
 #include "base/time/clock.hpp"
-#include "feature/placements.hpp"
+#include "feature/node_drain.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 
 namespace p2p {
@@ -53,10 +53,10 @@ class Reboot {
     std::function<void(const std::string& job, std::uint64_t after, Reply done)> read_patch{};
     std::function<void(const std::string& job)> stop_patch{};
     std::function<std::string()> kernel_warning = [] { return std::string(); };
-    /// As in Placements; null: the node has no copies.
-    std::function<void(const Placements::DrainOptions&)> drain_after_moves{};
-    std::function<std::vector<Placements::Move>()> moves = [] { return std::vector<Placements::Move>(); };
-    std::function<Placements::DrainStatus()> drain_status = [] { return Placements::DrainStatus(); };
+    /// As in NodeDrain; null: the node has no copies.
+    std::function<void(const NodeDrain::DrainOptions&)> drain_after_moves{};
+    std::function<std::vector<NodeDrain::Move>()> moves = [] { return std::vector<NodeDrain::Move>(); };
+    std::function<NodeDrain::DrainStatus()> drain_status = [] { return NodeDrain::DrainStatus(); };
     /// As in ServiceRegistry. `done` may run inside the call.
     std::function<void(const std::function<void()>& done)> stop_programs = [](const auto& done) { done(); };
     std::function<void()> resume_programs = [] {};

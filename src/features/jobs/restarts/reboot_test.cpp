@@ -20,7 +20,7 @@ struct RebootWorld {
   std::function<void(bool succeeds)> pending;
   int boots = 0, requests = 0, patches = 0;
   RestartFindings findings;
-  std::vector<Placements::Move> moves;
+  std::vector<NodeDrain::Move> moves;
   bool was_clear = false, patch_works = true;
   const std::string report = "upgraded tool 1 -> 2\n";
   std::uint64_t running_calls = 0;

@@ -34,7 +34,7 @@
 
 namespace p2p {
 
-class Placements;
+class Maintenance;
 
 class JobRun final : private RemoteCommandListener {
  public:
@@ -50,8 +50,8 @@ class JobRun final : private RemoteCommandListener {
     /// For the restart rule.
     std::function<const JobMachines&()> machines{};
     std::function<RestartingNodes(const std::string& except_job)> restarting{};
-    SharedJobs* shared = nullptr;               ///< required for a job with a `group`
-    std::function<Placements&()> placements{};  ///< without it, services are not considered
+    SharedJobs* shared = nullptr;                 ///< required for a job with a `group`
+    std::function<Maintenance&()> maintenance{};  ///< without it, services are not considered
   };
   JobRun(CommandCalls& calls, JobFiles files, JobRecord job, std::shared_ptr<JobLog> log, Hooks hooks);
   JobRun(const JobRun&) = delete;

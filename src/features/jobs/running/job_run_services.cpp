@@ -1,13 +1,13 @@
 // JobRun: carries the claims of its ServiceGuard to the writer, and applies the responses.
-#include "feature/placements.hpp"
+#include "feature/maintenance.hpp"
 #include "jobs/output/job_output_rows.hpp"
 #include "jobs/running/job_run.hpp"
 
 namespace p2p {
 
 bool JobRun::guards_services() const {
-  return traits_.restarts_nodes && hooks_.placements &&
-         (guard_.has_claims() || hooks_.placements().has_services());
+  return traits_.restarts_nodes && hooks_.maintenance &&
+         (guard_.has_claims() || hooks_.maintenance().has_services());
 }
 
 /// Returns the others.
@@ -24,7 +24,7 @@ void JobRun::send_claims() {
   const std::optional<ReservationRequest> request = guard_.request(hooks_.machines(), now());
   if (!request) return;
   is_claiming_ = true;
-  hooks_.placements().reserve(*request, [this, alive = std::weak_ptr(alive_)](const Clearances& clearances) {
+  hooks_.maintenance().reserve(*request, [this, alive = std::weak_ptr(alive_)](const Clearances& clearances) {
     if (alive.expired() || is_suspended_) return;
     is_claiming_ = false;
     if (job_.ended_at.empty()) take_clearances(clearances);

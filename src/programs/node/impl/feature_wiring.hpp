@@ -25,20 +25,23 @@ struct FeatureWiring {
   Provided<Variables> vars;
   Provided<FactSource> fact_source;
   Provided<Placements> placements;
+  Provided<Maintenance> maintenance;
+  Provided<NodeDrain> drain;
+  Provided<StoreProblems> store_problems;
   Provided<JobSubmitter> jobs;
   Provided<NotificationSink> notifications;
 
-  AccessContext for_access{node, vars, placements, jobs};
-  ControlContext for_control{node, inventory, placements};
+  AccessContext for_access{node, vars, placements, maintenance, jobs};
+  ControlContext for_control{node, inventory, maintenance, drain};
   DeployContext for_deploy{node,          node.config, node.view,
                            node.services, node.health, node.services_folder,
                            node.actions,  vars,        notifications};
   EndpointsContext for_endpoints{node, placements};
-  HubsContext for_hubs{node, vars, placements};
-  JobsContext for_jobs{node, inventory, vars, fact_source, placements, notifications};
+  HubsContext for_hubs{node, vars, maintenance};
+  JobsContext for_jobs{node, inventory, vars, fact_source, placements, maintenance, drain, notifications};
   LeasesContext for_leases{node, node.view, node.services, node.services_folder, placements};
   NotifyContext for_notify{node, inventory, placements, jobs};
-  ServiceStoreContext for_service_store{node, node.services, placements};
+  ServiceStoreContext for_service_store{node, node.services, placements, store_problems};
   VarsContext for_vars{node, node.services, node.health, node.services_folder, notifications};
 };
 

@@ -69,6 +69,17 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     connections.emplace_back([&interface, &provider = made->provided] { interface.connect(provider); });
     return std::move(made->feature);
   };
+  const auto provide_deploy = [&]() -> Installed {
+    Result<InstalledDeploy> made = install_deploy(wiring->for_deploy, refuse);
+    if (!made) return fail(std::move(made.error()));
+    connections.emplace_back([this, provided = made->provided] {
+      wiring->placements.connect(provided.placements);
+      wiring->maintenance.connect(provided.maintenance);
+      wiring->drain.connect(provided.drain);
+      wiring->store_problems.connect(provided.store_problems);
+    });
+    return std::move(made->feature);
+  };
   const std::vector<std::function<Installed()>> all{
       [&] { return install_records(*context, loop, retired); },
       [&] { return provide(wiring->vars, install_vars(wiring->for_vars)); },
@@ -78,7 +89,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return install_shell(*context); },
       [&] { return install_exec(*context, loop); },
       [&] { return install_control(wiring->for_control, node_methods); },
-      [&] { return provide(wiring->placements, install_deploy(wiring->for_deploy, refuse)); },
+      provide_deploy,
       [&] { return install_leases(wiring->for_leases); },
       [&] { return install_endpoints(wiring->for_endpoints, announce, update_endpoints); },
       [&] { return install_service_store(wiring->for_service_store, node_methods); },

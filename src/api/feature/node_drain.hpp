@@ -1,0 +1,55 @@
+// NodeDrain: drains and resumes this node. A drain first lets the writer move the node's copies, and then refuses calls.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "fleet/availability.hpp"
+#include "fleet/reservation.hpp"
+
+namespace p2p {
+
+class NodeDrain {
+ public:
+  /// A copy that this node has held during its current drain.
+  struct Move {
+    std::string service;
+    std::vector<std::string> nodes;  ///< that hold the service now
+    std::string obstacle{};          ///< why it cannot move
+    bool is_moving = false;
+    bool is_needed = false;    ///< its replacement is not ready yet
+    bool is_stopping = false;  ///< a program, which has a time limit of its own for that
+    bool is_program = false;
+  };
+  struct DrainOptions {
+    OutagePolicy policy = OutagePolicy::avoid;
+    std::chrono::milliseconds longest_wait = std::chrono::minutes(10);  ///< for other copies to become ready
+  };
+  /// The state of the services that stay on this node during its drain.
+  struct DrainStatus {
+    bool is_asking = false;  ///< whether they may stop serving
+    std::string waits_for{};
+    std::string refusal{};  ///< why the drain was given up; the node accepts calls
+    std::vector<std::string> warnings{};
+    bool is_lingering = false;  ///< the node is drained, and its programs finish their requests
+  };
+  /// Refuses or accepts calls at once.
+  virtual void set_drained(bool is_drained) = 0;
+  /// Drains this node as soon as none of its copies is needed. `set_drained(false)` cancels that.
+  virtual void drain_after_moves(const DrainOptions& options) = 0;
+  [[nodiscard]] virtual std::vector<Move> moves() const = 0;
+  [[nodiscard]] virtual DrainStatus drain_status() const = 0;
+  [[nodiscard]] bool is_moving() const {
+    const DrainStatus status = drain_status();
+    return status.is_asking || status.is_lingering || std::ranges::any_of(moves(), &Move::is_moving);
+  }
+
+ protected:
+  ~NodeDrain() = default;
+};
+
+}  // namespace p2p
