@@ -4,7 +4,17 @@
 #include <map>
 #include <ranges>
 
+#include "deploy/changes/deployment_changes.hpp"
+#include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
+#include "deploy/maintenance/drainer.hpp"
+#include "deploy/maintenance/reservation_server.hpp"
+#include "deploy/placement/copy_scheduler.hpp"
+#include "deploy/placement/placement_lookup.hpp"
+#include "deploy/rollouts/rollout_events.hpp"
+#include "deploy/rollouts/rollout_runner.hpp"
+#include "deploy/routes/deployment_reader.hpp"
+#include "deploy/table/table_queries.hpp"
 #include "framework/health_checker.hpp"
 #include "framework/program_times.hpp"
 #include "framework/service_registry.hpp"
@@ -158,6 +168,7 @@ PackageFetches::Network package_sources(DeployContext& node) {
   return network;
 }
 
+/// Creates the parts of the feature, and calls them in order at each tick and after each change of the table.
 class DeployFeature final : public Feature {
  public:
   DeployFeature(DeployContext& node, const PackageStore& store, std::function<void(bool)> refuse_calls)
@@ -165,46 +176,93 @@ class DeployFeature final : public Feature {
         versions_(node.loop, node.log, ServiceFolders(node.config.services_dir), store, package_sources(node),
                   version_hooks()),
         packages_(node.loop, store, versions_.fetches(),
-                  [this](std::string_view to, std::string_view hash) {
-                    return deployments_.is_deployed(to, hash);
-                  }),
+                  [this](std::string_view to, std::string_view hash) { return may_download(to, hash); }),
         keeper_(node.loop, node.log, versions_,
                 {.loaded = std::bind_front(&loaded_copy, std::ref(node)),
                  .reload = std::bind_front(&reload_deployed, std::ref(node)),
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
         copies_(node, store, versions_.fetches()),
-        deployments_(node, keeper_, copies_, std::move(refuse_calls)) {
-    add_deployment_routes(node, deployments_);
+        table_(node),
+        fleet_(node, table_, keeper_, [this] { return drainer_.stage(); }),
+        placements_(node, table_, fleet_, keeper_),
+        local_(node, table_, fleet_, keeper_),
+        rollouts_(node, table_, fleet_, keeper_, placements_, local_),
+        scheduler_(node, table_, fleet_),
+        reservations_(node, table_, fleet_, scheduler_),
+        drainer_(node, table_, keeper_, reservations_, std::move(refuse_calls)),
+        own_reports_(node, table_, keeper_, drainer_),
+        changes_(node, table_, fleet_, own_reports_, copies_, scheduler_.placer().reservations()),
+        reader_(node, table_, fleet_, rollouts_) {
+    table_.start([this](const DeploymentTable& before) { table_changed(before); });
+    add_deployment_routes(node, reader_, changes_);
     add_package_routes(node, packages_);
     versions_.start();
   }
 
-  [[nodiscard]] DeployInterfaces interfaces() { return {deployments_, deployments_, deployments_, keeper_}; }
+  [[nodiscard]] DeployInterfaces interfaces() { return {placements_, reservations_, drainer_, keeper_}; }
 
   void tick() override {
     if (node_.is_stopping) return;
-    deployments_.tick();
-    if (!node_.leadership.other_coordinators().empty()) copies_.keep(deployments_.packages());
+    const bool has_changed = table_.refresh();
+    table_.tick();
+    scheduler_.tick();
+    drainer_.continue_drain();
+    if (!has_changed) {  // otherwise `table_changed` has just applied the table
+      local_.keep();
+      rollouts_.tick();
+    }
+    if (!node_.leadership.other_coordinators().empty()) copies_.keep(needed_packages(table_.snapshot()));
   }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
-    deployments_.cluster_changed(view);
+    fleet_.cluster_changed(*view);
+    table_.cluster_changed(*view);
   }
-  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return deployments_.problems(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all;
+    table_.add_problems(all);
+    local_.add_problems(all);
+    scheduler_.add_problems(all);
+    return all;
+  }
   [[nodiscard]] std::vector<std::string> expected_services() const override {
-    return deployments_.expected();
+    return expected_deployments(table_.snapshot());
   }
   [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override {
-    return deployments_.left_by(user);
+    return deployments_left_by(table_.snapshot(), user);
   }
 
  private:
+  void table_changed(const DeploymentTable& before) {
+    for (const Deployment& deployment : table_.snapshot().deployments) {
+      node_.services.set_interchangeable(deployment.service, deployment.has_number());
+      node_.services.set_always_retried(deployment.service, deployment.copies.has_value());
+      announce_rollout(node_, before.find(deployment.service), deployment);
+    }
+    local_.keep();
+    drainer_.continue_drain();
+    rollouts_.follow_closely();
+    placements_.notify_listener();
+  }
+
+  /// Whether that member of the cluster may download the package.
+  [[nodiscard]] bool may_download(std::string_view node, std::string_view package) const {
+    if (std::ranges::count(node_.leadership.coordinators(), node) > 0) return true;  // they keep replicas
+    const ClusterViewPtr view = node_.peers.members();
+    const ClusterMember* const member = view->find(node);
+    if (member == nullptr) return false;
+    const NodeRow row = node_.view.row_of(*member);
+    return std::ranges::any_of(table_.snapshot().deployments, [&](const Deployment& deployment) {
+      return is_deployed_to(deployment, row, package);
+    });
+  }
+
   PackageVersions::Hooks version_hooks() {
     PackageVersions::Hooks hooks;
     hooks.changed = [this](const std::string& service, const std::string& package) {
       if (package.empty()) return node_.audit.record_own("service.remove", service);
       node_.audit.record_own("service.install", service + " sha256:" + package);
     };
-    hooks.also_needed = [this] { return deployments_.packages(); };
+    hooks.also_needed = [this] { return needed_packages(table_.snapshot()); };
     return hooks;
   }
 
@@ -213,7 +271,17 @@ class DeployFeature final : public Feature {
   PackageAccess packages_;
   ServiceKeeper keeper_;
   PackageCopies copies_;
-  Deployments deployments_;
+  DeploymentStore table_;
+  FleetView fleet_;
+  PlacementLookup placements_;
+  LocalServices local_;
+  RolloutRunner rollouts_;
+  CopyScheduler scheduler_;
+  ReservationServer reservations_;
+  Drainer drainer_;
+  OwnReports own_reports_;
+  DeploymentChanges changes_;
+  DeploymentReader reader_;
 };
 
 }  // namespace

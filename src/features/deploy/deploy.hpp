@@ -2,11 +2,18 @@
 // fetches its packages from the others and installs them, and the leader rolls out a new version in steps.
 #pragma once
 
-#include "deploy/deployments.hpp"
+#include "deploy/deploy_context.hpp"
 #include "deploy/packages/package_access.hpp"
 #include "feature/feature.hpp"
+#include "feature/maintenance.hpp"
+#include "feature/node_drain.hpp"
+#include "feature/placements.hpp"
+#include "feature/store_problems.hpp"
 
 namespace p2p {
+
+class DeploymentChanges;
+class DeploymentReader;
 
 /// The parts of the feature that other features may call.
 struct DeployInterfaces {
@@ -31,7 +38,7 @@ inline constexpr PeerRoute piece_route{.verb = "GET",
                                        .max_response = package_piece,
                                        .timeout = std::chrono::seconds(60)};  // for a megabyte: 140 kbit/s
 
-void add_deployment_routes(ClusterContext& node, Deployments& deployments);
+void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, DeploymentChanges& changes);
 void add_package_routes(ClusterContext& node, PackageAccess& packages);
 
 }  // namespace p2p

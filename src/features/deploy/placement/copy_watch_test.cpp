@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/rollback_plan.hpp"
 #include "deploy/rollouts/failover_watch.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/routes/deployment_page.hpp"

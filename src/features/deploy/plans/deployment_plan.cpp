@@ -10,6 +10,7 @@
 
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/new_settings.hpp"
+#include "deploy/plans/plan_nodes.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/table/deployment_definition.hpp"
@@ -19,15 +20,6 @@
 namespace p2p {
 namespace {
 
-using Chosen = std::vector<const FleetNode*>;
-
-std::vector<std::string> ids_of(const Chosen& nodes, const std::function<bool(const FleetNode&)>& is_meant) {
-  std::vector<std::string> ids;
-  for (const FleetNode* node : nodes)
-    if (is_meant(*node)) ids.push_back(node->id);
-  return ids;
-}
-
 NodeRows fleet_rows(const FleetNodes& fleet) {
   NodeRows rows;
   for (const FleetNode& node : fleet) rows.push_back(node.row);
@@ -35,13 +27,13 @@ NodeRows fleet_rows(const FleetNodes& fleet) {
 }
 
 /// A machine that is off and not in the inventory must be selected by its id or its status.
-Result<Chosen> choose(const DeploymentRequest& request, const FleetNodes& fleet) {
+Result<ChosenNodes> choose(const DeploymentRequest& request, const FleetNodes& fleet) {
   const NodeSelector select = request.select.resolved(fleet_rows(fleet));
   const std::vector<std::string> exact = select.exact_ids();
   for (const std::string& id : exact)
     if (find_node(fleet, id) == nullptr && !request.is_whole)
       return fail(Error(Errc::node_not_found, "no node " + id).with("hint", "p2p_admin nodes"));
-  Chosen chosen;
+  ChosenNodes chosen;
   for (const FleetNode& node : fleet) {
     const bool is_gone = node.row.is_off() && !node.is_expected();
     if (select.matches(node.row) &&
@@ -55,11 +47,12 @@ Result<Chosen> choose(const DeploymentRequest& request, const FleetNodes& fleet)
 }
 
 /// Unlike a request, a stored selection may name machines that have since been removed.
-Result<Chosen> choose_same(const Deployment* current, const std::string& service, const FleetNodes& fleet) {
+Result<ChosenNodes> choose_same(const Deployment* current, const std::string& service,
+                                const FleetNodes& fleet) {
   if (current == nullptr || current->package.empty())
     return fail(Error(Errc::not_found, service + ": not deployed, so there is no selection to keep")
                     .with("hint", "select its nodes instead of using --same-nodes"));
-  Chosen chosen;
+  ChosenNodes chosen;
   for (const FleetNode& node : fleet)
     if (node.is_expected() && current->candidates().matches(node.row)) chosen.push_back(&node);
   if (chosen.empty())
@@ -70,13 +63,13 @@ Result<Chosen> choose_same(const Deployment* current, const std::string& service
 }
 
 /// Nodes that share a services folder cannot run different versions.
-Chosen with_neighbours(const Chosen& chosen, const FleetNodes& fleet) {
+ChosenNodes with_neighbours(const ChosenNodes& chosen, const FleetNodes& fleet) {
   std::set<std::string_view> ids, folders;
   for (const FleetNode* node : chosen) {
     ids.insert(node->id);
     if (!node->folder.empty()) folders.insert(node->folder);
   }
-  Chosen all;
+  ChosenNodes all;
   for (const FleetNode& node : fleet)
     if (ids.contains(node.id) || (!node.is_off && folders.contains(node.folder))) all.push_back(&node);
   return all;
@@ -85,7 +78,7 @@ Chosen with_neighbours(const Chosen& chosen, const FleetNodes& fleet) {
 /// Each node decides by the stored selector whether the service belongs to it. Where that could differ from the plan, the
 /// ids are stored instead: services and states change, and a node that restarts must not lose its service. Nodes of
 /// earlier releases would ignore labels and facts, and take the service for theirs.
-NodeSelector settled(const NodeSelector& select, const Chosen& chosen, const FleetNodes& fleet) {
+NodeSelector settled(const NodeSelector& select, const ChosenNodes& chosen, const FleetNodes& fleet) {
   const bool is_stable =
       select.services.empty() && select.status.empty() && select.labels.empty() && !select.among &&
       std::ranges::all_of(fleet, [&](const FleetNode& node) {
@@ -105,7 +98,7 @@ NodeSelector label_selector(const NodeSelector& select, const FleetNodes& fleet)
   return kept;
 }
 
-Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chosen) {
+Result<void> check_by_hand(const DeploymentRequest& request, const ChosenNodes& chosen) {
   const auto by_hand = ids_of(chosen, [&](const FleetNode& node) {
     const ServiceReport* const report = node.report(request.service);
     return report != nullptr && report->is_by_hand && report->package != request.package;
@@ -118,7 +111,8 @@ Result<void> check_by_hand(const DeploymentRequest& request, const Chosen& chose
           .with("hint", "use --replace to overwrite it; a backup is kept for rollback"));
 }
 
-Result<void> check_settings(const DeploymentRequest& request, const Chosen& chosen, const FleetNodes& fleet) {
+Result<void> check_settings(const DeploymentRequest& request, const ChosenNodes& chosen,
+                            const FleetNodes& fleet) {
   if (request.settings.empty()) return {};
   NodeRows coordinators, rows;
   for (const FleetNode& node : fleet)
@@ -128,7 +122,7 @@ Result<void> check_settings(const DeploymentRequest& request, const Chosen& chos
   return check_settings_known(request.settings, rows);
 }
 
-Result<void> check_canary(const Deployment& current, const Chosen& chosen) {
+Result<void> check_canary(const Deployment& current, const ChosenNodes& chosen) {
   if (current.rollout.status == RolloutStatus::failed && !current.rollout.is_canary)
     return fail(
         Error(Errc::conflict, "canary: the last rollout of " + current.service + " stopped halfway")
@@ -153,64 +147,9 @@ Deployment::Canaries present_canaries(const Deployment& current) {
   return canaries;
 }
 
-std::vector<RolloutNode> steps_for(Chosen chosen, const Deployment& next, const Batch& batch) {
-  const std::string& service = next.service;
-  // The copies that serve go last, so that others can take over from them.
-  if (next.has_program_that_stops_first())
-    std::ranges::sort(chosen, {},
-                      [&](const FleetNode* node) { return std::pair(node->has_ready(service), node->id); });
-  std::vector<NodeToPlan> nodes;
-  for (const FleetNode* node : chosen) {
-    const ServiceReport* const report = node->report(service);
-    nodes.push_back({node->id, node->folder, report == nullptr ? "" : report->package, node->is_off,
-                     node->row.is_roaming});
-  }
-  return plan_steps(nodes, batch);
-}
-
-/// The nodes that have the service, or would get it on their return, and will not have it once `next` is done.
-std::vector<std::string> losing(const Deployment& current, Deployment next, const FleetNodes& fleet) {
-  std::vector<std::string> ids;
-  if (current.package.empty() && !current.is_rolling()) return ids;
-  next.rollout = {.status = RolloutStatus::done};
-  for (const FleetNode& node : fleet) {
-    const bool is_known = !node.is_off && node.report(current.service) != nullptr;
-    const bool was_selected = current.before && current.before->select.matches(node.row);
-    const bool may_have_it = was_selected || node.wanted(current).kind == Wanted::Kind::package;
-    const bool has_it = !node.installed(current.service).empty() || (!is_known && may_have_it);
-    if (node.is_expected() && has_it && node.wanted(next).kind == Wanted::Kind::nothing)
-      ids.push_back(node.id);
-  }
-  return ids;
-}
-
-/// Without a live node to try the version on, a canary proves nothing, and removals would end the service.
-Result<void> check_can_be_tried(const Deployment& next, bool is_canary, const Chosen& chosen,
-                                const FleetNodes& fleet) {
-  const auto is_usable = [](const FleetNode* node) { return !node->is_off && !node->is_unsuitable; };
-  if (std::ranges::any_of(chosen, is_usable)) return {};
-  const std::string why =
-      chosen.empty() ? "none of the selected nodes exists any more"
-                     : fmt::format("every selected node is off{} ({})",
-                                   std::ranges::all_of(chosen, &FleetNode::is_off) ? "" : " or too old",
-                                   fmt::join(ids_of(chosen, [](const FleetNode&) { return true; }), ", "));
-  if (is_canary)
-    return fail(Error(Errc::conflict, "canary: " + why + ", so nothing would be tested; nothing was changed")
-                    .with("hint", "select a live node"));
-  std::vector<std::string> live = next.rollout.removes;
-  std::erase_if(live, [&](const std::string& id) { return find_node(fleet, id)->is_off; });
-  if (live.empty()) return {};
-  return fail(
-      Error(Errc::conflict, fmt::format("{}: {}, and {} would lose the service; nothing was changed",
-                                        next.service, why, fmt::join(live, ", ")))
-          .with("hint",
-                "start a selected node or deploy to a live one; to remove the service: p2p_admin deploy rm " +
-                    next.service));
-}
-
 /// A request keeps what it does not mention of the current copies, unless it is whole. `matching`: the nodes that it selects.
 Result<std::optional<Copies>> copies_for(const Deployment* current, const DeploymentRequest& request,
-                                         bool keeps_selection, const Chosen& matching,
+                                         bool keeps_selection, const ChosenNodes& matching,
                                          const FleetNodes& fleet) {
   std::optional<Copies> copies = current != nullptr && !request.is_whole ? current->copies : std::nullopt;
   if (request.copies && !copies) copies.emplace();
@@ -258,54 +197,13 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
   return copies;
 }
 
-/// Sets `next.select` to the holders of its copies, and returns them. Those of `current` are preferred.
-Result<Chosen> choose_holders(const Deployment* current, Deployment& next, const FleetNodes& fleet) {
-  using State = CopySite::State;
-  std::vector<CopySite> sites;
-  std::vector<std::string> ids;
-  const bool must_be_direct = next.has_number() && needs_direct_nodes(next, fleet);
-  for (const FleetNode& node : fleet) {
-    if (!node.is_expected() || !can_run(node, next) || !next.candidates().matches(node.row)) continue;
-    if (must_be_direct && node.row.dials_out) continue;
-    ids.push_back(node.id);
-    const bool holds = current != nullptr && current->is_placed_on(node.row);
-    if (holds || can_take_copy(node))
-      sites.push_back(CopySite::of(node, next.service,
-                                   !holds                ? State::free
-                                   : can_take_copy(node) ? State::running
-                                                         : State::lost));
-  }
-  if (next.has_number()) ids = place_copies(*next.copies, std::move(sites)).holders;
-  if (ids.empty())
-    return fail(
-        Errc::conflict,
-        "copies: every selected node is off, drained or runs an older p2p_admin; nothing was changed");
-  Chosen chosen;
-  for (const std::string& id : ids) chosen.push_back(find_node(fleet, id));
-  next.select = selector_of_ids(std::move(ids));
-  return chosen;
-}
-
-/// Undoes the rollout that is running or has stopped.
-Deployment plan_stop(const Deployment& current, const FleetNodes& fleet, const Author& author) {
-  Deployment next = current;
-  roll_back(next, "by " + author.by);
-  for (const FleetNode& node : fleet) {
-    const RolloutNode* const planned = current.rollout.find(node.id);
-    if (planned != nullptr && planned->step <= current.rollout.step && planned->before.empty() &&
-        node.wanted(next).kind == Wanted::Kind::own_before)
-      next.rollout.removes.push_back(node.id);
-  }
-  return next;
-}
-
 }  // namespace
 
 Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
                                    const FleetNodes& fleet, const Author& author) {
   const bool keeps_selection = request.keeps_selection || (current != nullptr && current->copies &&
                                                            request.select.empty() && !request.is_whole);
-  Result<Chosen> chosen =
+  Result<ChosenNodes> chosen =
       keeps_selection ? choose_same(current, request.service, fleet) : choose(request, fleet);
   if (!chosen) return fail(chosen.error());
   // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.
@@ -363,7 +261,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .may_roll_back = request.may_roll_back,
                   .nodes = steps_for(*chosen, next, request.batch),
                   .is_canary = is_canary};
-  if (current != nullptr && !is_canary) next.rollout.removes = losing(*current, next, fleet);
+  if (current != nullptr && !is_canary) next.rollout.removes = nodes_losing_service(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
   next = begin_rollout(current, std::move(next));
@@ -386,54 +284,6 @@ std::optional<std::vector<std::string>> widening(const Deployment* current, cons
   return added;
 }
 
-Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author) {
-  if (current.rollout.is_rolling_back)
-    return fail(Errc::conflict, current.service + " is already being rolled back");
-  if (current.is_rolling() || current.rollout.status == RolloutStatus::failed)
-    return plan_stop(current, fleet, author);
-  const bool has_canaries = !current.canaries.empty();
-  if (!has_canaries && current.history.empty())
-    return fail(Error(Errc::conflict, "no previous version of " + current.service + " is known")
-                    .with("hint", "p2p_admin deploy rm " + current.service + " removes it from all nodes"));
-  Deployment next = current;
-  next.canaries.clear();
-  next.replace_on.clear();
-  if (!has_canaries) {
-    next.package = current.history.front().package;
-    next.select = current.history.front().select;
-    next.by_labels = current.history.front().by_labels;
-    next.copies = current.history.front().copies;
-    next.asked = current.history.front().asked;
-    if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
-    if (auto held = next.copies ? choose_holders(&current, next, fleet) : Chosen(); !held)
-      return fail(held.error());
-    next.history.erase(next.history.begin());
-    // --replace was given for the nodes of the current selection.
-    next.replace = current.replace && selector_value(next.select) == selector_value(current.select);
-  }
-  next.by = author.by;
-  next.at = author.at;
-  Chosen chosen;
-  for (const FleetNode& node : fleet)
-    if (node.is_expected() && next.select.matches(node.row) &&
-        (!has_canaries || current.canaries.contains(node.id)))
-      chosen.push_back(&node);
-  const Batch batch =
-      next.has_program_that_stops_first() ? DeploymentRequest().batch : Batch{.number = 100, .percent = true};
-  next.rollout = {.max_failures = chosen.size(),
-                  .healthy_for = std::chrono::milliseconds(1),  // one passed check
-                  .may_roll_back = false,
-                  .nodes = steps_for(chosen, next, batch),
-                  .removes = losing(current, next, fleet)};
-  // Undoing canaries leaves the deployment's own nodes as they are.
-  if (auto checked = has_canaries ? Result<void>() : check_can_be_tried(next, false, chosen, fleet); !checked)
-    return fail(checked.error());
-  std::vector<Deployment::Release> older = next.history;
-  next = begin_rollout(&current, std::move(next));
-  next.history = std::move(older);  // a further rollback continues from there
-  return next;
-}
-
 /// The entry stays in the table: nodes that are off now learn from it that the service must go.
 Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet, const Author& author) {
   // A first deployment that was rolled back has no package, but is listed until it is removed.
@@ -442,7 +292,7 @@ Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fle
     return fail(no_deployment(current.service));
   Deployment next{
       .service = current.service, .package = {}, .select = current.select, .by = author.by, .at = author.at};
-  next.rollout = {.status = RolloutStatus::done, .removes = losing(current, next, fleet)};
+  next.rollout = {.status = RolloutStatus::done, .removes = nodes_losing_service(current, next, fleet)};
   next.programs = current.programs;
   return next;
 }

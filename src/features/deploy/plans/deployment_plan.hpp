@@ -1,4 +1,4 @@
-// What a deployment, a rollback or a removal would make of a service's entry in the table: the nodes, their steps, and
+// What a deployment or a removal would make of a service's entry in the table: the nodes, their steps, and
 // the nodes that lose the service. A dry run shows the result, and a real one stores it.
 //
 // Pure. Threads: any.
@@ -27,9 +27,6 @@ struct Author {
                                                                const DeploymentRequest& request,
                                                                const Deployment& next,
                                                                const FleetNodes& fleet);
-/// Undoes an unfinished rollout if there is one, else the canaries, else the last deployment with its selection.
-[[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
-                                               const Author& author);
 [[nodiscard]] Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fleet,
                                               const Author& author);
 

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "deploy/plans/deployment_rights.hpp"
+#include "deploy/plans/rollback_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/routes/deployment_page.hpp"
 

@@ -6,6 +6,7 @@
 #include "deploy/maintenance/reservations.hpp"
 #include "deploy/placement/copy_survey.hpp"
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/rollback_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "model/protocol_level.hpp"
 

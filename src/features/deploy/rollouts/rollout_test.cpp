@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "deploy/deployments.hpp"
+#include "deploy/rollouts/rollout_events.hpp"
 
 namespace p2p {
 namespace {

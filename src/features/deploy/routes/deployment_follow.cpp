@@ -7,14 +7,12 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds deployment_interval{1};
-
 class DeploymentStream final : public FollowedStream {
  public:
-  DeploymentStream(Deployments& deployments, ApiContext& api, HttpExchange& exchange, std::string service,
+  DeploymentStream(DeploymentReader& reader, ApiContext& api, HttpExchange& exchange, std::string service,
                    Format format)
       : FollowedStream(api.streams, deployment_streams, exchange, format),
-        deployments_(deployments),
+        reader_(reader),
         api_(api),
         service_(std::move(service)) {}
   ~DeploymentStream() override {
@@ -30,7 +28,7 @@ class DeploymentStream final : public FollowedStream {
   }
   void look() {
     timer_ = 0;
-    deployments_.read(service_, [this, alive = alive_](const Result<DeploymentPage>& read) {
+    reader_.read(service_, [this, alive = alive_](const Result<DeploymentPage>& read) {
       if (*alive) take(read);
     });
   }
@@ -40,8 +38,7 @@ class DeploymentStream final : public FollowedStream {
       if (text != last_) waiting_ = last_ = std::move(text);
     }
     is_over_ = !read || read->rollout.rollout.status != RolloutStatus::running;
-    const std::chrono::milliseconds interval =
-        deployments_.is_followed_closely(service_) ? Deployments::close_interval : deployment_interval;
+    const std::chrono::milliseconds interval = reader_.follow_interval(service_);
     if (!is_over_) timer_ = api_.runner.executor().post_at(api_.clock.now() + interval, [this] { look(); });
     send_pending();  // may destroy this object
   }
@@ -56,7 +53,7 @@ class DeploymentStream final : public FollowedStream {
     return Next::ended;
   }
 
-  Deployments& deployments_;
+  DeploymentReader& reader_;
   ApiContext& api_;
   const std::string service_;
   std::string waiting_, last_;
@@ -67,9 +64,9 @@ class DeploymentStream final : public FollowedStream {
 
 }  // namespace
 
-void follow_deployment(Deployments& deployments, ApiContext& api, HttpExchange& exchange, std::string service,
+void follow_deployment(DeploymentReader& reader, ApiContext& api, HttpExchange& exchange, std::string service,
                        FollowedStream::Format format, const Caller& caller) {
-  api.streams.add(std::make_unique<DeploymentStream>(deployments, api, exchange, std::move(service), format),
+  api.streams.add(std::make_unique<DeploymentStream>(reader, api, exchange, std::move(service), format),
                   caller);
 }
 

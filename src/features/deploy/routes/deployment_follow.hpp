@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "deploy/deployments.hpp"
+#include "deploy/routes/deployment_reader.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/http/followed_stream.hpp"
 
@@ -17,7 +17,7 @@ inline constexpr StreamKind deployment_streams{32,
                                                "which is the limit; try again when one has disconnected"};
 
 /// `exchange` has begun its response; the stream ends it.
-void follow_deployment(Deployments& deployments, ApiContext& api, HttpExchange& exchange, std::string service,
+void follow_deployment(DeploymentReader& reader, ApiContext& api, HttpExchange& exchange, std::string service,
                        FollowedStream::Format format, const Caller& caller);
 
 }  // namespace p2p

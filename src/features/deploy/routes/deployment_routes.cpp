@@ -1,4 +1,5 @@
-// The routes /deployments, which respond to a change when its audit record is on disk, and the report for other nodes.
+// The routes /deployments, which respond to a change when its audit record is on disk.
+#include "deploy/changes/deployment_changes.hpp"
 #include "deploy/deploy.hpp"
 #include "deploy/routes/deployment_follow.hpp"
 #include "fleet/broadcast_options.hpp"
@@ -37,7 +38,7 @@ Result<void> admit_service_in_path(const Body&, ChangeCall& call) {
 
 /// The audit record names the rules that have allowed the change.
 template <class Body>
-Deployments::Done record_as_started(const RouteChange<Body, DeploymentPage>& change) {
+DeploymentChanges::Done record_as_started(const RouteChange<Body, DeploymentPage>& change) {
   return [change](const Result<DeploymentPage>& page) {
     AuditEvent& event = change.call().event;
     event.outcome = "started";  // the record deploy.end says how it ended
@@ -51,13 +52,13 @@ Deployments::Done record_as_started(const RouteChange<Body, DeploymentPage>& cha
   };
 }
 
-void list_deployments(Deployments& deployments, ApiContext& api, const Request& request,
+void list_deployments(DeploymentReader& reader, ApiContext& api, const Request& request,
                       HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   const bool is_brief = query->has("brief") && query->get("brief") != "0";
-  deployments.list(is_brief, [&api, caller = request.caller,
-                              respond = responder(api, request, exchange)](DeploymentList all) {
+  reader.list(is_brief, [&api, caller = request.caller,
+                         respond = responder(api, request, exchange)](DeploymentList all) {
     const auto is_hidden = [&](const std::string& service) {
       return !check_deploys(api, caller, Role::operator_, service);
     };
@@ -67,7 +68,7 @@ void list_deployments(Deployments& deployments, ApiContext& api, const Request& 
   });
 }
 
-void show_deployment(Deployments& deployments, ApiContext& api, const Request& request,
+void show_deployment(DeploymentReader& reader, ApiContext& api, const Request& request,
                      HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
@@ -75,37 +76,37 @@ void show_deployment(Deployments& deployments, ApiContext& api, const Request& r
   if (auto allowed = check_deploys(api, request.caller, Role::operator_, service); !allowed)
     return respond_error(api, request, exchange, allowed.error());
   if (!query->has("follow") || query->get("follow") == "0")
-    return deployments.read(service, document_responder<DeploymentPage>(api, request, exchange));
+    return reader.read(service, document_responder<DeploymentPage>(api, request, exchange));
   if (const auto admitted = api.streams.admit(deployment_streams); !admitted)
     return respond_error(api, request, exchange, admitted.error());
-  deployments.read(service, [&deployments, &api, &exchange, service,
-                             request_copy = copy_request(request)](const Result<DeploymentPage>& known) {
+  reader.read(service, [&reader, &api, &exchange, service,
+                        request_copy = copy_request(request)](const Result<DeploymentPage>& known) {
     if (!known) return respond_error(api, **request_copy, exchange, known.error());
     const bool events = (**request_copy).headers.accept.find("text/event-stream") != std::string_view::npos;
     begin_stream(api, **request_copy, exchange, events ? "text/event-stream" : "application/x-ndjson");
     if ((**request_copy).http.method == "HEAD") return exchange.end();
     const auto format = events ? FollowedStream::Format::event_stream : FollowedStream::Format::ndjson;
-    follow_deployment(deployments, api, exchange, service, format, *(**request_copy).caller);
+    follow_deployment(reader, api, exchange, service, format, *(**request_copy).caller);
   });
 }
 
-void deploy(Deployments& deployments, const RouteChange<DeploymentRequest, DeploymentPage>& change) {
-  deployments.deploy(change.body(), std::string(change.call().query.get("if_match")),
-                     *change.call().request.caller, record_as_started(change));
+void deploy(DeploymentChanges& changes, const RouteChange<DeploymentRequest, DeploymentPage>& change) {
+  changes.deploy(change.body(), std::string(change.call().query.get("if_match")),
+                 *change.call().request.caller, record_as_started(change));
 }
 
-void roll_back_deployment(Deployments& deployments,
+void roll_back_deployment(DeploymentChanges& changes,
                           const RouteChange<DeploymentRollback, DeploymentPage>& change) {
   const Request& request = change.call().request;
-  deployments.roll_back(service_in_path(request), change.body().is_dry_run, *request.caller,
-                        record_as_started(change));
+  changes.roll_back(service_in_path(request), change.body().is_dry_run, *request.caller,
+                    record_as_started(change));
 }
 
-void remove_deployment(Deployments& deployments, const RouteChange<NoBody, DeploymentPage>& change) {
+void remove_deployment(DeploymentChanges& changes, const RouteChange<NoBody, DeploymentPage>& change) {
   const Request& request = change.call().request;
-  deployments.remove(service_in_path(request), change.call().is_dry_run,
-                     std::string(change.call().query.get("if_match")), *request.caller,
-                     record_as_started(change));
+  changes.remove(service_in_path(request), change.call().is_dry_run,
+                 std::string(change.call().query.get("if_match")), *request.caller,
+                 record_as_started(change));
 }
 
 /// Resolves `select.where`, and passes its conditions on as `select_where`. Unlike in other routes, an empty body is invalid JSON.
@@ -127,25 +128,12 @@ Route selecting_by_facts(Route route) {
   return route;
 }
 
-void report_services(Deployments& deployments, const PeerCall& call, NodeDone reply) {
-  if (call.body["hash"].is_string()) return deployments.compare_table(call, std::move(reply));
-  const Value &version = call.body["version"], &service = call.body["service"];
-  if (version.kind() != Value::Kind::integer || version.as_int() < 0 || !service.is_string())
-    return reply(
-        fail(Errc::invalid_request,
-             "refused a malformed request for deployment status from another node: expected the fields "
-             "version (a whole number) and service (a string); check that both nodes run the same release"));
-  deployments.report(call.from.subject, static_cast<std::uint64_t>(version.as_int()),
-                     service.as_string().substr(0, 64), std::move(reply));
-}
-
 }  // namespace
 
-void add_deployment_routes(ClusterContext& node, Deployments& deployments) {
-  node.peers.handle(report_route, std::bind_front(&report_services, std::ref(deployments)));
+void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, DeploymentChanges& changes) {
   // clang-format off
   node.add_routes({
-      {.verb = "GET", .pattern = "/deployments", .handler = bound(&list_deployments, deployments),
+      {.verb = "GET", .pattern = "/deployments", .handler = bound(&list_deployments, reader),
        .policy = read_deployments, .query = {"brief"},
        .doc = {.id = "listDeployments", .tag = "Administration",
                .summary = "List deployments with their desired and running versions",
@@ -161,8 +149,8 @@ void add_deployment_routes(ClusterContext& node, Deployments& deployments) {
                      "package": "7f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c0",
                      "select": {"role": "worker"}, "batch": "25%"})",
                    .errors = {Errc::invalid_params, Errc::not_found, Errc::node_not_found, Errc::conflict}}},
-          "deploy", std::bind_front(&deploy, std::ref(deployments)), &admit_deployment)),
-      {.verb = "GET", .pattern = "/deployments/{service}", .handler = bound(&show_deployment, deployments),
+          "deploy", std::bind_front(&deploy, std::ref(changes)), &admit_deployment)),
+      {.verb = "GET", .pattern = "/deployments/{service}", .handler = bound(&show_deployment, reader),
        .policy = read_deployments, .query = {"follow"},
        .doc = {.id = "getDeployment", .tag = "Administration", .summary = "Get a deployment with its nodes",
                .parameters = {{"service", "deployed_service"}, {"follow", "followed_rollout"}},
@@ -178,12 +166,12 @@ void add_deployment_routes(ClusterContext& node, Deployments& deployments) {
                                   "rolled back, and nothing is changed.",
                    .parameters = {{"service", "deployed_service"}},
                    .errors = {Errc::not_found, Errc::conflict}}},
-          "deploy.rollback", std::bind_front(&roll_back_deployment, std::ref(deployments)), &admit_service_in_path<DeploymentRollback>),
+          "deploy.rollback", std::bind_front(&roll_back_deployment, std::ref(changes)), &admit_service_in_path<DeploymentRollback>),
       change_route<NoBody, DeploymentPage>(
           {.verb = "DELETE", .pattern = "/deployments/{service}", .policy = policies::deploy, .query = {"dry_run", "if_match"}, .needs_writer = true,
            .doc = {.id = "removeDeployment", .tag = "Administration",
                    .summary = "Remove a service from all nodes", .parameters = {{"service", "deployed_service"}}, .errors = {Errc::not_found}}},
-          "deploy.remove", std::bind_front(&remove_deployment, std::ref(deployments)), &admit_service_in_path<NoBody>),
+          "deploy.remove", std::bind_front(&remove_deployment, std::ref(changes)), &admit_service_in_path<NoBody>),
   });
   // clang-format on
 }

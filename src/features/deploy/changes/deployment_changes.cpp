@@ -1,0 +1,230 @@
+#include "deploy/changes/deployment_changes.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "deploy/changes/change_checks.hpp"
+#include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/deployment_rights.hpp"
+#include "deploy/plans/new_settings.hpp"
+#include "deploy/plans/program_plan.hpp"
+#include "deploy/plans/rollback_plan.hpp"
+#include "deploy/routes/deployment_page.hpp"
+#include "deploy/table/deployment_definition.hpp"
+#include "hosting/settings/vars_toml.hpp"
+#include "model/definition_digest.hpp"
+#include "model/rights.hpp"
+
+namespace p2p {
+namespace {
+
+Result<void> check_unchanged(const std::string& service, const Deployment* current,
+                             const std::string& if_match) {
+  if (if_match.empty()) return {};
+  return check_match(if_match, deployment_digest(current), "deployment " + service);
+}
+
+DeploymentChanges::Done with_more_warnings(std::vector<std::string> more, DeploymentChanges::Done done) {
+  return [more = std::move(more), done = std::move(done)](Result<DeploymentPage> page) mutable {
+    if (page && !more.empty()) {
+      if (!page->warnings) page->warnings.emplace();
+      std::ranges::move(more, std::back_inserter(*page->warnings));
+    }
+    done(std::move(page));
+  };
+}
+
+}  // namespace
+
+void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::string& if_match, const Caller& by,
+                               Done done) {
+  if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  if (auto readable = table_.snapshot().check_readable(wanted.service); !readable)
+    return done(fail(readable.error()));
+  if (by.role != Role::admin &&
+      is_package_of_other_service(table_.snapshot(), wanted.service, wanted.package))
+    return done(fail(Errc::forbidden,
+                     "package: the same files were already deployed as another service, so deploying them "
+                     "under this name requires the admin role; ask an administrator to deploy them"));
+  auto start = [this, request = wanted, if_match, by,
+                done = std::move(done)](const Result<void>& secured) mutable {
+    if (!secured) return done(fail(secured.error()));
+    if (!request.service_toml.empty()) {
+      for (std::string& key : new_settings_of(request.service_toml))
+        request.settings.push_back(std::move(key));
+      request.program = ProgramFacts::of(request.service_toml);
+    }
+    copies_.read_settings(
+        request.package, !request.is_dry_run,
+        [this, request, if_match, by,
+         respond = std::move(done)](const Result<PackageCopies::Settings>& found) mutable {
+          // Copies depend on whether the service is exclusive. Without them, the package may still arrive later.
+          const Deployment* const current = table_.snapshot().find(request.service);
+          if (!found && !request.is_dry_run &&
+              (request.program || request.copies || (current != nullptr && current->copies)))
+            return respond(fail(found.error()));
+          if (found) {
+            request.settings.insert(request.settings.end(), found->keys.begin(), found->keys.end());
+            request.program = found->program;
+          }
+          auto warnings = found ? found->warnings : untyped_var_warnings_of(request.service_toml);
+          plan_and_start(request, if_match, by, with_more_warnings(std::move(warnings), std::move(respond)));
+        });
+  };
+  if (wanted.is_dry_run) return start({});
+  if (std::ranges::count(wanted.settings, large_package_setting) > 0)
+    return copies_.secure_large(wanted.package, std::move(start));
+  copies_.secure(wanted.package, std::move(start));
+}
+
+void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const std::string& if_match,
+                                       const Caller& by, Done done) {
+  const auto respond = std::make_shared<Done>(std::move(done));
+  auto begin = [this, request, if_match, by, respond](const ServiceReport& own) {
+    if (auto readable = table_.snapshot().check_readable(request.service); !readable)
+      return (*respond)(fail(readable.error()));
+    const FleetNodes nodes = fleet_.nodes(&own);
+    if (auto checked = request.is_canary ? check_canaries_survive(node_, nodes) : Result<void>(); !checked)
+      return (*respond)(fail(checked.error()));
+    const Author author{by.subject, rfc3339(node_.clock.wall())};
+    std::optional<std::vector<std::string>> added;
+    Result<DeploymentPage> page = change(
+        request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+          if (auto same = check_unchanged(request.service, current, if_match); !same)
+            return fail(same.error());
+          Result<Deployment> next = plan_deployment(current, request, nodes, author);
+          if (next && by.role != Role::admin && !next->copies) pin_to_planned_nodes(*next);
+          if (next) added = widening(current, request, *next, nodes);
+          return next;
+        });
+    if (page) page->widens_to = std::move(added);
+    (*respond)(std::move(page));
+  };
+  fleet_.ask_all(request.service, [this, service = request.service, next = std::move(begin)]() mutable {
+    own_reports_.report_one(service, std::move(next));
+  });
+}
+
+void DeploymentChanges::roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done) {
+  if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  fleet_.ask_all({}, [this, service, is_dry_run, by, done = std::move(done)]() mutable {
+    if (auto readable = table_.snapshot().check_readable(service); !readable)
+      return done(fail(readable.error()));
+    const FleetNodes nodes = fleet_.nodes();
+    done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+      if (current == nullptr) return fail(no_deployment(service));
+      Result<Deployment> next = plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())});
+      if (next && by.role != Role::admin && selector_value(next->select) != selector_value(current->select))
+        pin_to_selected_nodes(*next, nodes);
+      return next;
+    }));
+  });
+}
+
+void DeploymentChanges::remove(const std::string& service, bool is_dry_run, const std::string& if_match,
+                               const Caller& by, Done done) {
+  if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  fleet_.ask_all({}, [this, service, is_dry_run, if_match, by, done = std::move(done)]() mutable {
+    const Result<void> readable = table_.snapshot().check_readable(service);
+    // Rules apply to nodes, and those of a skipped row are unknown.
+    if (!readable && by.role != Role::admin)
+      return done(fail(Error(readable.error()).with("hint", "removing it requires the admin role")));
+    const Author author{by.subject, rfc3339(node_.clock.wall())};
+    const FleetNodes nodes = fleet_.nodes();
+    done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+      if (auto same = check_unchanged(service, current, if_match); !same) return fail(same.error());
+      if (!readable) return plan_skipped_removal(service, nodes, author);
+      if (current == nullptr) return fail(no_deployment(service));
+      return plan_removal(*current, nodes, author);
+    }));
+  });
+}
+
+Result<DeploymentPage> DeploymentChanges::change(const std::string& service, const FleetNodes& nodes,
+                                                 bool is_dry_run, const Caller& by, const Plan& plan) {
+  if (node_.peers.revocations().is_revoked(by)) return fail(Errc::unauthenticated, "revoked");
+  const Result<Deployment> planned = plan(table_.snapshot().find(service));
+  if (!planned) return fail(planned.error());
+  const Result<CallerPtr> admitted = node_.peers.rights().admit(
+      std::make_shared<const Caller>(by), {.action = Action::deploy, .object = service},
+      affected_nodes(table_.snapshot().find(service), *planned, nodes));
+  if (!admitted) return fail(admitted.error());
+  const Result<std::vector<std::string>> warnings = review(*planned, nodes, is_dry_run);
+  if (!warnings) return fail(warnings.error());
+  const auto page_of = [&](const Deployment& deployment) {
+    DeploymentPage page = deployment_page(deployment, nodes);
+    page.is_dry_run = is_dry_run;
+    page.warnings = *warnings;
+    if (!is_dry_run) page.rules = (*admitted)->rules;
+    return page;
+  };
+  if (is_dry_run) {
+    if (auto checked = check_relay_is_free(*planned, table_.snapshot()); !checked)
+      return fail(checked.error());
+    DeploymentPage page = page_of(*planned);
+    page.preview = std::make_shared<Differences>();
+    compare_deployments(table_.snapshot().find(service), *planned, *page.preview);
+    return page;
+  }
+  const bool was_skipped = !table_.snapshot().check_readable(service);  // only a removal has a plan then
+  if (auto raised = planned->copies ? table_.raise_format() : Result<void>(); !raised)
+    return fail(raised.error());
+  Differences differences;
+  const auto edit = [&](DeploymentTable& table) -> Result<void> {
+    if (was_skipped) remove_skipped(table, "deployment " + service);
+    Deployment* const current = table.find(service);
+    Result<Deployment> next = plan(current);  // another node of this machine may have changed the table
+    if (!next) return fail(next.error());
+    if (auto checked = check_relay_is_free(*next, table); !checked) return checked;
+    next->credential = (*admitted)->credential;
+    if (next->copies && !next->rollout.is_canary && !next->rollout.is_rolling_back)
+      next->copies->credential =
+          by.role == Role::admin ? std::nullopt : std::optional(next->credential.value_or(TokenOrigin()));
+    differences = {};
+    compare_deployments(current, *next, differences);
+    if (current == nullptr) return table.add(*std::move(next));
+    *current = *std::move(next);
+    return {};
+  };
+  if (auto changed = table_.commit(edit); !changed)
+    return fail(changed.error().code(),
+                changed.error().message() + (is_store_error(changed.error()) ? "" : "; no node was changed"),
+                changed.error().detail());
+  fleet_.ask_all({}, [] {});  // tells them the new version
+  DeploymentPage page = page_of(*table_.snapshot().find(service));
+  page.differences = std::move(differences);
+  return page;
+}
+
+Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& planned, const FleetNodes& nodes,
+                                                           bool is_dry_run) {
+  const DeploymentTable& table = table_.snapshot();
+  if (auto checked = planned.copies ? check_copies_survive(node_, *planned.copies, nodes) : Result<void>();
+      !checked)
+    return fail(checked.error());
+  if (auto checked = check_program(node_, table, planned, nodes); !checked) return fail(checked.error());
+  std::vector<std::string> warnings = warn_of_program(planned, nodes);
+  add_format_warnings(node_, table, planned, warnings);
+  if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
+    return fail(permitted.error());
+  add_failover_warnings(node_, planned, warnings);
+  if (node_.leadership.is_networked())
+    for (std::string& warning : placement_warnings(table.find(planned.service), planned, nodes))
+      warnings.push_back(std::move(warning));
+  return warnings;
+}
+
+std::vector<std::string> DeploymentChanges::warn_of_program(const Deployment& next,
+                                                            const FleetNodes& nodes) const {
+  if (next.programs.empty()) return {};
+  FleetNodes claimed = nodes;
+  reservations_.mark(claimed, node_.clock.now());
+  std::vector<std::string> all = program_warnings(table_.snapshot().find(next.service), next, claimed);
+  std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));
+  std::ranges::move(proxy_problems(next, nodes), std::back_inserter(all));
+  return all;
+}
+
+}  // namespace p2p

@@ -1,0 +1,63 @@
+// DeploymentChanges: deploys, rolls back and removes services at a user's request. Each change asks the nodes for their state,
+// makes a plan (plans/), checks it and the user's rights, and commits it to the table. RolloutRunner continues from there.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it. `done` may run inside the call that gets it.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "deploy/maintenance/reservations.hpp"
+#include "deploy/packages/package_copies.hpp"
+#include "deploy/reports/fleet_view.hpp"
+#include "deploy/reports/own_reports.hpp"
+#include "deploy/routes/deployment_responses.hpp"
+
+namespace p2p {
+
+class DeploymentChanges {
+ public:
+  using Done = std::move_only_function<void(Result<DeploymentPage>)>;
+
+  DeploymentChanges(DeployContext& node, DeploymentStore& table, FleetView& fleet, OwnReports& own_reports,
+                    PackageCopies& copies, const Reservations& reservations)
+      : node_(node),
+        table_(table),
+        fleet_(fleet),
+        own_reports_(own_reports),
+        copies_(copies),
+        reservations_(reservations) {}
+
+  /// On a node that may not make changes, these fail with the address of the coordinator. A dry run returns the
+  /// deployment as it would be.
+  void deploy(const DeploymentRequest& wanted, const std::string& if_match, const Caller& by, Done done);
+  void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done);
+  void remove(const std::string& service, bool is_dry_run, const std::string& if_match, const Caller& by,
+              Done done);
+
+ private:
+  /// The service's next entry in the table; `current` is null when it has none.
+  using Plan = std::function<Result<Deployment>(const Deployment* current)>;
+
+  void plan_and_start(const DeploymentRequest& request, const std::string& if_match, const Caller& by,
+                      Done done);
+  /// Stores what `plan` makes, unless it is a dry run, and returns its page.
+  [[nodiscard]] Result<DeploymentPage> change(const std::string& service, const FleetNodes& nodes,
+                                              bool is_dry_run, const Caller& by, const Plan& plan);
+  /// Checks that the cluster can run the deployment, and returns the warnings for the user.
+  [[nodiscard]] Result<std::vector<std::string>> review(const Deployment& planned, const FleetNodes& nodes,
+                                                        bool is_dry_run);
+  [[nodiscard]] std::vector<std::string> warn_of_program(const Deployment& next,
+                                                         const FleetNodes& nodes) const;
+
+  DeployContext& node_;
+  DeploymentStore& table_;
+  FleetView& fleet_;
+  OwnReports& own_reports_;
+  PackageCopies& copies_;
+  const Reservations& reservations_;
+};
+
+}  // namespace p2p

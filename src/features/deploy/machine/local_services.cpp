@@ -1,0 +1,72 @@
+#include "deploy/machine/local_services.hpp"
+
+#include "framework/service_registry.hpp"
+#include "hosting/service_loader.hpp"
+
+namespace p2p {
+
+void LocalServices::keep() {
+  if (const auto& rows = table_.snapshot().deployments; rows.empty() && rows.skipped.empty()) return;
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const self = view->find(node_.facts.node_id);
+  if (self == nullptr) return;
+  const NodeRow row = node_.view.row_of(*self);
+  const NodeRows neighbours = fleet_.neighbours_of(*self);
+  std::vector<ServiceKeeper::Order> orders;
+  for (const Deployment& deployment : table_.snapshot().deployments)
+    orders.push_back({.service = deployment.service,
+                      .wanted = wanted_on(deployment, row, neighbours),
+                      .may_replace = deployment.may_replace(node_.facts.node_id),
+                      .is_watched = deployment.is_rolling(),
+                      .is_deploying = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
+                                      deployment.rollout.has_reached(node_.facts.node_id),
+                      .attempt = deployment.at,
+                      .epoch = !deployment.is_exclusive() && deployment.epochs.contains(self->id)
+                                   ? deployment.epochs.at(self->id)
+                                   : 0,
+                      .is_program = !deployment.live_programs().empty()});
+  // These stay as they are, but the keeper has to know them for its reports.
+  for (const SkippedEntry& skipped : skipped_entries(table_.snapshot())) {
+    std::erase_if(orders, [&](const ServiceKeeper::Order& order) { return order.service == skipped.name; });
+    orders.push_back({.service = skipped.name, .wanted = {Wanted::Kind::as_it_is}});
+  }
+  keeper_.keep(orders);
+  for (const ServiceKeeper::Order& order : orders)
+    if (const Deployment* const deployment = table_.snapshot().find(order.service))
+      stop_if_replaced(*deployment, order.wanted);
+}
+
+/// Removing the folder takes ten seconds, in which a replaced copy would accept calls without having a store.
+void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted& wanted) {
+  constexpr const char* why = "its copy is no longer placed on this node";
+  const std::string& name = deployment.service;
+  const ServiceSlot* const slot = node_.services.find_folder(name);
+  if (slot == nullptr) stopped_.erase(name);
+  if (slot == nullptr || keeper_.report(name).package.empty()) return;
+  const bool is_program = slot->running != nullptr && slot->running->settings().process.program &&
+                          !slot->running->settings().exclusive;
+  const bool is_replaced = deployment.move_of(node_.facts.node_id) == CopyMove::stopping ||
+                           (wanted.kind == Wanted::Kind::nothing && !deployment.is_exclusive() &&
+                            (deployment.copies || is_program || stopped_.contains(name)));
+  if (!is_replaced && stopped_.erase(name) > 0) node_.loader.force_load(name);
+  if (!is_replaced || slot->status != ServiceStatus::running || !slot->is_idle() ||
+      node_.loader.is_busy(name))
+    return;
+  stopped_.insert(name);
+  node_.loader.stand_by(name, why);
+  // An exclusive service that merely stands by is started again while it is placed here.
+  if (deployment.is_exclusive()) node_.services.disable(name, why, ServiceSlot::Lease::awaited);
+}
+
+void LocalServices::add_problems(std::vector<FeatureProblem>& all) const {
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    const ServiceReport report = keeper_.report(deployment.service);
+    if (report.readiness() == Readiness::lacks_store)
+      all.push_back(make_problem(ProblemCode::store_unreachable,
+                                 {deployment.service, node_.facts.node_id, report.unready_reason()}));
+    if (!report.edits.empty())
+      all.push_back(make_problem(ProblemCode::deployed_files_edited, {deployment.service, report.edits}));
+  }
+}
+
+}  // namespace p2p

@@ -1,0 +1,37 @@
+// LocalServices: applies the table of deployments to this node. It tells the ServiceKeeper which version of each service is
+// wanted here, and stops a copy as soon as it is no longer placed here.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "deploy/reports/fleet_view.hpp"
+
+namespace p2p {
+
+class LocalServices {
+ public:
+  LocalServices(DeployContext& node, const DeploymentStore& table, const FleetView& fleet,
+                ServiceKeeper& keeper)
+      : node_(node), table_(table), fleet_(fleet), keeper_(keeper) {}
+
+  /// Call it once a second, and after each change of the table.
+  void keep();
+  /// Adds the copies on this node that cannot reach their store, or whose files were edited.
+  void add_problems(std::vector<FeatureProblem>& all) const;
+
+ private:
+  void stop_if_replaced(const Deployment& deployment, const Wanted& wanted);
+
+  DeployContext& node_;
+  const DeploymentStore& table_;
+  const FleetView& fleet_;
+  ServiceKeeper& keeper_;
+  std::set<std::string> stopped_;  // the services that `stop_if_replaced` has stopped
+};
+
+}  // namespace p2p

@@ -1,0 +1,54 @@
+// Drainer: drains and resumes this node. It drives the current Drain: it sends its claims to the writer, makes the node refuse
+// calls when the drain is complete, and waits for the proxies to learn of that.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "deploy/machine/service_keeper.hpp"
+#include "deploy/maintenance/drain.hpp"
+#include "deploy/table/deployment_store.hpp"
+#include "feature/maintenance.hpp"
+#include "feature/node_drain.hpp"
+
+namespace p2p {
+
+class Drainer final : public NodeDrain {
+ public:
+  /// `refuse_calls` makes the node refuse or accept calls.
+  Drainer(DeployContext& node, const DeploymentStore& table, const ServiceKeeper& keeper,
+          Maintenance& maintenance, std::function<void(bool)> refuse_calls)
+      : node_(node),
+        table_(table),
+        keeper_(keeper),
+        maintenance_(maintenance),
+        refuse_calls_(std::move(refuse_calls)) {}
+
+  /// Call it once a second, and after each change of the table.
+  void continue_drain();
+  [[nodiscard]] DrainStage stage() const;
+
+  void set_drained(bool is_drained) override;
+  void drain_after_moves(const DrainOptions& options) override;
+  [[nodiscard]] DrainStatus drain_status() const override;
+  [[nodiscard]] std::vector<Move> moves() const override;
+
+ private:
+  Drain& begin_drain(const DrainOptions& options);
+  void refuse_calls_after_drain();
+
+  DeployContext& node_;
+  const DeploymentStore& table_;
+  const ServiceKeeper& keeper_;
+  Maintenance& maintenance_;
+  const std::function<void(bool)> refuse_calls_;
+  std::shared_ptr<Drain> drain_;          // null unless a drain was requested
+  std::weak_ptr<Drain> asking_drain_;     // the drain whose request to the writer is in flight
+  std::weak_ptr<Drain> unlisting_drain_;  // the drain for which the proxies were asked
+};
+
+}  // namespace p2p

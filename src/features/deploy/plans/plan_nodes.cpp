@@ -1,0 +1,104 @@
+#include "deploy/plans/plan_nodes.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "deploy/placement/placement.hpp"
+#include "deploy/plans/program_plan.hpp"
+#include "deploy/rollouts/rollout.hpp"
+
+namespace p2p {
+
+std::vector<std::string> ids_of(const ChosenNodes& nodes,
+                                const std::function<bool(const FleetNode&)>& is_meant) {
+  std::vector<std::string> ids;
+  for (const FleetNode* node : nodes)
+    if (is_meant(*node)) ids.push_back(node->id);
+  return ids;
+}
+
+Result<ChosenNodes> choose_holders(const Deployment* current, Deployment& next, const FleetNodes& fleet) {
+  using State = CopySite::State;
+  std::vector<CopySite> sites;
+  std::vector<std::string> ids;
+  const bool must_be_direct = next.has_number() && needs_direct_nodes(next, fleet);
+  for (const FleetNode& node : fleet) {
+    if (!node.is_expected() || !can_run(node, next) || !next.candidates().matches(node.row)) continue;
+    if (must_be_direct && node.row.dials_out) continue;
+    ids.push_back(node.id);
+    const bool holds = current != nullptr && current->is_placed_on(node.row);
+    if (holds || can_take_copy(node))
+      sites.push_back(CopySite::of(node, next.service,
+                                   !holds                ? State::free
+                                   : can_take_copy(node) ? State::running
+                                                         : State::lost));
+  }
+  if (next.has_number()) ids = place_copies(*next.copies, std::move(sites)).holders;
+  if (ids.empty())
+    return fail(
+        Errc::conflict,
+        "copies: every selected node is off, drained or runs an older p2p_admin; nothing was changed");
+  ChosenNodes chosen;
+  for (const std::string& id : ids) chosen.push_back(find_node(fleet, id));
+  next.select = selector_of_ids(std::move(ids));
+  return chosen;
+}
+
+std::vector<RolloutNode> steps_for(ChosenNodes chosen, const Deployment& next, const Batch& batch) {
+  const std::string& service = next.service;
+  // The copies that serve go last, so that others can take over from them.
+  if (next.has_program_that_stops_first())
+    std::ranges::sort(chosen, {},
+                      [&](const FleetNode* node) { return std::pair(node->has_ready(service), node->id); });
+  std::vector<NodeToPlan> nodes;
+  for (const FleetNode* node : chosen) {
+    const ServiceReport* const report = node->report(service);
+    nodes.push_back({node->id, node->folder, report == nullptr ? "" : report->package, node->is_off,
+                     node->row.is_roaming});
+  }
+  return plan_steps(nodes, batch);
+}
+
+std::vector<std::string> nodes_losing_service(const Deployment& current, Deployment next,
+                                              const FleetNodes& fleet) {
+  std::vector<std::string> ids;
+  if (current.package.empty() && !current.is_rolling()) return ids;
+  next.rollout = {.status = RolloutStatus::done};
+  for (const FleetNode& node : fleet) {
+    const bool is_known = !node.is_off && node.report(current.service) != nullptr;
+    const bool was_selected = current.before && current.before->select.matches(node.row);
+    const bool may_have_it = was_selected || node.wanted(current).kind == Wanted::Kind::package;
+    const bool has_it = !node.installed(current.service).empty() || (!is_known && may_have_it);
+    if (node.is_expected() && has_it && node.wanted(next).kind == Wanted::Kind::nothing)
+      ids.push_back(node.id);
+  }
+  return ids;
+}
+
+Result<void> check_can_be_tried(const Deployment& next, bool is_canary, const ChosenNodes& chosen,
+                                const FleetNodes& fleet) {
+  const auto is_usable = [](const FleetNode* node) { return !node->is_off && !node->is_unsuitable; };
+  if (std::ranges::any_of(chosen, is_usable)) return {};
+  const std::string why =
+      chosen.empty() ? "none of the selected nodes exists any more"
+                     : fmt::format("every selected node is off{} ({})",
+                                   std::ranges::all_of(chosen, &FleetNode::is_off) ? "" : " or too old",
+                                   fmt::join(ids_of(chosen, [](const FleetNode&) { return true; }), ", "));
+  if (is_canary)
+    return fail(Error(Errc::conflict, "canary: " + why + ", so nothing would be tested; nothing was changed")
+                    .with("hint", "select a live node"));
+  std::vector<std::string> live = next.rollout.removes;
+  std::erase_if(live, [&](const std::string& id) { return find_node(fleet, id)->is_off; });
+  if (live.empty()) return {};
+  return fail(
+      Error(Errc::conflict, fmt::format("{}: {}, and {} would lose the service; nothing was changed",
+                                        next.service, why, fmt::join(live, ", ")))
+          .with("hint",
+                "start a selected node or deploy to a live one; to remove the service: p2p_admin deploy rm " +
+                    next.service));
+}
+
+}  // namespace p2p

@@ -1,0 +1,132 @@
+#include "deploy/rollouts/rollout_runner.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "deploy/rollouts/rollout_events.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds rollout_report_age{700};
+
+}  // namespace
+
+void RolloutRunner::tick() { run_rollouts(rollout_report_age); }
+
+bool RolloutRunner::is_followed_closely(std::string_view service) const {
+  constexpr std::size_t max_nodes = 16;  // each look asks all of them
+  const Deployment* const deployment = table_.snapshot().find(service);
+  return deployment != nullptr && deployment->programs.contains(deployment->rollout.package) &&
+         node_.peers.members()->members().size() <= max_nodes;
+}
+
+void RolloutRunner::follow_closely() {
+  const auto is_due = [this](const Deployment& each) {
+    return each.is_rolling() && is_followed_closely(each.service);
+  };
+  if (is_following_ || std::ranges::none_of(table_.snapshot().deployments, is_due)) return;
+  is_following_ = true;
+  node_.loop.post_at(node_.clock.now() + close_interval, [this, alive = std::weak_ptr(alive_)] {
+    if (alive.expired() || node_.is_stopping) return;
+    if (!table_.refresh()) local_.keep();
+    if (table_.stalled().empty()) run_rollouts({});
+    is_following_ = false;
+    follow_closely();
+  });
+}
+
+void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
+  if (is_asking_ || !std::ranges::any_of(table_.snapshot().deployments, &Deployment::is_rolling)) return;
+  if (!node_.leadership.is_leader()) {
+    watches_.clear();  // should this node lead again, it watches the nodes' health anew
+    if (const ControlStore& store = node_.leadership.store(); store.is_shared())
+      table_.set_stalled(
+          store.is_down()
+              ? "this node reaches no majority of the coordinators; rollouts continue when there is one"
+              : "");
+    return;
+  }
+  std::vector<std::string> nodes;
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    if (!deployment.is_rolling()) continue;
+    const Rollout& rollout = deployment.rollout;
+    for (const RolloutNode& node : rollout.nodes)
+      if (node.id != node_.facts.node_id &&
+          (rollout.is_rolling_back ? node.step <= rollout.step : node.step == rollout.step))
+        nodes.push_back(node.id);
+  }
+  std::ranges::sort(nodes);
+  nodes.erase(std::ranges::unique(nodes).begin(), nodes.end());
+  is_asking_ = true;
+  fleet_.refresh(std::move(nodes), fresh, [this] {
+    table_.writes().after_writes([this](const Result<void>&) {
+      is_asking_ = false;
+      if (!table_.writes().is_busy()) advance_rollouts();
+    });
+  });
+}
+
+void RolloutRunner::advance_rollouts() {
+  if (node_.leadership.store().is_shared() && !node_.leadership.is_leader()) return;
+  const Instant now = node_.clock.now();
+  std::vector<Deployment> changed;
+  for (Deployment deployment : table_.snapshot().deployments) {
+    const auto look = [&](const std::string& node) { return progress_of(node, deployment.service); };
+    const bool is_revoked = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
+                            node_.peers.revocations().is_revoked(deployment.credential);
+    if (is_revoked) stop_rollout(deployment, "the access of " + deployment.by + " was revoked");
+    if (is_revoked || watches_[deployment.service].advance(deployment, look, now))
+      changed.push_back(std::move(deployment));
+  }
+  if (changed.empty()) return;
+  const DeploymentTable before = table_.snapshot();
+  // Before the save, so that neither a crash nor a full disk hides it. `notify` retries its own write.
+  for (const Deployment& deployment : changed)
+    if (!deployment.rollout.error.empty() && !before.find(deployment.service)->rollout.is_rolling_back)
+      (void)node_.notifications->report(failed_rollout(deployment));
+  const auto ends = std::make_shared<std::vector<AuditRecord>>();
+  const auto edit = [&](DeploymentTable& table) -> Result<void> {
+    for (const Deployment& deployment : changed) {
+      Deployment* const known = table.find(deployment.service);
+      // An administrator may have changed it meanwhile.
+      if (known == nullptr || known->at != deployment.at) continue;
+      if (known->rollout.is_rolling_back == before.find(deployment.service)->rollout.is_rolling_back)
+        *known = deployment;
+      if (!known->is_rolling()) ends->push_back(rollout_end_record(*known));
+    }
+    return {};
+  };
+  table_.save(edit, [this, ends] {
+    for (AuditRecord& record : *ends) node_.audit.append(std::move(record));
+  });
+}
+
+NodeProgress RolloutRunner::progress_of(const std::string& node, const std::string& service) const {
+  NodeProgress progress = reported_progress(node, service);
+  const ClusterViewPtr machines = node_.peers.machines();
+  const ClusterMember* const machine = machines->find(node);
+  progress.is_selected = placements_.selects(service, node);
+  progress.is_roaming = machine != nullptr && machine->is_roaming();
+  if (progress.is_roaming && machine->status != MemberStatus::alive)
+    progress.presence = NodeProgress::Presence::gone;
+  return progress;
+}
+
+NodeProgress RolloutRunner::reported_progress(const std::string& node, const std::string& service) const {
+  using Presence = NodeProgress::Presence;
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const member = view->find(node);
+  if (member == nullptr) return {};
+  if (member->is_self) return {Presence::alive, true, keeper_.report(service)};
+  if (!member->is_living()) return {.presence = Presence::gone};
+  const NodeReports::Report* const known = fleet_.last_report(node);
+  if (known == nullptr || node_.clock.now() - known->at > 2 * report_route.timeout)
+    return {.presence = Presence::alive};
+  if (known->is_unsuitable) return {.presence = Presence::unsuitable};
+  const auto report = known->services.find(service);
+  return {Presence::alive, true, report == known->services.end() ? ServiceReport() : report->second,
+          known->problem};
+}
+
+}  // namespace p2p

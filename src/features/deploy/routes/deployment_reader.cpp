@@ -1,0 +1,77 @@
+#include "deploy/routes/deployment_reader.hpp"
+
+#include <algorithm>
+
+#include "deploy/plans/deployment_plan.hpp"
+#include "deploy/routes/deployment_page.hpp"
+
+namespace p2p {
+namespace {
+
+/// A younger report is not asked for again. The list uses `idle_age` while no rollout is running.
+constexpr std::chrono::milliseconds page_age{700}, idle_age{2'000};
+constexpr std::chrono::milliseconds deployment_interval{1'000};
+
+/// A removed service stays in the list while a node fails to remove it, or its program still runs.
+bool is_listed(const Deployment& deployment, const FleetNodes& fleet) {
+  return !deployment.package.empty() || deployment.is_rolling() ||
+         deployment.rollout.status == RolloutStatus::rolled_back ||
+         std::ranges::any_of(fleet, [&](const FleetNode& node) {
+           if (node.is_off || node.installed(deployment.service).empty()) return false;
+           const ServiceReport& report = *node.report(deployment.service);
+           return !node.problem.empty() || !report.error.empty() ||
+                  (report.is_up && !deployment.programs.empty());
+         });
+}
+
+}  // namespace
+
+void DeploymentReader::read(const std::string& service, Done done) {
+  ControlStore& store = node_.leadership.store();
+  if (table_.snapshot().find(service) != nullptr || !store.has_majority())
+    return read_known(service, std::move(done));
+  // Another coordinator may have created it a moment ago.
+  store.catch_up(
+      [this, service, done = std::move(done)](bool) mutable { read_known(service, std::move(done)); });
+}
+
+void DeploymentReader::read_known(const std::string& service, Done done) {
+  table_.refresh();
+  auto respond = [this, service, done = std::move(done)]() mutable {
+    if (auto readable = table_.snapshot().check_readable(service); !readable)
+      return done(fail(readable.error()));
+    const Deployment* const deployment = table_.snapshot().find(service);
+    if (deployment == nullptr) return done(fail(no_deployment(service)));
+    done(deployment_page(*deployment, fleet_.nodes(), table_.stalled()));
+  };
+  if (table_.snapshot().find(service) == nullptr) return respond();
+  const auto max_age = rollouts_.is_followed_closely(service) ? std::chrono::milliseconds() : page_age;
+  fleet_.refresh(fleet_.nodes_to_ask(), max_age, std::move(respond));
+}
+
+void DeploymentReader::list(bool is_brief, std::move_only_function<void(DeploymentList)> done) {
+  table_.refresh();
+  auto respond = [this, is_brief, done = std::move(done)]() mutable {
+    const FleetNodes nodes = fleet_.nodes();
+    DeploymentList all;
+    for (const Deployment& deployment : table_.snapshot().deployments) {
+      const bool is_shown = is_listed(deployment, nodes);
+      if (!is_shown && !is_brief) continue;
+      DeploymentPage page = deployment_page(deployment, nodes, table_.stalled());
+      if (is_brief) keep_unsettled_nodes(page);
+      if (is_shown || !page.nodes.empty()) all.deployments.push_back(std::move(page));
+    }
+    for (const SkippedEntry& row : skipped_entries(table_.snapshot())) all.skipped[row.name] = row.reason;
+    done(std::move(all));
+  };
+  const DeploymentTable& table = table_.snapshot();
+  if (table.deployments.empty()) return respond();
+  const bool is_rolling = std::ranges::any_of(table.deployments, &Deployment::is_rolling);
+  fleet_.refresh(fleet_.nodes_to_ask(), is_rolling ? page_age : idle_age, std::move(respond));
+}
+
+std::chrono::milliseconds DeploymentReader::follow_interval(std::string_view service) const {
+  return rollouts_.is_followed_closely(service) ? RolloutRunner::close_interval : deployment_interval;
+}
+
+}  // namespace p2p
