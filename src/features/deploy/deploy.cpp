@@ -181,7 +181,7 @@ class DeployFeature final : public Feature {
                 {.loaded = std::bind_front(&loaded_copy, std::ref(node)),
                  .reload = std::bind_front(&reload_deployed, std::ref(node)),
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
-        copies_(node, store, versions_.fetches()),
+        replicas_(node, store, versions_.fetches()),
         table_(node),
         fleet_(node, table_, keeper_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
@@ -191,7 +191,7 @@ class DeployFeature final : public Feature {
         reservations_(node, table_, fleet_, scheduler_),
         drainer_(node, table_, keeper_, reservations_, std::move(refuse_calls)),
         own_reports_(node, table_, keeper_, drainer_),
-        changes_(node, table_, fleet_, own_reports_, copies_, scheduler_.placer().reservations()),
+        changes_(node, table_, fleet_, own_reports_, replicas_, scheduler_.placer().reservations()),
         reader_(node, table_, fleet_, rollouts_) {
     table_.start([this](const DeploymentTable& before) { table_changed(before); });
     add_deployment_routes(node, reader_, changes_);
@@ -211,7 +211,7 @@ class DeployFeature final : public Feature {
       local_.keep();
       rollouts_.tick();
     }
-    if (!node_.leadership.other_coordinators().empty()) copies_.keep(needed_packages(table_.snapshot()));
+    if (!node_.leadership.other_coordinators().empty()) replicas_.keep(needed_packages(table_.snapshot()));
   }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
     fleet_.cluster_changed(*view);
@@ -270,7 +270,7 @@ class DeployFeature final : public Feature {
   PackageVersions versions_;
   PackageAccess packages_;
   ServiceKeeper keeper_;
-  PackageCopies copies_;
+  PackageReplicas replicas_;
   DeploymentStore table_;
   FleetView fleet_;
   PlacementLookup placements_;

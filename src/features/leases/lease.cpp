@@ -5,6 +5,12 @@
 
 namespace p2p {
 
+/// A new writer does not know which leases its predecessor has granted. With the default failover time of 40 s:
+///
+///  1. web-1 holds the lease, and the writer dies. The new writer begins with an empty table.
+///  2. If web-1 is alive, it renews. That is granted at once, so the service keeps running.
+///  3. If web-1 is cut off instead, its copy is replaced, and web-2 asks to acquire the lease.
+///  4. web-1 may still be running under the old grant, so web-2 is refused until 40 s after the new term began.
 bool LeaseTable::decide(const std::string& service, const std::string& holder, const LeaseRequest& request,
                         bool is_placed, LeaseTime now, Failover failover) {
   using enum LeaseRequest::Kind;
@@ -42,6 +48,11 @@ std::optional<LeaseRequest> LeaseHolder::next(bool is_needed, LeaseTime now) {
   return LeaseRequest{now < deadline_ ? renew : acquire, tenure_, term_};
 }
 
+/// A grant counts from when its request was sent, so the holder's lease always ends before the writer considers it free.
+///
+///  1. The holder sends a renewal at second 0. The writer grants 30 s at second 1, and reserves the lease until second 41.
+///  2. The response is delayed until second 20. The holder's deadline is still second 30.
+///  3. A response that arrives after second 30, or that belongs to an earlier tenure, is ignored.
 void LeaseHolder::on_response(const LeaseRequest& request, LeaseTime sent, const LeaseGrant& grant,
                               LeaseTime now) {
   if (deadline_ != LeaseTime() && now >= deadline_) end_tenure();

@@ -21,7 +21,7 @@ struct LeaseRequest {
   enum class Kind { acquire, renew, release };
   Kind kind = Kind::acquire;
   std::int64_t tenure = 0;  ///< grows each time that the holder loses or releases the lease
-  std::string term{};       ///< of the table whose grant the holder has accepted last
+  std::string term{};       ///< the writer's term in the last grant that the holder has accepted
 };
 
 /// The writer's response.
@@ -72,7 +72,7 @@ class LeaseHolder {
   void on_response(const LeaseRequest& request, LeaseTime sent, const LeaseGrant& grant, LeaseTime now);
   /// The service may run before this time.
   [[nodiscard]] LeaseTime deadline() const noexcept { return deadline_; }
-  /// Of the last grant.
+  /// The length of the last grant.
   [[nodiscard]] std::chrono::milliseconds length() const noexcept { return length_; }
   [[nodiscard]] std::chrono::milliseconds renewal_interval() const noexcept { return length_ / 6; }
   /// Whether there is nothing left to release.

@@ -62,7 +62,8 @@ void LeaseLink::send_together(PeerMessage to) {
   node_.peers.request(lease_batch_route, std::move(to), done);
 }
 
-/// For release 1.3.0. One request after another would take longer than a lease lasts on a slow link.
+/// Release 1.3.0 accepts only single requests. They are sent in parallel, because on a slow link one after another would take
+/// longer than a lease lasts.
 void LeaseLink::send_singly(PeerMessage to) {
   struct Progress {
     std::size_t count = 0;

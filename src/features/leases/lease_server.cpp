@@ -8,8 +8,8 @@ namespace p2p {
 namespace {
 
 constexpr PeerRoute relayed_leases_route = relayed_route(lease_batch_route, "/peer/leases/relayed");
-constexpr std::chrono::seconds lease_relay_timeout{
-    4};  // shorter than the sender's, which then keeps its connection
+/// It is shorter than the sender's timeout, so that the sender gets a response and keeps its connection.
+constexpr std::chrono::seconds lease_relay_timeout{4};
 constexpr std::array<std::string_view, 3> lease_actions{"acquire", "renew", "release"};
 
 Result<std::vector<LeaseMessage>> read_lease_batch(const Value& body) {
@@ -91,6 +91,12 @@ void LeaseServer::serve(const std::string& from, const Value& body, NodeDone rep
                 });
 }
 
+/// The writer confirms its term before it grants anything.
+///
+///  1. The writer is cut off from the other coordinators, and they elect a new one.
+///  2. The old writer has not noticed yet, and receives a renewal from a node that still reaches it.
+///  3. Its empty write to the coordinators' store fails, so it responds as a node that is not the writer.
+///  4. The holder asks the next coordinator. The old writer has not extended a lease behind its successor's back.
 void LeaseServer::decide(const std::string& from, const Value& body, NodeDone reply) {
   Result<std::vector<LeaseMessage>> batch = read_lease_batch(body);
   if (!batch) return reply(fail(batch.error()));
@@ -107,6 +113,11 @@ void LeaseServer::decide(const std::string& from, const Value& body, NodeDone re
   node_.leadership.store().replace_as_writer({}, std::move(respond));
 }
 
+/// Only a node on which the service is placed gets the lease, with one exception:
+///
+///  1. A deployment removes an exclusive program from web-1, which begins to stop it.
+///  2. That may take longer than a lease lasts, and a program is killed when its lease ends.
+///  3. So web-1 may renew the lease within the program's time to stop, but may not acquire it again.
 Value LeaseServer::decide_one(LeaseTable& table, const std::string& from, const LeaseMessage& message) const {
   const bool is_placed = node_.placements->epoch(message.service, from) > 0U;
   const bool is_finishing = message.request.kind == LeaseRequest::Kind::renew &&

@@ -8,7 +8,7 @@
 
 namespace p2p {
 
-/// More than there can be deployments.
+/// It exceeds the number of deployments, so all requests of a node fit into one batch.
 inline constexpr std::size_t max_lease_batch = 1024;
 inline constexpr PeerRoute lease_batch_route{.verb = "POST",
                                              .pattern = "/peer/leases/batch",
@@ -23,7 +23,7 @@ struct LeaseMessage {
 
   std::string service, lock;
   LeaseRequest request;
-  bool reads_length = true;  ///< false: the holder takes every grant for 30 seconds
+  bool reads_length = true;  ///< false: the holder assumes that every grant lasts 30 seconds
 
   [[nodiscard]] Value to_value() const;
   [[nodiscard]] static Result<LeaseMessage> read(const Value& body);

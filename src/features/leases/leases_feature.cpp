@@ -15,8 +15,8 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds lease_grace{
-    3};  // a shorter wait is not reported, and a shorter pause keeps the lease
+/// A shorter wait for a lease is not reported, and a service that pauses for a shorter time keeps its lease.
+constexpr std::chrono::seconds lease_grace{3};
 constexpr std::chrono::seconds last_release_time{1}, other_copy_wait{20}, longest_refusal_age{5};
 constexpr const char* placed_elsewhere = "it is exclusive, and its copy is not placed on this node";
 

@@ -1,5 +1,5 @@
 // The feature `leases`: a service with `exclusive = true` runs only while its node holds a file lock and, in network mode, a
-// lease from the writer. Install it after `deploy`.
+// lease from the writer.
 #pragma once
 
 #include "leases/leases_context.hpp"

@@ -158,7 +158,7 @@ std::size_t ClusterVars::count_missing(const std::string& machine, const std::st
   return all.size() - present.size();
 }
 
-/// A coordinator holds all of them. A new machine can take the name of one that has been removed.
+/// A coordinator holds all variables. A new machine can take the name of one that has been removed.
 std::vector<std::string> ClusterVars::secrets_of(const RuleMachine& machine) const {
   const ClusterViewPtr view = node_.peers.machines();
   const bool has_all = machine.id == node_.facts.node_id ||
@@ -274,15 +274,15 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
     return {};
   };
   if (request.is_dry_run) {
-    VarTable copy = table_.snapshot();
-    if (const Result<void> planned = edit(copy); !planned) return done(fail(planned.error()));
+    VarTable draft = table_.snapshot();
+    if (const Result<void> planned = edit(draft); !planned) return done(fail(planned.error()));
     return done(*page);
   }
   const std::uint64_t before = table_.snapshot().version;
-  table_.propose(edit, [this, page, done = std::move(done)](const Result<Confirmations>& copies) mutable {
-    if (!copies) return done(fail(copies.error()));
-    if (!copies->unreachable.empty() && !node_.leadership.store().is_shared())
-      page->warnings->push_back("the standby " + names_text(copies->unreachable) +
+  table_.propose(edit, [this, page, done = std::move(done)](const Result<Confirmations>& replicas) mutable {
+    if (!replicas) return done(fail(copies.error()));
+    if (!replicas->unreachable.empty() && !node_.leadership.store().is_shared())
+      page->warnings->push_back("the standby " + names_text(replicas->unreachable) +
                                 " does not have this change yet");
     done(*page);
   });

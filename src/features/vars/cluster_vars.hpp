@@ -50,7 +50,7 @@ class ClusterVars final : public Variables {
   void note_lost(const std::string& machine, const Value& stamps);
   [[nodiscard]] bool is_lost(const std::string& name, const std::string& machine,
                              const VarEntries& own) const;
-  /// Asks those of `ids` that are on.
+  /// Asks the machines among `ids` that are switched on.
   void ask(std::vector<std::string> ids, const Value& request, Reported done);
   [[nodiscard]] Result<void> check_reload_known(const Selection& selection) const;
   void start(const VarRequest& request, const VarRequest::Cluster& cluster, Differences& differences,

@@ -1,4 +1,4 @@
-// MachineVars: this machine's copy of its variables. It fetches them from the writer, and saves them so that services
+// MachineVars: this machine's replica of its variables. It fetches them from the writer, and saves them so that services
 // start without one. It keeps values that are newer than the writer's, whose table was then restored from a backup.
 //
 // Threads: the main loop.
@@ -60,10 +60,10 @@ class MachineVars {
   const Serve serve_;
   const std::string file_;
   ServiceVars services_;
-  VarEntries settled_;  // without those on trial
+  VarEntries settled_;  // the entries without those of a change that is still being tried
   std::string saved_ = "[]", save_error_, fetch_error_;
   std::set<std::string> newer_;        // the keys of entries that the writer has lost
-  std::vector<SkippedEntry> skipped_;  // that only the writer can read
+  std::vector<SkippedEntry> skipped_;  // the entries that only the writer can read
   bool is_change_skipped_ = false;     // the latest change has set one of them
   std::string situation_;              // differs when this machine may have missed a change
   std::int64_t table_version_ = 0;

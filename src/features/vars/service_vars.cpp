@@ -47,7 +47,7 @@ std::set<std::string> ServiceVars::names_of(const std::string& folder) const {
   return names;
 }
 
-/// Differs when one of them has been set.
+/// A text that changes whenever one of the service's variables is set.
 std::string ServiceVars::mark_of(const std::string& folder) const {
   std::string mark;
   for (const std::string& name : names_of(folder)) {

@@ -19,10 +19,10 @@ struct VarEntry {
   std::vector<std::string> services{};  ///< that may read it; jobs may read any entry
   std::string value{};
   bool is_secret = false;
-  /// It stays without its value, so that machines can tell a removal from an old backup.
+  /// A removed entry stays in the table without its value, so that machines can tell a removal from an old backup.
   bool is_removed = false;
   std::int64_t version = 0;  ///< the id of the change that set it
-  /// Its time in ms, raised above all earlier ones. Unlike `version`, a restore does not reset it.
+  /// When it was set, in ms, raised above all earlier stamps. Unlike `version`, a restore does not reset it.
   std::int64_t stamp = 0;
   std::string set_by{};
   bool is_withheld = false;  ///< a machine has it without its value, which no service there reads
@@ -33,7 +33,7 @@ struct VarEntry {
   [[nodiscard]] std::string key() const { return name + ' ' + selection.text(); }
   /// An empty name stands for jobs.
   [[nodiscard]] bool is_for(std::string_view service) const;
-  /// On a machine that it selects: 3 by its exact name, 2 by labels or globs, 1 by `*`.
+  /// Its precedence on a machine that it selects: 3 if it names the machine exactly, 2 for labels or globs, and 1 for `*`.
   [[nodiscard]] int rank_on(const std::string& machine) const;
 
   static const DocumentType document;
@@ -76,10 +76,11 @@ struct VarRow {
 /// Adds the entry, or replaces the one with its key.
 void put_var(VarEntries& entries, VarEntry entry);
 
-/// Of entries that all select `machine`, the one of the highest rank. not_found; conflict when two have it.
+/// Returns the entry of the highest rank; all `entries` must select `machine`. Fails with not_found if there is none, and with
+/// conflict if two have that rank.
 [[nodiscard]] Result<const VarEntry*> choose_var(const VarEntries& entries, const std::string& machine,
                                                  const std::string& name, const std::string& service);
-/// What the machine is sent of such entries: only those that a service will read keep their values.
+/// Prepares such entries for sending to the machine. Only those that a service will read keep their values.
 [[nodiscard]] VarEntries vars_for_services(const VarEntries& entries, const std::string& machine);
 
 }  // namespace p2p

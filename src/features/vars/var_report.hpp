@@ -15,13 +15,13 @@ struct VarReport {
     std::string service{}, name{};
     std::int64_t version = 0;  ///< with which the service runs; 0: none
     std::string problem{};     ///< why that is not the current one
-    std::string type{};        ///< that the service declares
+    std::string type{};        ///< the type that the service declares
     std::string replaces{};    ///< without one: the type of the boolean or number in its `[config]`
     bool is_untried = false;   ///< the service runs, and has no config_changed()
     static const DocumentType document;
   };
 
-  std::int64_t table_version = 0;  ///< that the machine has last fetched
+  std::int64_t table_version = 0;  ///< the version that the machine has last fetched
   std::int64_t newest_stamp = 0;
   bool is_busy = true, has_failed = false;  ///< with the latest change
   std::string note{};

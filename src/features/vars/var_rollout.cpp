@@ -13,7 +13,7 @@ std::string late_var_note(const VarProgress& progress) {
          (progress.note.empty() ? "" : ": " + progress.note);
 }
 
-/// The value may have crashed a node that vanishes with it.
+/// If a node vanishes after it has received the value, the value may have crashed it.
 VarProgress var_trial_progress(const VarChange::Machine& machine, VarProgress progress) {
   if (progress.kind == VarProgress::Kind::off)
     return {VarProgress::Kind::failed, "it became unreachable while it tried the value"};

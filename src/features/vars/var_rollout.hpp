@@ -28,7 +28,7 @@ class VarRollout {
   static constexpr std::chrono::seconds time_to_apply{120};
   using Look = std::function<VarProgress(const std::string& machine)>;
 
-  /// Whose reports `advance` needs. Of the others it asks only whether they are off.
+  /// The machines whose reports `advance` needs. About the others it only needs to know whether they are off.
   [[nodiscard]] static std::vector<std::string> watched(const VarChange& change);
   /// All batches have passed, and `advance` needs the waiting machines' reports, since a copy may have moved there.
   [[nodiscard]] bool seeks_readers() const { return seeks_since_.has_value(); }

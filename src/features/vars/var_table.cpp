@@ -146,9 +146,9 @@ void VarTable::decide(std::string error) {
 
 std::vector<TableRows> VarTable::rows() { return {{"vars", "variable", &key_of_var_row}}; }
 
-void VarTable::reconcile(const VarTable& copy) {
+void VarTable::reconcile(const VarTable& replica) {
   std::map<std::string, std::int64_t> stamps;
-  for (const VarEntry& entry : copy.entries) stamps[entry.key()] = entry.stamp;
+  for (const VarEntry& entry : replica.entries) stamps[entry.key()] = entry.stamp;
   for (VarEntry& entry : entries)
     if (const std::int64_t other = stamps[entry.key()]; other > entry.stamp) entry.stamp = other + 1;
 }

@@ -63,7 +63,7 @@ struct VarChangePage {
 
 struct VarTable {
   static constexpr std::size_t max_bytes = std::size_t{8} << 20, max_values = max_bytes / 8, kept_changes = 4;
-  /// Of the entries, so that the steps of a change always fit.
+  /// Limits the entries alone, so that the steps of a change always fit into the table.
   static constexpr std::size_t max_entry_bytes = std::size_t{1} << 20;
 
   std::uint64_t version = 0;
@@ -84,8 +84,12 @@ struct VarTable {
   void decide(std::string error);
 
   [[nodiscard]] static std::vector<TableRows> rows();
-  /// Machines keep the value with the later stamp, so one that has won a merge must have it.
-  void reconcile(const VarTable& copy);
+  /// Machines keep the value with the later stamp, so an entry that has won a merge must have the later one.
+  ///
+  ///  1. Two replicas of the table have different values of a variable, and a machine has the one with the later stamp.
+  ///  2. The merge chooses the other value.
+  ///  3. The chosen entry's stamp is raised. Otherwise the machine would keep the value that has lost.
+  void reconcile(const VarTable& replica);
   static const DocumentType document;
 };
 

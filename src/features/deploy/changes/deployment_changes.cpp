@@ -56,11 +56,12 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
         request.settings.push_back(std::move(key));
       request.program = ProgramFacts::of(request.service_toml);
     }
-    copies_.read_settings(
+    replicas_.read_settings(
         request.package, !request.is_dry_run,
         [this, request, if_match, by,
-         respond = std::move(done)](const Result<PackageCopies::Settings>& found) mutable {
-          // Copies depend on whether the service is exclusive. Without them, the package may still arrive later.
+         respond = std::move(done)](const Result<PackageReplicas::Settings>& found) mutable {
+          // Placing copies requires the settings, which say whether the service is exclusive. Other deployments may begin
+          // before their package has arrived.
           const Deployment* const current = table_.snapshot().find(request.service);
           if (!found && !request.is_dry_run &&
               (request.program || request.copies || (current != nullptr && current->copies)))
@@ -75,8 +76,8 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
   };
   if (wanted.is_dry_run) return start({});
   if (std::ranges::count(wanted.settings, large_package_setting) > 0)
-    return copies_.secure_large(wanted.package, std::move(start));
-  copies_.secure(wanted.package, std::move(start));
+    return replicas_.secure_large(wanted.package, std::move(start));
+  replicas_.secure(wanted.package, std::move(start));
 }
 
 void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const std::string& if_match,

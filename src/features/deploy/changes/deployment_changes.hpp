@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "deploy/maintenance/reservations.hpp"
-#include "deploy/packages/package_copies.hpp"
+#include "deploy/packages/package_replicas.hpp"
 #include "deploy/reports/fleet_view.hpp"
 #include "deploy/reports/own_reports.hpp"
 #include "deploy/routes/deployment_responses.hpp"
@@ -22,12 +22,12 @@ class DeploymentChanges {
   using Done = std::move_only_function<void(Result<DeploymentPage>)>;
 
   DeploymentChanges(DeployContext& node, DeploymentStore& table, FleetView& fleet, OwnReports& own_reports,
-                    PackageCopies& copies, const Reservations& reservations)
+                    PackageReplicas& replicas, const Reservations& reservations)
       : node_(node),
         table_(table),
         fleet_(fleet),
         own_reports_(own_reports),
-        copies_(copies),
+        replicas_(replicas),
         reservations_(reservations) {}
 
   /// On a node that may not make changes, these fail with the address of the coordinator. A dry run returns the
@@ -56,7 +56,7 @@ class DeploymentChanges {
   DeploymentStore& table_;
   FleetView& fleet_;
   OwnReports& own_reports_;
-  PackageCopies& copies_;
+  PackageReplicas& replicas_;
   const Reservations& reservations_;
 };
 

@@ -1,7 +1,7 @@
 // FolderEdits: finds the files of a deployed service that were edited on the node, by comparing its folder with its
 // package. An edit is a file of the package that was changed or deleted, or a file with code or settings that was added
-// to one of the package's folders. Other new files are taken to be the service's own data. A program runs in a copy of
-// the folder and keeps no data in it, so for programs anything that would change that copy is an edit.
+// to one of the package's folders. Other new files are taken to be the service's own data. A program runs in a snapshot of
+// the folder and keeps no data in it, so for programs anything that would change that snapshot is an edit.
 //
 //   FolderEdits edits(*list_package(archive));
 //   edits.find(folder);     // a later call reads only what has changed since

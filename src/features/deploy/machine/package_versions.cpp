@@ -117,7 +117,7 @@ void PackageVersions::on_changed(Task task, Change change) {
 
 void PackageVersions::report(const Task& task, const ServiceFolders::Change& change) {
   std::string& reported = reported_[task.service];
-  // What another node of this machine has installed runs here too.
+  // A service that another node of this machine has installed runs on this node too.
   if (std::exchange(reported, task.package) == task.package && !change.was_changed) return;
   if (!change.was_changed && task.package.empty()) return;
   if (task.package.empty())

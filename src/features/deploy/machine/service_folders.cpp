@@ -139,7 +139,7 @@ FolderContent content_of_package(const PackageStore& store, const std::string& p
   return content;
 }
 
-/// How many looks for edits are skipped after one that has read so much.
+/// How many checks for edits are skipped after one that has read this many bytes.
 std::size_t looks_to_skip(std::size_t files, std::size_t bytes) {
   return files / small_package_files + (bytes > small_package_bytes ? bytes >> 20 : 0);
 }
@@ -197,7 +197,7 @@ std::optional<ServiceFolders::Mark> ServiceFolders::read_mark(const fs::path& fo
       inode != nullptr && *inode != Value(std::to_string(facts.st_ino)))
     return std::nullopt;
   const Value &name = read["service"], &package = read["package"], &previous = read["previous"];
-  // A copy of a deployed folder under another name is no deployed service.
+  // A deployed folder that was duplicated under another name is not a deployed service.
   if (!name.is_string() || name.as_string() != service || !package.is_string() ||
       !is_package_hash(package.as_string()))
     return std::nullopt;
@@ -425,7 +425,7 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
   if (auto made = make_private_folder(fresh); !made) return made;
   Result<void> done = unpack_package(*archive, fresh);
   if (done) {
-    // Not from the archive: one from another tool may have files that a program's copy leaves out.
+    // Not from the archive: one from another tool may have files that a program's snapshot leaves out.
     const FolderContent content = content_of(fresh);
     mark.content = content.hash;
     mark.program_digest = content.program_digest;
@@ -518,7 +518,7 @@ Result<fs::path> ServiceFolders::put_away(const std::string& service, const std:
   return kept;
 }
 
-/// Of deployed versions that were changed afterwards, if only by their service, the last ones are enough.
+/// Deployed versions may have been changed afterwards, if only by their own service. Only the latest of those are kept.
 void ServiceFolders::discard_changed(const std::string& service) const {
   std::vector<std::pair<std::int64_t, fs::path>> changed;
   std::error_code error;
@@ -533,7 +533,7 @@ void ServiceFolders::discard_changed(const std::string& service) const {
   for (std::size_t i = max_previous; i < changed.size(); ++i) discard(changed[i].second);
 }
 
-/// Deletes a folder. In `new` first: a part of it must never look like something that people made.
+/// Deletes a folder. It is moved to `new` first, so that what a crash leaves of it is not taken for manual work.
 void ServiceFolders::discard(const fs::path& folder) const {
   std::error_code ignored;  // finish_interrupted tries again
   const fs::path rubbish = place("new") / (folder.filename().native() + set_aside);

@@ -94,7 +94,7 @@ void ServiceKeeper::install(const Order& order, Service& service, const std::str
                     });
 }
 
-/// A program has a copy of its folder, which keeps an edit that was undone in a file that the node does not watch.
+/// A program runs in a snapshot of its folder, which keeps an edit that was undone in a file that the node does not watch.
 bool ServiceKeeper::runs_other_files(const Service& service, const Loaded& loaded) {
   return service.work == Work::none && service.loaded == service.installed &&
          loaded.state == LoadedState::running && !service.program_digest.empty() &&
@@ -148,7 +148,7 @@ void ServiceKeeper::load(const std::string& name, Service& service) {
   });
 }
 
-/// A failure that time may mend is tried again.
+/// A transient failure is retried.
 void ServiceKeeper::end_work(const std::string& name, const std::string& what, const Result<void>& done) {
   Service& service = services_.at(name);
   service.work = Work::none;

@@ -1,5 +1,5 @@
-// ServiceKeeper: brings the services of this node to what the deployments want of it, and keeps them there: installs,
-// reloads, removes, and tries again with growing pauses. A version that does not run is not tried again: it stays as it
+// ServiceKeeper: installs, reloads and removes the services of this node as the deployments require, and retries with
+// growing pauses. A version that does not run is not tried again: it stays as it
 // is until it or another one is deployed again.
 //
 //   keeper.keep({{"web_check", wanted, ...}});     // once a second, and after each change
@@ -25,10 +25,11 @@ namespace p2p {
 
 class ServiceKeeper final : public StoreProblems {
  public:
-  /// The nodes that share a services folder know each other by then.
+  /// A removal waits so long, so that the nodes that share a services folder have learnt of each other.
   static constexpr std::chrono::seconds before_removal{5};
   static constexpr std::chrono::seconds first_pause{2}, longest_pause{300};
-  static constexpr int tries_until_failed = 4;  ///< after about 15 s it is no short disturbance any more
+  static constexpr int tries_until_failed =
+      4;  ///< after about 15 s the failure no longer counts as transient
   static constexpr std::chrono::seconds unhealthy_grace{15}, until_noticed{20};
 
   struct Order {
@@ -95,11 +96,11 @@ class ServiceKeeper final : public StoreProblems {
     bool is_deploying = false, is_program = false;
     Instant wanted_since{};
     Work work = Work::none;
-    int tries = 0;          // that have failed, of the wanted package
-    bool is_final = false;  // only an administrator can mend it
+    int tries = 0;          // failed attempts to install the wanted package
+    bool is_final = false;  // only an administrator can fix it
     Instant next_try{}, loaded_at{};
     Instant unloading_until{};  // after a removal
-    std::string error;          // of the last one
+    std::string error;          // of the last attempt
     // its health_check
     bool is_checking = false, has_passed = false;
     Instant next_check{};

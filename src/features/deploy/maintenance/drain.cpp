@@ -38,7 +38,11 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
                             .keeps_available = options_.policy == OutagePolicy::refuse};
 }
 
-/// The leader must see the previous drain end, or it would not try the other nodes again.
+/// Whether the table still shows how the previous drain has ended.
+///
+///  1. A drain ends with its copy marked as `stuck`. The operator resumes the node, and drains it again at once.
+///  2. If the leader saw no pause between the two drains, it would not try the other nodes again.
+///  3. So the new drain begins only when the mark is gone, or after `longest_beginning`.
 bool Drain::has_earlier_outcome(const DeploymentTable& table, Instant now) const {
   return std::ranges::any_of(services_, [&](const auto& each) {
     const Deployment* const deployment = table.find(each.first);

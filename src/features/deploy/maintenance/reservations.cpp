@@ -91,8 +91,14 @@ void Reservations::expire(Instant now) {
   std::erase_if(changing_until_, [now](const auto& each) { return each.second <= now; });
 }
 
-/// The nodes behind a hub go down only with it. Until then their copies can replace the hub's own, or its drain would never
-/// end. They are no replacement for a job that must keep the service available.
+/// The nodes behind a hub go down only when the hub does.
+///
+///  1. A job claims a hub for a reboot, and with it the nodes behind the hub.
+///  2. The hub drains first. Meanwhile those nodes are only `announced`, and their copies can replace the hub's own.
+///     Otherwise its drain would never end.
+///  3. When the hub is down, so are they.
+///
+/// For a job that must keep the service available, they count as down from step 1.
 FleetNode::Claim Reservations::claim_of(const Entry& entry) const {
   const auto [first, last] = entries_.equal_range(entry.machine);
   const bool is_draining = !entry.keeps_available && std::any_of(first, last, [&](const auto& each) {
@@ -109,7 +115,11 @@ void Reservations::mark(FleetNodes& fleet, Instant now) const {
   }
 }
 
-/// A machine that asks before its reboot serves until it has asked, and then counts as down until its job releases it.
+/// Records a claim that was granted or has begun. A reboot is reserved in two stages:
+///
+///  1. The job claims the machine. The machine still serves, and its entry is not `is_down`.
+///  2. The machine drains, and asks for itself whether it may stop serving.
+///  3. Once that is granted, it counts as down until its job releases it.
 void Reservations::record(const ReservationRequest& request, const MachineClaim& claim, bool was_down,
                           Instant now) {
   Entry entry{request.job,
@@ -169,7 +179,7 @@ std::optional<ServiceLoss> Reservations::last_loss(const ReservationRequest& req
   return std::nullopt;
 }
 
-/// The drain before a reboot belongs to that reboot's job.
+/// The job or drain for which a claim is made. The drain before a reboot belongs to the job of that reboot.
 Reservations::Entry Reservations::work_behind(const ReservationRequest& request,
                                               const MachineClaim& claim) const {
   for (auto [at, end] = entries_.equal_range(claim.node); at != end && request.job.empty(); ++at)
@@ -194,8 +204,12 @@ std::optional<Clearance> Reservations::awaited_work(const std::string& node, con
   return work;
 }
 
-/// Whether the last copies of the service must leave other machines of the job, and can only move to `node`. If it were
-/// drained at the same time, two machines could each be left with a copy that only the other can take.
+/// Whether the last copies of the service must leave other machines of the job, and can only move to `node`.
+///
+///  1. Service A runs only on web-1, service B only on web-2, and a job is to reboot both machines.
+///  2. web-1 is granted its reboot. Its copy of A can only move to web-2.
+///  3. If web-2 were drained now, each machine would be left with a copy that only the other can take. So web-2 waits.
+///
 /// Without `job`, the machines of all jobs count, except `node` itself.
 bool Reservations::is_needed_as_spare(const std::string& node, const ServiceCopies& service,
                                       const std::optional<std::string>& job) const {
@@ -243,6 +257,7 @@ Clearance Reservations::prospect(const ServiceCopies& service, const MachineClai
   return none;
 }
 
+/// Holds back `clearance` if the claim would take the last ready copy of a service, or a node that such a copy must move to.
 void Reservations::judge(const ReservationRequest& request, const MachineClaim& claim, Availability& copies,
                          Clearance& clearance) const {
   const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
@@ -276,7 +291,7 @@ void Reservations::judge(const ReservationRequest& request, const MachineClaim& 
   }
 }
 
-/// Returns the nodes that those claims had taken down.
+/// Removes the earlier claims of the same job or drain, which `request` replaces. Returns the nodes that they had taken down.
 std::set<std::string> Reservations::withdraw(const std::string& from, const ReservationRequest& request) {
   std::set<std::string> were_down;
   std::erase_if(entries_, [&](const auto& each) {
@@ -300,7 +315,11 @@ void Reservations::mark_changing(Availability& copies) const {
         copy = {copy.node, KnownCopy::State::unheard, "another command is stopping it"};
 }
 
-/// All claims of a change get the same clearance.
+/// Decides about a command that stops copies at once, such as disabling a service. All its claims get the same clearance.
+///
+///  1. A user disables the copy on web-1. That is granted, and remembered for `change_claim_time`.
+///  2. Before web-1 has reported the change, another user asks to disable the last other copy.
+///  3. The copy on web-1 counts as unknown, so the second command waits for the next report.
 Clearances Reservations::decide_change(const ReservationRequest& request, Availability copies,
                                        Authority authority, Instant now) {
   mark(copies, now);
@@ -327,6 +346,12 @@ Clearances Reservations::decide_change(const ReservationRequest& request, Availa
   return all;
 }
 
+/// Each claim is judged and recorded before the next one, so that two cannot rely on each other's copy.
+///
+///  1. A service has copies on web-1 and web-2. Job A asks to restart web-1, and job B asks to restart web-2.
+///  2. A's claim is granted and recorded, since the copy on web-2 is ready.
+///  3. B's claim finds web-1 reserved, although its last report still says "ready". B has to wait, and reserves nothing.
+///  4. A releases web-1, whose copy is ready again. B repeats its claim, which is now granted.
 Clearances Reservations::decide(const std::string& from, const ReservationRequest& request,
                                 Availability copies, Authority authority, Instant now) {
   expire(now);

@@ -14,9 +14,10 @@ namespace p2p {
 
 class Reservations {
  public:
-  /// The first outlasts the takeover of a job. The second ends when reports and gossip show the drain.
+  /// How long a claim lasts unless it is repeated. That of a job outlasts its takeover by another coordinator. That of a drain
+  /// is needed only until reports and gossip show the drain.
   static constexpr std::chrono::seconds job_claim_time{30}, drain_claim_time{10};
-  /// Outlasts the reports from before the change.
+  /// How long a copy that a command stops counts as unknown. By then no report from before the command is used.
   static constexpr std::chrono::seconds change_claim_time{6};
 
   enum class Authority {

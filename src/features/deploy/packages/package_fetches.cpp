@@ -34,7 +34,7 @@ void PackageFetches::start_next() {
   }
 }
 
-/// Goes on where this node, or another one of this machine, has stopped.
+/// Resumes where this node, or another one of this machine, has stopped.
 void PackageFetches::look(const std::string& hash) {
   run_on_pool(
       loop_, alive_, [store = store_, hash] { return store.progress(hash); },
@@ -93,7 +93,7 @@ void PackageFetches::on_lost_piece(const std::string& hash, std::uint64_t offset
   try_next_node(hash, std::move(why));
 }
 
-/// The store has discarded them. If some came from elsewhere, this node's bytes may be right: once more.
+/// The store has discarded the bytes. If some came from another source, this node's may be right, so it is asked again.
 void PackageFetches::on_wrong_bytes(const std::string& hash, Error why) {
   fetches_.at(hash).begun_at > 0 ? look(hash) : try_next_node(hash, std::move(why));
 }

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "deploy/deploy.hpp"
+#include "model/rights.hpp"
 #include "service_layer/api_context.hpp"
 
 namespace p2p {

@@ -121,7 +121,7 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
   return is_all ? finish(hash, file.get(), received, size > 0) : Progress{size, received, false};
 }
 
-/// Checks the whole. Without a known size it may go on, although it ends like an archive.
+/// Checks the whole package. If its size is unknown, more pieces may follow even though it ends like an archive.
 Result<PackageStore::Progress> PackageStore::finish(std::string_view hash, int part, std::uint64_t size,
                                                     bool is_size_known) const {
   const fs::path path = partial_file(hash);

@@ -9,6 +9,11 @@
 
 namespace p2p {
 
+/// A leader must not act on what it knew before a pause.
+///
+///  1. The leader's process is frozen for a minute. Meanwhile its reports of all nodes become old.
+///  2. It continues. By those reports, every copy has been silent for longer than its `replace_after`.
+///  3. It notices the gap between two ticks, forgets its watches, and waits for `leader_settles`, as a new leader does.
 void CopyPlacer::tick(bool is_leader, Instant now) {
   if (now - std::exchange(ticked_at_, now) > leader_settles || !is_leader) {
     leading_since_.reset();
@@ -23,7 +28,11 @@ bool CopyPlacer::has_settled(Instant now) const {
   return leading_since_ && now - *leading_since_ >= leader_settles && now - ticked_at_ <= leader_settles;
 }
 
-/// One broken network is more likely than the death of all other machines.
+/// Whether the leader reaches none of at least two other nodes. One broken network is more likely than the death of all of them.
+///
+///  1. The leader's network cable is pulled. The copies on web-1 and web-2 continue to serve.
+///  2. To the leader both look lost, and it is the only node that could take their copies.
+///  3. It moves nothing, so no copy has to stop when the network returns.
 bool CopyPlacer::is_isolated(const FleetNodes& fleet) const {
   std::size_t unreachable = 0;
   for (const FleetNode& node : fleet) {

@@ -9,8 +9,13 @@
 namespace p2p {
 namespace {
 
-/// A rollback must not return to the nodes that were replaced meanwhile. It keeps a replacement even beyond the
-/// wanted number, because the copy that it replaces is dropped only later.
+/// Applies a replacement to the state that a rollback would restore. `added` is null if the node `id` has lost its copy.
+///
+///  1. Version 1 runs on web-1 and web-2, and a rollout of version 2 begins. `before` names both nodes.
+///  2. web-2 dies, and web-3 replaces it.
+///  3. The rollout fails. It must return to web-1 and web-3, so `before` has to follow step 2.
+///
+/// `before` may name more nodes than wanted for a while, because the replaced copy is dropped only later.
 void follow_in_before(Deployment::Before& before, const std::string& id, const FleetNode* added) {
   before.canaries.erase(id);
   if (!before.copies) return;
@@ -49,8 +54,8 @@ bool is_being_stopped(const Deployment& deployment, const std::string& id) {
   return deployment.move_of(id) == CopyMove::stopping;
 }
 
-/// Whether the other nodes get their leases and reach their stores, as far as they need to. If none does, the fault is the
-/// writer's, and moving a copy would not help.
+/// Whether the other nodes get their leases and reach their stores, as far as they need to. If none of them does, the fault lies
+/// with the writer, and moving a copy would not help.
 bool serves_others(const FleetNodes& fleet, const FleetNode& except) {
   bool fails_one = false;
   for (const FleetNode& node : fleet) {
@@ -78,20 +83,47 @@ void limit_ailing(std::vector<CopySite>& sites) {
 
 // ---------------------------------------------------------------- one copy
 
+/// Decides the state of one copy. The steps are in order of precedence.
 CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& node, const FleetNodes& fleet,
                                  Instant now) {
   const Copies& copies = *deployment.copies;
+  Held& held = note_contact(copies, node, now);
+  if (!node.responds()) return judge_silent(copies, node, held, now);
+  const bool is_up = note_report(deployment, node, held, now);
+  if (const std::optional<State> state = judge_withdrawn(deployment, node, held)) return *state;
+  if (held.readiness == Readiness::ready) return judge_ready(node, held, now);
+  if (deployment.is_rolling())
+    return State::starting;  // the rollout decides about a version that is not ready
+  if (held.readiness == Readiness::lacks_store && !serves_others(fleet, node)) return State::unready;
+  return is_up ? judge_running(copies, held, now) : judge_start(deployment, node, fleet, held, now);
+}
+
+CopyWatch::Held& CopyWatch::note_contact(const Copies& copies, const FleetNode& node, Instant now) {
   Held& held =
       held_.try_emplace(node.id, copies.failover ? polled_since_.value_or(now) : now, now).first->second;
   // Gossip takes a while to notice a death, and a hub takes longer, so the time counts from the last report.
   held.heard_at = std::max(held.heard_at, node.heard_at);
-  if (!node.responds()) {
-    if (held.readiness == Readiness::disabled && !node.row.id.empty() && node.is_expected())
-      return State::unready;
-    held = {held.heard_at, now};
-    if (now - held.heard_at >= copies.replace_after) return State::lost;
-    return node.claim == FleetNode::Claim::none ? State::absent : State::settling;
-  }
+  return held;
+}
+
+/// A silent node keeps its copy for `replace_after`, so that a short interruption moves nothing. With 30 seconds:
+///
+///  1. web-1 sends its last report at second 0, and loses power.
+///  2. When it counts as not responding, its copy is `absent`, and stays placed.
+///  3. At second 30 the copy is `lost`, and a free node gets a replacement.
+///
+/// A copy that an operator has disabled is not replaced while its machine is expected to return.
+CopySite::State CopyWatch::judge_silent(const Copies& copies, const FleetNode& node, Held& held,
+                                        Instant now) {
+  if (held.readiness == Readiness::disabled && !node.row.id.empty() && node.is_expected())
+    return State::unready;
+  held = {held.heard_at, now};
+  if (now - held.heard_at >= copies.replace_after) return State::lost;
+  return node.claim == FleetNode::Claim::none ? State::absent : State::settling;
+}
+
+/// Records the readiness that the node has reported, and returns whether some version of the service runs there.
+bool CopyWatch::note_report(const Deployment& deployment, const FleetNode& node, Held& held, Instant now) {
   const ServiceReport* const report =
       node.heard_at >= held.heard_at ? node.report(deployment.service) : nullptr;
   const Readiness readiness = report == nullptr ? Readiness::starting : report->readiness();
@@ -106,20 +138,28 @@ CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& 
   // The rollout decides about a version that does not start.
   if (is_up || deployment.is_rolling() || readiness == Readiness::disabled)
     held.down_since = held.failed_at = std::nullopt;
+  return is_up;
+}
+
+/// The state of a copy that is deselected, disabled, drained or being stopped, whatever its health. None for other copies.
+std::optional<CopySite::State> CopyWatch::judge_withdrawn(const Deployment& deployment, const FleetNode& node,
+                                                          const Held& held) const {
+  const Copies& copies = *deployment.copies;
   if (!copies.among.matches(node.row) || !knows_copies(node)) return State::deselected;
   if (copies.failover && !can_run(node, deployment)) return State::deselected;
-  if (readiness == Readiness::disabled) return held.is_untried ? State::failed : State::unready;
+  if (held.readiness == Readiness::disabled) return held.is_untried ? State::failed : State::unready;
   if (node.drain != DrainStage::none) return node.drain == DrainStage::idle ? State::idle : State::leaving;
   if (is_being_stopped(deployment, node.id))
     return failures_.contains(node.id) ? State::failed : State::stopping;
-  if (readiness == Readiness::ready)
-    return now - held.since < until_known || node.claim == FleetNode::Claim::down ? State::settling
-                                                                                  : State::running;
-  if (deployment.is_rolling()) return State::starting;
-  if (readiness == Readiness::lacks_store && !serves_others(fleet, node)) return State::unready;
-  return is_up ? judge_running(copies, held, now) : judge_start(deployment, node, fleet, held, now);
+  return std::nullopt;
 }
 
+CopySite::State CopyWatch::judge_ready(const FleetNode& node, const Held& held, Instant now) {
+  const bool is_new = now - held.since < until_known;
+  return is_new || node.claim == FleetNode::Claim::down ? State::settling : State::running;
+}
+
+/// For a copy that runs but is not ready.
 CopySite::State CopyWatch::judge_running(const Copies& copies, const Held& held, Instant now) {
   const auto age = now - held.since;
   if (held.readiness == Readiness::lacks_store)
@@ -129,6 +169,8 @@ CopySite::State CopyWatch::judge_running(const Copies& copies, const Held& held,
                                                                                  : State::unready;
 }
 
+/// For a copy that does not run. It has failed if it has reported a failure for some time, lacks a lease that other nodes get, or
+/// takes too long to start. An exclusive copy gets `longest_lease_wait` more, since it may wait for its predecessor's lease.
 CopySite::State CopyWatch::judge_start(const Deployment& deployment, const FleetNode& node,
                                        const FleetNodes& fleet, Held& held, Instant now) {
   const Instant since = held.down_since.emplace(held.down_since.value_or(now));
@@ -148,7 +190,13 @@ CopySite::State CopyWatch::judge_start(const Deployment& deployment, const Fleet
   return cannot_start ? State::failed : State::starting;
 }
 
-/// A running copy stays placed until it has stopped, so that its last calls and its cleanup still have the store.
+/// A running copy stays placed until it has stopped, so that its last calls and its cleanup can still use the store.
+///
+///  1. `place_copies` drops web-1, where the copy is still running.
+///  2. web-1 stays a holder and keeps its epoch, but is marked as `stopping`. Its node stops the copy.
+///  3. web-1 reports that the copy has stopped, or `longest_stop` passes. Now it is dropped.
+///
+/// An exclusive service has no other holder until step 3.
 void CopyWatch::wait_for_stop(const Deployment& deployment, const FleetNode& node, PlacedCopies& placed,
                               Instant now) {
   std::optional<Instant>& since = held_.at(node.id).stopping_since;
@@ -199,8 +247,13 @@ void CopyWatch::follow_move(const Sites& sites, Instant now) {
   move_->was_ready = move_->was_ready || may_work;
 }
 
-/// The newest copies beyond the wanted number are replacements. One that runs but is not ready has failed, unless the copy
-/// that it replaces was no better.
+/// The newest copies beyond the wanted number are replacements. A working copy must not give way to one that does not work.
+///
+///  1. web-1 has a ready copy and is drained. web-2 gets the replacement.
+///  2. The copy on web-2 starts, but is unhealthy. It counts as `starting`, so web-1 keeps its copy.
+///  3. After `longest_failure` it counts as `failed`, and the next node is tried.
+///
+/// If the copy on web-1 was unhealthy too, the replacement is no worse, and is accepted.
 void CopyWatch::judge_replacements(const Deployment& deployment, Sites& sites, Instant now) const {
   std::multimap<std::uint64_t, CopySite*, std::greater<>> newest;
   std::size_t present = 0;
@@ -224,7 +277,11 @@ void CopyWatch::judge_replacements(const Deployment& deployment, Sites& sites, I
   }
 }
 
-/// A drain tries each node once, also those that had failed before it began.
+/// Adds the nodes that could take a copy. A node on which the service has recently failed is only the last resort.
+///
+///  1. The service fails on web-2, and moves to web-1. web-2 is `avoided` from now on.
+///  2. An operator repairs web-2, and drains web-1.
+///  3. Failures from before a drain do not count, so web-2 is `free` again. The drain thus tries each node once.
 void CopyWatch::add_vacant_sites(const Deployment& deployment, const FleetNodes& fleet,
                                  const IsAllowed& is_allowed, Sites& sites, Instant now) const {
   const Copies& copies = *deployment.copies;

@@ -19,7 +19,7 @@ class CopyWatch {
   /// How long a node on which the service has failed is avoided. If the cause lies outside the cluster, a shorter time would
   /// move the copy in circles.
   static constexpr std::chrono::seconds long_avoidance{900};
-  /// The same while a ready copy shows that the service can work.
+  /// It applies instead while a ready copy on a drained node shows that the service can work.
   static constexpr std::chrono::seconds short_avoidance{60};
   using IsAllowed = std::function<bool(const std::string& node)>;
 
@@ -37,13 +37,14 @@ class CopyWatch {
   using State = CopySite::State;
   using Sites = std::vector<CopySite>;
   struct Held {
-    Instant heard_at, since;  // since when it has this readiness
+    Instant heard_at;  // when its node last reported
+    Instant since;     // when it got this readiness
     Readiness readiness = Readiness::starting;
     bool is_untried = false;  // this object has placed it, and it has not run yet
     std::optional<Instant> down_since{}, failed_at{}, stopping_since{};
     std::int64_t fetch_progress = 0;
   };
-  /// The time in which some holder is drained.
+  /// What is remembered for as long as some node that holds a copy is being drained.
   struct Move {
     Instant since;
     bool was_ready = true;
@@ -53,6 +54,14 @@ class CopyWatch {
 
   [[nodiscard]] State judge(const Deployment& deployment, const FleetNode& node, const FleetNodes& fleet,
                             Instant now);
+  [[nodiscard]] Held& note_contact(const Copies& copies, const FleetNode& node, Instant now);
+  [[nodiscard]] static State judge_silent(const Copies& copies, const FleetNode& node, Held& held,
+                                          Instant now);
+  [[nodiscard]] static bool note_report(const Deployment& deployment, const FleetNode& node, Held& held,
+                                        Instant now);
+  [[nodiscard]] std::optional<State> judge_withdrawn(const Deployment& deployment, const FleetNode& node,
+                                                     const Held& held) const;
+  [[nodiscard]] static State judge_ready(const FleetNode& node, const Held& held, Instant now);
   [[nodiscard]] static State judge_running(const Copies& copies, const Held& held, Instant now);
   [[nodiscard]] static State judge_start(const Deployment& deployment, const FleetNode& node,
                                          const FleetNodes& fleet, Held& held, Instant now);

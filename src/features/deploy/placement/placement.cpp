@@ -8,7 +8,16 @@
 namespace p2p {
 namespace {
 
-/// Hands out the wanted copies to the sites, which it is given in the order of preference.
+/// Hands out the wanted number of copies to the sites, which it is given in the order of preference. With two copies, on web-1
+/// and web-2, a drain of web-2 takes these rounds:
+///
+///  1. web-1 is `running` and web-3 is `free`, so they take the two slots. web-2 is `leaving`. It stays a holder, marked as
+///     `moving`, because its replacement is not ready.
+///  2. web-3 is `running`. web-2 is marked as `replaced`, and stays while it finishes its calls.
+///  3. web-2 is `idle`, and is dropped.
+///
+/// Without a free node, web-2 takes the second slot itself in round 1, and is marked as `stuck`. An exclusive copy that can move
+/// does not stay, because two must never run at once.
 class CopySlots {
  public:
   CopySlots(const Copies& copies, Deployment::Moves& moves)
@@ -80,6 +89,16 @@ CopySite CopySite::of(const FleetNode& node, const std::string& service, State s
           .load = node.copies};
 }
 
+/// Nodes that hold a working copy come first, so nothing moves without a reason. Among free nodes, the first difference decides:
+///
+///  1. It lacks fewer of the service's variables.
+///  2. The service has not failed there, or has failed longer ago.
+///  3. No planned work has claimed it.
+///  4. It already has the service's files.
+///  5. It is not a roaming machine.
+///  6. It holds fewer copies of all services.
+///  7. It is not a coordinator.
+///  8. Its id sorts first.
 PlacedCopies place_copies(const Copies& copies, std::vector<CopySite> sites) {
   std::ranges::sort(sites, {}, [](const CopySite& site) {
     // Of the drained nodes, one with a ready copy keeps it, whether it still runs calls or not.

@@ -17,14 +17,14 @@ namespace p2p {
 
 /// Listed beside the key if its value is true.
 inline constexpr std::string_view exclusive_setting = "exclusive=true";
-/// No key: listed if the package exceeds the limits of earlier releases.
+/// This is not a key of service.toml. It is listed if the package exceeds the limits of earlier releases.
 inline constexpr std::string_view large_package_setting = "large_package";
 
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
 [[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
 [[nodiscard]] std::vector<std::string> new_settings_of(std::string_view service_toml);
 [[nodiscard]] std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive);
-/// About settings that every node accepts, but that hardly do what was meant.
+/// Warnings about settings that every node accepts, but that probably do not do what was meant.
 [[nodiscard]] std::vector<std::string> settings_warnings_in(const ArchiveFile& archive);
 
 /// Those that came after `settings_check_level`. A coordinator that is too old for one ignores it, so the client checks them too.

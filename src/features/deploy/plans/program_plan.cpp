@@ -97,7 +97,7 @@ std::vector<std::string> proxy_problems(const Deployment& deployment, const Flee
   std::map<std::string, std::string> causes;
   for (const FleetNode& node : fleet) {
     if (node.is_off) continue;
-    // What a node says about itself wins. That it has not confirmed matters only to the reporter's own copies.
+    // A node's report about itself takes precedence. A missing confirmation matters only to the copies of the node that reports it.
     for (const auto& [id, cause] : node.stale_proxies)
       if (id == node.id || (!causes.contains(id) && deployment.is_placed_on(node.row))) causes[id] = cause;
   }

@@ -1,4 +1,4 @@
-// NodeReports: how deployed services are on the other nodes. Each request
+// NodeReports: the state of deployed services on the other nodes. Each request
 // carries the version of this node's table, so that they take over a newer one. A coordinator that does not reach a
 // node asks it through another coordinator, from which the node then fetches the table.
 //

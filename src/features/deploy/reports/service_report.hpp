@@ -1,4 +1,4 @@
-// ServiceReport: how a deployed service is on one node. Nodes tell it each other in this form.
+// ServiceReport: the state of a deployed service on one node. Nodes exchange it in this form.
 #pragma once
 
 #include <chrono>

@@ -23,6 +23,12 @@ bool FailoverWatch::observe(const DeploymentTable& table, Instant now) {
   return is_due;
 }
 
+/// Leases that were granted under a longer failover time outlive the change that shortens it.
+///
+///  1. A service has the default failover time of 40 s, and its holder renews its lease.
+///  2. A user deploys it with a failover time of 10 s. The table keeps the 40 s as `earlier_failover`.
+///  3. The writer dies. Its successor reads `earlier_failover`, and waits 40 s before it gives the lease to another node.
+///  4. When one writer has seen the shorter time for 40 s, no longer lease is left, and its next change drops the entry.
 void FailoverWatch::carry_over(const DeploymentTable& before, DeploymentTable& after, Instant now) const {
   for (Deployment& next : after.deployments) {
     next.earlier_failover.reset();

@@ -16,7 +16,7 @@ void end_node(RolloutNode& node, Outcome outcome, std::string error = {}) {
   node.error = std::move(error);
 }
 
-/// A program without facts would never be listed.
+/// A program fails if the table has no facts about it, because its address would never be listed for proxies.
 void end_running_node(RolloutNode& node, const Deployment& deployment, const ServiceReport& report) {
   if (!report.is_program || deployment.programs.contains(report.package))
     return end_node(node, Outcome::good);
@@ -24,6 +24,12 @@ void end_running_node(RolloutNode& node, const Deployment& deployment, const Ser
            "it is a program, but the coordinator could not read its package when it was deployed; upload the "
            "package "
            "first, then deploy again");
+}
+
+/// False if the report is about the previous version, or about an earlier attempt with this one.
+bool is_about_rollout(const ServiceReport& report, const Deployment& deployment) {
+  return report.wanted == deployment.rollout.package &&
+         (report.attempt.empty() || report.attempt == deployment.at);
 }
 
 bool is_partial(const Deployment& deployment) {
@@ -77,6 +83,12 @@ std::vector<Deployment::Release> history_before(const Deployment& next, const De
 
 }  // namespace
 
+/// A rollout to four nodes in batches of two, with `max_failures` 0:
+///
+///  1. In step 1, web-1 and web-2 install the version. Both are healthy for `healthy_for`, so step 2 begins.
+///  2. The version fails on web-3. That is one failure too many, so the rollout stops.
+///  3. The table names the previous version again, and the nodes return to it.
+///  4. When they have, the rollout ends as `rolled_back`.
 bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now) {
   Rollout& rollout = deployment.rollout;
   if (!deployment.is_rolling()) return false;
@@ -95,7 +107,8 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
   for (RolloutNode& node : rollout.nodes) {
     if (node.step != rollout.step || node.outcome != Outcome::open) continue;
     judge(node, deployment, look(node.id), now);
-    is_changed = is_changed || node.outcome == Outcome::failed;  // good ones are found again after a restart
+    is_changed =
+        is_changed || node.outcome == Outcome::failed;  // a success need not be saved, since it is seen again
     is_open = is_open || node.outcome == Outcome::open;
   }
   if (rollout.count(Outcome::failed) > rollout.max_failures)
@@ -114,11 +127,22 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
   return true;
 }
 
-/// A node that was gone before it got the version is left out. One that ends afterwards has failed: a service can take
-/// its node with it.
+/// Gives an open node its outcome, or leaves it open.
 void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress,
                          Instant now) {
-  const Rollout& rollout = deployment.rollout;
+  judge_presence(node, progress, now);
+  if (node.outcome != Outcome::open || !progress.has_report) return;
+  judge_report(node, deployment, progress, now);
+  if (node.outcome != Outcome::open) return;
+  judge_start_time(node, deployment, progress.report, now);
+}
+
+/// Whether a missing node counts against the version depends on when it went down.
+///
+///  1. web-1 and web-2 are in the same step.
+///  2. web-1 is switched off before it reports the new package. It is skipped, and gets the version when it returns.
+///  3. web-2 reports the new package, and then goes down. It has failed, because the service may have crashed its node.
+void RolloutWatch::judge_presence(RolloutNode& node, const NodeProgress& progress, Instant now) const {
   const auto age = now - since_;
   if (progress.presence == Presence::unsuitable)
     return end_node(node, Outcome::skipped, std::string(older_program));
@@ -138,18 +162,22 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
     return end_node(
         node, Outcome::skipped,
         "the node is not in the cluster's current list of nodes; it gets the new version when it reconnects");
-  if (!progress.has_report) {
-    if (progress.presence == Presence::alive && !progress.is_roaming && silence > longest_silence)
-      end_node(node, Outcome::failed,
-               fmt::format("the node has not responded for {} s; see its log", longest_silence.count()));
-    return;
-  }
+  if (!progress.has_report && progress.presence == Presence::alive && !progress.is_roaming &&
+      silence > longest_silence)
+    end_node(node, Outcome::failed,
+             fmt::format("the node has not responded for {} s; see its log", longest_silence.count()));
+}
+
+/// The node has failed if it does not accept the deployment or its service fails. It is good once that has been healthy for
+/// long enough.
+void RolloutWatch::judge_report(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress,
+                                Instant now) {
+  const Rollout& rollout = deployment.rollout;
+  const auto age = now - since_;
   const ServiceReport& report = progress.report;
   const bool has_package = report.package == rollout.package;
   if (has_package) reported_[node.id] = now;
-  // Otherwise the report is about the version before, or about an earlier try with this one.
-  const bool knows_it =
-      report.wanted == rollout.package && (report.attempt.empty() || report.attempt == deployment.at);
+  const bool knows_it = is_about_rollout(report, deployment);
   if (!knows_it && !progress.problem.empty()) return end_node(node, Outcome::failed, progress.problem);
   if (!knows_it && age > longest_unaware)
     return end_node(node, Outcome::failed,
@@ -162,7 +190,16 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
   }
   if (knows_it && has_package && report.state == ServiceState::running && !report.is_stopping &&
       report.healthy_for >= rollout.healthy_for)
-    return end_running_node(node, deployment, report);
+    end_running_node(node, deployment, report);
+}
+
+/// The node has failed if its service is not ready in time. The time starts again while the service warms up, waits for long
+/// calls or is being downloaded.
+void RolloutWatch::judge_start_time(RolloutNode& node, const Deployment& deployment,
+                                    const ServiceReport& report, Instant now) {
+  const Rollout& rollout = deployment.rollout;
+  const auto age = now - since_;
+  const bool knows_it = is_about_rollout(report, deployment);
   if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
   if (knows_it && report.waits_for_calls) warmed_at_[node.id] = now;  // their timeouts limit that wait
   if (knows_it && report.fetch_progress > 0 &&
@@ -178,7 +215,7 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
                          service_state_name(report.state), why.empty() ? "" : ", ", why));
 }
 
-/// It has ended when no node that can be reached has the version any more.
+/// A rollback has ended when no reachable node has the new version any more, or after `longest_return`.
 bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Instant now) {
   const Rollout& rollout = deployment.rollout;
   const auto waits_for_calls = [&](const RolloutNode& node) {
@@ -243,6 +280,11 @@ std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const
   return planned;
 }
 
+/// A rollback returns to the last state that was complete.
+///
+///  1. Version 1 runs everywhere. Version 2 fails halfway, and is not rolled back.
+///  2. Version 3 is deployed. It takes over the `before` of version 2, which names version 1.
+///  3. If version 3 fails too, the nodes return to version 1.
 Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr && is_partial(*current))
     next.before = current->before;
@@ -271,8 +313,12 @@ void stop_rollout(Deployment& deployment, std::string why) {
   end_rollout(deployment, RolloutStatus::failed);
 }
 
+/// A program that must stop before another version starts returns one step at a time.
+///
+///  1. Steps 1 and 2 have the new version, and it fails in step 3.
+///  2. If all three steps returned at once, their copies would stop together. So `kept_steps` is 2, and only step 3 returns.
+///  3. `finish_return` lowers `kept_steps` each time that a step has returned.
 void roll_back(Deployment& deployment, std::string why) {
-  // Otherwise all copies that have the new version would stop together.
   if (deployment.before && deployment.has_program_that_stops_first() && deployment.rollout.step > 0)
     deployment.rollout.kept_steps = deployment.rollout.step - 1;
   const auto before = std::exchange(deployment.before, std::nullopt).value_or(Deployment::Before{});

@@ -1,11 +1,11 @@
-// RolloutWatch: decides how the rollout of one service goes on: the next step, the end, or back.
+// RolloutWatch: decides whether the rollout of one service takes its next step, ends, or is rolled back.
 //
 //   a step    its nodes get the version; each must run it and be healthy for `healthy_for`
 //   good      all nodes of the step are good or could not be reached: the next step begins
 //   failed    more than `max_failures` nodes failed, or all that were tried: the nodes go back to what was wanted before
 //             (`may_roll_back`), and no node loses the service
 //
-// All that must survive a restart is in the Deployment; another node, or the same one after a restart, goes on with it.
+// All that must survive a restart is in the Deployment; another node, or the same one after a restart, continues it.
 //
 // Pure. Threads: the caller's.
 #pragma once
@@ -58,6 +58,11 @@ class RolloutWatch {
 
  private:
   void judge(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress, Instant now);
+  void judge_presence(RolloutNode& node, const NodeProgress& progress, Instant now) const;
+  void judge_report(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress,
+                    Instant now);
+  void judge_start_time(RolloutNode& node, const Deployment& deployment, const ServiceReport& report,
+                        Instant now);
   [[nodiscard]] bool finish_return(Deployment& deployment, const Look& look, Instant now);
 
   std::string watched_;  // which rollout and step

@@ -67,6 +67,7 @@ void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
   });
 }
 
+/// Lets each rollout take its next step, and saves those that have changed as one version of the table.
 void RolloutRunner::advance_rollouts() {
   if (node_.leadership.store().is_shared() && !node_.leadership.is_leader()) return;
   const Instant now = node_.clock.now();

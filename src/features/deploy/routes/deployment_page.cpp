@@ -123,7 +123,7 @@ DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
   return row;
 }
 
-/// `view` is a copy, so that no node has to search a list of all others: its rollout has only that node's part.
+/// `view` is passed by value, so that no node has to search a list of all others: its rollout has only that node's part.
 std::vector<DeployedNode> node_pages(Deployment view, const FleetNodes& fleet) {
   const std::set<std::string> ids = nodes_of(view, fleet);
   std::map<std::string, RolloutNode> parts;

@@ -188,7 +188,11 @@ Result<void> DeploymentTable::add(Deployment deployment) {
   return {};
 }
 
-/// New epochs alone must not win over a move that the other copy knows of.
+/// Tells a merge how to compare two replicas of the table. Epochs are left out of a row's content:
+///
+///  1. The writer is restored from a backup, in which the copy is on web-1. It renews that copy's epoch.
+///  2. A worker's replica knows that the copy has since moved to web-2.
+///  3. The new epoch alone does not count as a change, so it cannot win over the move.
 std::vector<TableRows> DeploymentTable::rows() {
   return {{.member = "deployments",
            .noun = "deployment",
@@ -197,10 +201,15 @@ std::vector<TableRows> DeploymentTable::rows() {
            .content = [](const Value& row) { return json::dump(Value(row).set("epochs", nullptr)); }}};
 }
 
-void DeploymentTable::reconcile(const DeploymentTable& copy) {
-  last_epoch = std::max(last_epoch, copy.last_epoch);
+/// Runs on the result of a merge. The epochs of a service must never decrease, since stores refuse a replaced copy by them.
+///
+///  1. This table places the copy on web-1 with epoch 100. `replica` had placed it on web-2 with epoch 200.
+///  2. The merge has chosen this table's row.
+///  3. web-1 gets a new epoch above 200, so it counts as the later placement.
+void DeploymentTable::reconcile(const DeploymentTable& replica) {
+  last_epoch = std::max(last_epoch, replica.last_epoch);
   for (Deployment& deployment : deployments) {
-    const Deployment* const other = copy.find(deployment.service);
+    const Deployment* const other = replica.find(deployment.service);
     if (other == nullptr || other->epochs == deployment.epochs) continue;
     std::uint64_t highest = 0;
     for (const auto& [node, epoch] : other->epochs) highest = std::max(highest, epoch);

@@ -1,5 +1,5 @@
 // DeploymentTable: which version of which service is to run where, with the rollout that brings it there. All nodes know
-// the same table (deployment_fields.cpp); each finds out of it what it has to do (`wanted_on`).
+// the same table (deployment_fields.cpp); each derives from it what it has to do (`wanted_on`).
 //
 // Only values. `wanted_on` decides by the row of a node in /cluster/nodes.
 //
@@ -48,12 +48,12 @@ struct RolloutNode {
 
 struct Rollout {
   RolloutStatus status = RolloutStatus::running;
-  std::string package{};            ///< that it brings
+  std::string package{};            ///< the version that is rolled out
   std::size_t step = 0, steps = 0;  ///< the running one, from 1 on
-  std::size_t max_failures = 0;     ///< with more it stops
+  std::size_t max_failures = 0;     ///< the rollout stops when more nodes have failed
   std::chrono::milliseconds healthy_for{10'000};
   bool may_roll_back = true;
-  bool is_rolling_back = false;  ///< and still `running`
+  bool is_rolling_back = false;  ///< the status stays `running` meanwhile
   std::string error{};           ///< why it stopped
   std::vector<RolloutNode> nodes{};
   bool is_canary = false;              ///< it changes its own nodes and no others
@@ -187,7 +187,7 @@ struct Deployment {
   [[nodiscard]] std::vector<std::string> live_packages() const;
   [[nodiscard]] std::vector<const ProgramFacts*> live_programs() const;
   [[nodiscard]] bool has_program_that_stops_first() const;
-  /// By which the time limits of rollouts and moves are longer; zero unless it is a program.
+  /// The time that is added to the limits of rollouts and moves. It is zero unless the service is a program.
   [[nodiscard]] std::chrono::milliseconds extra_time() const;
 };
 
@@ -210,11 +210,11 @@ struct DeploymentTable {
   void assign_epochs(std::uint64_t highest, WallTime now);
   [[nodiscard]] const Deployment* find(std::string_view service) const noexcept;
   [[nodiscard]] Deployment* find(std::string_view service) noexcept;
-  /// Of a service that the table does not have. When it is full, the one that was removed longest ago makes room;
-  /// conflict when all are to run somewhere.
+  /// Adds a service that the table does not have. If the table is full, the service that was removed longest ago makes
+  /// room. Returns conflict if no service has been removed.
   [[nodiscard]] Result<void> add(Deployment deployment);
 
-  /// Those of `deployments`, and then those of the skipped rows.
+  /// The names of the services in `deployments`, followed by those of the skipped rows.
   [[nodiscard]] std::vector<std::string> services() const;
   /// conflict if this release cannot read the service's row. Such a service is neither deployed nor removed.
   [[nodiscard]] Result<void> check_readable(std::string_view service) const;
@@ -223,7 +223,7 @@ struct DeploymentTable {
 
   [[nodiscard]] static std::vector<TableRows> rows();
   /// After a merge, no placement has a lower epoch than one that it replaces.
-  void reconcile(const DeploymentTable& copy);
+  void reconcile(const DeploymentTable& replica);
 };
 
 /// What a node is to do about a service.

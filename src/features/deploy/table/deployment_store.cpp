@@ -27,7 +27,7 @@ constexpr TableSpec deployments_spec{
     .sends_notices = false,  // each request for a report carries the version
     .retry_pause = std::chrono::seconds(10)};
 
-/// The same for all nodes with this services folder, and for no others.
+/// A short hash that is the same for all nodes that share this services folder, and differs for all others.
 std::string folder_mark(const std::string& services_dir) {
   std::string boot;
   std::getline(std::ifstream("/proc/sys/kernel/random/boot_id"), boot);
@@ -107,7 +107,7 @@ void DeploymentStore::table_changed() {
 
 void DeploymentStore::save(const Edit& edit, Job then) {
   table_.commit_later(with_epochs(edit), [this, then = std::move(then)](const Result<void>& saved) mutable {
-    // The next writer continues, or the next tick.
+    // After these errors, the next tick or the next writer tries again.
     if (!saved && (is_store_error(saved.error()) || saved.error().code() == Errc::conflict)) return;
     const std::string why = saved ? "" : saved.error().message() + "; rollouts wait until it can be written";
     if (std::exchange(stalled_, why) != why && !saved) node_.log.error("Deploy", "{}", why);
@@ -166,7 +166,11 @@ void DeploymentStore::repair() {
   restore_dropped_options();
 }
 
-/// Placements that the recovery has lost had epochs below its time.
+/// Epochs are at least the time at which they were given, so a recovery can outrank placements that it has lost.
+///
+///  1. A backup has the copy on web-1. Later the copy moves to web-2, with a higher epoch.
+///  2. The coordinator is restored, and its table names web-1 again.
+///  3. All placements get epochs above the time of the recovery, and so above that of web-2.
 void DeploymentStore::renew_epochs_after_recovery() {
   if (node_.leadership.store().is_shared()) return;
   const std::uint64_t recovered_ms = read_generation(node_.state).value_or(0) / 1000;

@@ -1,5 +1,5 @@
-// PackageCopies: keeps the packages of deployments on all coordinators, so that a deployment outlives the disk to which its package
-// was uploaded.
+// PackageReplicas: keeps a replica of each deployed package on all coordinators, so that a deployment outlives the disk to
+// which its package was uploaded.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it.
@@ -17,7 +17,7 @@
 
 namespace p2p {
 
-class PackageCopies {
+class PackageReplicas {
  public:
   using Done = PackageFetches::Done;
   struct Settings {
@@ -27,12 +27,12 @@ class PackageCopies {
   };
 
   /// Registers its route.
-  PackageCopies(ClusterContext& node, PackageStore store, PackageFetches& fetches);
+  PackageReplicas(ClusterContext& node, PackageStore store, PackageFetches& fetches);
 
   /// Among three or more coordinators, `done` runs when a majority of them has the package. Otherwise it runs inside the call.
   void secure(const std::string& hash, Done done);
   /// As `secure`, and this node has it too. That may take longer than a request can wait: after a minute it fails with the
-  /// reason "copying", and the copying continues.
+  /// reason "copying", and the transfer continues.
   void secure_large(const std::string& hash, Done done);
   /// Fetches those of the packages that this node lacks. Call it once a second on a coordinator.
   void keep(const std::vector<std::string>& hashes);
@@ -46,7 +46,7 @@ class PackageCopies {
   /// Sends a request to each coordinator, this one included.
   void ask_all(const Value& request,
                const std::function<void(const std::string& node, const Result<Value>& response)>& each);
-  void copy(const std::shared_ptr<Securing>& securing, const std::string& holder);
+  void replicate(const std::shared_ptr<Securing>& securing, const std::string& holder);
   void handle(const Value& request, NodeDone reply);
 
   ClusterContext& node_;

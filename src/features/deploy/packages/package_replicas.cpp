@@ -1,4 +1,4 @@
-#include "deploy/packages/package_copies.hpp"
+#include "deploy/packages/package_replicas.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -12,29 +12,29 @@ namespace p2p {
 namespace {
 
 /// {"package"} asks whether the coordinator has it. With "holder", which may be empty, it fetches the package first.
-constexpr PeerRoute copy_route{.verb = "POST",
-                               .pattern = "/peer/packages",
-                               .scope = "admin:services",
-                               .timeout = std::chrono::seconds(150)};
+constexpr PeerRoute replica_route{.verb = "POST",
+                                  .pattern = "/peer/packages",
+                                  .scope = "admin:services",
+                                  .timeout = std::chrono::seconds(150)};
 constexpr std::chrono::seconds package_lookup_timeout{3};
-constexpr std::chrono::minutes copy_check_interval{10}, longest_copy_wait{1};
+constexpr std::chrono::minutes replica_check_interval{10}, longest_replication_wait{1};
 
 }  // namespace
 
-struct PackageCopies::Securing {
+struct PackageReplicas::Securing {
   std::string hash;
   Done done;
-  std::size_t members = 0, lacking = 0, copies = 0, failures = 0;
-  bool is_copying = false;
+  std::size_t members = 0, lacking = 0, replicas = 0, failures = 0;
+  bool is_replicating = false;
 };
 
-PackageCopies::PackageCopies(ClusterContext& node, PackageStore store, PackageFetches& fetches)
+PackageReplicas::PackageReplicas(ClusterContext& node, PackageStore store, PackageFetches& fetches)
     : node_(node), store_(std::move(store)), fetches_(fetches) {
-  node.peers.handle(copy_route,
+  node.peers.handle(replica_route,
                     [this](const PeerCall& call, NodeDone reply) { handle(call.body, std::move(reply)); });
 }
 
-void PackageCopies::handle(const Value& request, NodeDone reply) {
+void PackageReplicas::handle(const Value& request, NodeDone reply) {
   const Value &package = request["package"], &holder = request["holder"];
   if (!package.is_string() || !is_package_hash(package.as_string()))
     return reply(fail(Errc::invalid_request, "package: expected 64 hexadecimal digits"));
@@ -53,34 +53,36 @@ void PackageCopies::handle(const Value& request, NodeDone reply) {
       holder.as_string());
 }
 
-void PackageCopies::ask_all(const Value& request,
-                            const std::function<void(const std::string&, const Result<Value>&)>& each) {
-  const auto timeout = request["holder"].is_null() ? package_lookup_timeout : copy_route.timeout;
+void PackageReplicas::ask_all(const Value& request,
+                              const std::function<void(const std::string&, const Result<Value>&)>& each) {
+  const auto timeout = request["holder"].is_null() ? package_lookup_timeout : replica_route.timeout;
   for (const std::string& id : std::vector(node_.leadership.coordinators())) {
     NodeDone done = [id, each](const Result<Value>& response) { each(id, response); };
     id == node_.facts.node_id
         ? handle(request, std::move(done))
-        : node_.peers.request(copy_route, {.node = id, .body = request, .timeout = timeout}, std::move(done));
+        : node_.peers.request(replica_route, {.node = id, .body = request, .timeout = timeout},
+                              std::move(done));
   }
 }
 
 /// It first finds a coordinator that has the package, because a fetch from one that has just lost power would wait for long.
-void PackageCopies::secure(const std::string& hash, Done done) {
+void PackageReplicas::secure(const std::string& hash, Done done) {
   if (!node_.leadership.store().is_shared()) return done({});
   const auto securing =
       std::make_shared<Securing>(hash, std::move(done), node_.leadership.coordinators().size());
   ask_all({{"package", hash}}, [this, securing](const std::string& node, const Result<Value>& response) {
     const bool has_it = response && (*response)["complete"] == Value(true);
-    if ((has_it || ++securing->lacking == securing->members) && !std::exchange(securing->is_copying, true))
-      copy(securing, has_it ? node : "");
+    if ((has_it || ++securing->lacking == securing->members) &&
+        !std::exchange(securing->is_replicating, true))
+      replicate(securing, has_it ? node : "");
   });
 }
 
-void PackageCopies::secure_large(const std::string& hash, Done done) {
+void PackageReplicas::secure_large(const std::string& hash, Done done) {
   const auto once = [waiting = std::make_shared<Done>(std::move(done))](const Result<void>& result) {
     if (Done first = std::exchange(*waiting, nullptr)) first(result);
   };
-  node_.loop.post_at(node_.clock.now() + longest_copy_wait, [once, alive = std::weak_ptr(alive_)] {
+  node_.loop.post_at(node_.clock.now() + longest_replication_wait, [once, alive = std::weak_ptr(alive_)] {
     if (alive.expired()) return;
     once(fail(Errc::unavailable,
               "package: it is still being copied to the coordinators, so nothing was deployed yet; repeat "
@@ -93,11 +95,11 @@ void PackageCopies::secure_large(const std::string& hash, Done done) {
   });
 }
 
-void PackageCopies::copy(const std::shared_ptr<Securing>& securing, const std::string& holder) {
+void PackageReplicas::replicate(const std::shared_ptr<Securing>& securing, const std::string& holder) {
   ask_all({{"package", securing->hash}, {"holder", holder}}, [securing](const std::string& node,
                                                                         const Result<Value>& response) {
     const std::size_t needed = securing->members / 2 + 1;
-    if (response && ++securing->copies == needed) securing->done({});
+    if (response && ++securing->replicas == needed) securing->done({});
     if (response || ++securing->failures != securing->members - needed + 1) return;
     securing->done(fail(Errc::unavailable,
                         fmt::format("nothing was deployed, because the package could not be copied to {} of "
@@ -107,8 +109,8 @@ void PackageCopies::copy(const std::shared_ptr<Securing>& securing, const std::s
   });
 }
 
-void PackageCopies::read_settings(const std::string& hash, bool may_fetch,
-                                  std::move_only_function<void(const Result<Settings>&)> done) {
+void PackageReplicas::read_settings(const std::string& hash, bool may_fetch,
+                                    std::move_only_function<void(const Result<Settings>&)> done) {
   auto read = [this, hash, done = std::move(done)](const Result<void>& fetched) mutable {
     if (!fetched) return done(fail(fetched.error()));
     const auto work = [store = store_, hash]() -> Result<Settings> {
@@ -121,11 +123,11 @@ void PackageCopies::read_settings(const std::string& hash, bool may_fetch,
   may_fetch ? fetches_.get(hash, std::move(read)) : read({});
 }
 
-void PackageCopies::keep(const std::vector<std::string>& hashes) {
+void PackageReplicas::keep(const std::vector<std::string>& hashes) {
   const Instant now = node_.clock.now();
   std::erase_if(check_at_, [now](const auto& each) { return each.second <= now; });
   for (const std::string& hash : hashes)
-    if (check_at_.emplace(hash, now + copy_check_interval).second)
+    if (check_at_.emplace(hash, now + replica_check_interval).second)
       fetches_.get(hash, [this](const Result<void>& fetched) {
         if (!fetched)
           node_.log.debug("Deploy", "this coordinator has no copy of {}", fetched.error().message());
