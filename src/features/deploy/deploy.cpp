@@ -4,12 +4,22 @@
 #include <map>
 #include <ranges>
 
+#include "deploy/changes/deployment_changes.hpp"
+#include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
+#include "deploy/maintenance/drainer.hpp"
+#include "deploy/maintenance/reservation_server.hpp"
+#include "deploy/placement/copy_scheduler.hpp"
+#include "deploy/placement/placement_lookup.hpp"
+#include "deploy/rollouts/rollout_events.hpp"
+#include "deploy/rollouts/rollout_runner.hpp"
+#include "deploy/routes/deployment_reader.hpp"
+#include "deploy/table/table_queries.hpp"
 #include "framework/health_checker.hpp"
 #include "framework/program_times.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
-#include "hosting/services_folder.hpp"
+#include "hosting/service_loader.hpp"
 
 namespace p2p {
 namespace {
@@ -26,7 +36,7 @@ std::string line_of(const FailureReason& reason, const std::string& folder) {
   return line + reason.message.substr(0, reason.message.find('\n'));
 }
 
-ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name) {
+ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& name) {
   using State = ServiceKeeper::Loaded::State;
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot != nullptr && slot->activity == ServiceSlot::Activity::waiting)
@@ -35,10 +45,9 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
     return {.state = State::busy,
             .waits = slot->step.empty() ? slot->disabled_reason : slot->step,
             .is_leaving = slot->activity == ServiceSlot::Activity::stopping};
-  if (slot != nullptr && slot->waits_for_long_calls() && !node.services_folder.is_busy(name))
+  if (slot != nullptr && slot->waits_for_long_calls() && !node.loader.is_busy(name))
     return {.state = State::busy, .waits = slot->step, .waits_for_calls = true};
-  if (node.services_folder.is_busy(name) || (slot != nullptr && !slot->is_idle()))
-    return {.state = State::busy};
+  if (node.loader.is_busy(name) || (slot != nullptr && !slot->is_idle())) return {.state = State::busy};
   if (slot == nullptr) return {};
   if (slot->status == ServiceStatus::running)
     return {State::running, slot->update_reason ? line_of(*slot->update_reason, name) : ""};
@@ -48,7 +57,7 @@ ServiceKeeper::Loaded loaded_service(NodeContext& node, const std::string& name)
   return {.state = State::busy};
 }
 
-void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
+void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
   loaded.is_program = true;
   loaded.is_stopping =
       slot.ending_versions > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
@@ -61,7 +70,7 @@ void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper
   }
   if (slot.running == nullptr) return;
   loaded.program_digest = slot.program;
-  if (node.services_folder.has_stopping_unit(slot.folder)) loaded.is_stopping = true;
+  if (node.loader.has_stopping_unit(slot.folder)) loaded.is_stopping = true;
   loaded.ends_with_node = !slot.running->instance().outlives_node();
   if (slot.running->is_unlisted()) loaded.facts.runs = false;
   if (const ServiceSlot::Crash* const crash = slot.crash_of_running_version()) {
@@ -73,7 +82,7 @@ void add_program_state(NodeContext& node, const ServiceSlot& slot, ServiceKeeper
     loaded.healthy_since = slot.running_since;
 }
 
-ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
+ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return loaded;
@@ -107,10 +116,10 @@ ServiceKeeper::Loaded loaded_copy(NodeContext& node, const std::string& name) {
   return loaded;
 }
 
-void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
+void reload_deployed(DeployContext& node, const std::string& name, ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) {
-    (void)node.services_folder.reload(name);  // a new one is found by itself too
+    (void)node.loader.reload(name);  // a new one is found by itself too
     return done({});
   }
   std::chrono::milliseconds limit = longest_reload;
@@ -126,7 +135,7 @@ void reload_deployed(NodeContext& node, const std::string& name, ServiceKeeper::
       ServiceActions::Until::long_wait);
 }
 
-void check_service_health(NodeContext& node, const std::string& name, ServiceKeeper::Done done) {
+void check_service_health(DeployContext& node, const std::string& name, ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return done(fail(Errc::service_not_found, "no service " + name));
   node.health.check(slot->service, std::move(done));
@@ -139,7 +148,7 @@ int distance_of(const ClusterMember* member, const Config& own) {
   return own.dials_out() && member->role() != "coordinator" ? 2 : 1;
 }
 
-PackageFetches::Network package_sources(NodeContext& node) {
+PackageFetches::Network package_sources(DeployContext& node) {
   PackageFetches::Network network;
   network.nodes = [&node] {  // in any order, so that the nodes of a rollout do not all read from the same one
     std::vector<std::string> nodes = node.peers.live_others();
@@ -159,6 +168,7 @@ PackageFetches::Network package_sources(NodeContext& node) {
   return network;
 }
 
+/// Creates the parts of the feature, and calls them in order at each tick and after each change of the table.
 class DeployFeature final : public Feature {
  public:
   DeployFeature(DeployContext& node, const PackageStore& store, std::function<void(bool)> refuse_calls)
@@ -166,64 +176,121 @@ class DeployFeature final : public Feature {
         versions_(node.loop, node.log, ServiceFolders(node.config.services_dir), store, package_sources(node),
                   version_hooks()),
         packages_(node.loop, store, versions_.fetches(),
-                  [this](std::string_view to, std::string_view hash) {
-                    return deployments_.is_deployed(to, hash);
-                  }),
+                  [this](std::string_view to, std::string_view hash) { return may_download(to, hash); }),
         keeper_(node.loop, node.log, versions_,
                 {.loaded = std::bind_front(&loaded_copy, std::ref(node)),
                  .reload = std::bind_front(&reload_deployed, std::ref(node)),
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
-        copies_(node, store, versions_.fetches()),
-        deployments_(node, keeper_, copies_, std::move(refuse_calls)) {
-    add_deployment_routes(node, deployments_);
+        replicas_(node, store, versions_.fetches()),
+        table_(node),
+        fleet_(node, table_, keeper_, [this] { return drainer_.stage(); }),
+        placements_(node, table_, fleet_, keeper_),
+        local_(node, table_, fleet_, keeper_),
+        rollouts_(node, table_, fleet_, keeper_, placements_, local_),
+        scheduler_(node, table_, fleet_),
+        reservations_(node, table_, fleet_, scheduler_),
+        drainer_(node, table_, keeper_, reservations_, std::move(refuse_calls)),
+        own_reports_(node, table_, keeper_, drainer_),
+        changes_(node, table_, fleet_, own_reports_, replicas_, scheduler_.placer().reservations()),
+        reader_(node, table_, fleet_, rollouts_) {
+    table_.start([this](const DeploymentTable& before) { table_changed(before); });
+    add_deployment_routes(node, reader_, changes_);
     add_package_routes(node, packages_);
     versions_.start();
   }
 
-  [[nodiscard]] Placements& placements() { return deployments_; }
+  [[nodiscard]] DeployInterfaces interfaces() { return {placements_, reservations_, drainer_, keeper_}; }
 
   void tick() override {
     if (node_.is_stopping) return;
-    deployments_.tick();
-    if (!node_.leadership.other_coordinators().empty()) copies_.keep(deployments_.packages());
+    const bool has_changed = table_.refresh();
+    table_.tick();
+    scheduler_.tick();
+    drainer_.continue_drain();
+    if (!has_changed) {  // otherwise `table_changed` has just applied the table
+      local_.keep();
+      rollouts_.tick();
+    }
+    if (!node_.leadership.other_coordinators().empty()) replicas_.keep(needed_packages(table_.snapshot()));
   }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
-    deployments_.cluster_changed(view);
+    fleet_.cluster_changed(*view);
+    table_.cluster_changed(*view);
   }
-  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return deployments_.problems(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all;
+    table_.add_problems(all);
+    local_.add_problems(all);
+    scheduler_.add_problems(all);
+    return all;
+  }
   [[nodiscard]] std::vector<std::string> expected_services() const override {
-    return deployments_.expected();
+    return expected_deployments(table_.snapshot());
   }
   [[nodiscard]] std::vector<LeftBehind> left_by(const std::string& user) const override {
-    return deployments_.left_by(user);
+    return deployments_left_by(table_.snapshot(), user);
   }
 
  private:
+  void table_changed(const DeploymentTable& before) {
+    for (const Deployment& deployment : table_.snapshot().deployments) {
+      node_.services.set_interchangeable(deployment.service, deployment.has_number());
+      node_.services.set_always_retried(deployment.service, deployment.copies.has_value());
+      announce_rollout(node_, before.find(deployment.service), deployment);
+    }
+    local_.keep();
+    drainer_.continue_drain();
+    rollouts_.follow_closely();
+    placements_.notify_listener();
+  }
+
+  /// Whether that member of the cluster may download the package.
+  [[nodiscard]] bool may_download(std::string_view node, std::string_view package) const {
+    if (std::ranges::count(node_.leadership.coordinators(), node) > 0) return true;  // they keep replicas
+    const ClusterViewPtr view = node_.peers.members();
+    const ClusterMember* const member = view->find(node);
+    if (member == nullptr) return false;
+    const NodeRow row = node_.view.row_of(*member);
+    return std::ranges::any_of(table_.snapshot().deployments, [&](const Deployment& deployment) {
+      return is_deployed_to(deployment, row, package);
+    });
+  }
+
   PackageVersions::Hooks version_hooks() {
     PackageVersions::Hooks hooks;
     hooks.changed = [this](const std::string& service, const std::string& package) {
       if (package.empty()) return node_.audit.record_own("service.remove", service);
       node_.audit.record_own("service.install", service + " sha256:" + package);
     };
-    hooks.also_needed = [this] { return deployments_.packages(); };
+    hooks.also_needed = [this] { return needed_packages(table_.snapshot()); };
     return hooks;
   }
 
-  NodeContext& node_;
+  DeployContext& node_;
   PackageVersions versions_;
   PackageAccess packages_;
   ServiceKeeper keeper_;
-  PackageCopies copies_;
-  Deployments deployments_;
+  PackageReplicas replicas_;
+  DeploymentStore table_;
+  FleetView fleet_;
+  PlacementLookup placements_;
+  LocalServices local_;
+  RolloutRunner rollouts_;
+  CopyScheduler scheduler_;
+  ReservationServer reservations_;
+  Drainer drainer_;
+  OwnReports own_reports_;
+  DeploymentChanges changes_;
+  DeploymentReader reader_;
 };
 
 }  // namespace
 
-Result<Providing<Placements>> install_deploy(DeployContext& node, std::function<void(bool)> refuse_calls) {
+Result<InstalledDeploy> install_deploy(DeployContext& node, std::function<void(bool)> refuse_calls) {
   const Result<std::filesystem::path> directory = node.state.directory("packages");
   if (!directory) return fail(directory.error());
   auto feature = std::make_unique<DeployFeature>(node, PackageStore(*directory), std::move(refuse_calls));
-  return Providing<Placements>{feature->placements(), std::move(feature)};
+  return InstalledDeploy{feature->interfaces(), std::move(feature)};
 }
 
 }  // namespace p2p

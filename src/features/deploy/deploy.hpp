@@ -2,15 +2,35 @@
 // fetches its packages from the others and installs them, and the leader rolls out a new version in steps.
 #pragma once
 
-#include "deploy/deployments.hpp"
+#include "deploy/deploy_context.hpp"
 #include "deploy/packages/package_access.hpp"
 #include "feature/feature.hpp"
+#include "feature/maintenance.hpp"
+#include "feature/node_drain.hpp"
+#include "feature/placements.hpp"
+#include "feature/store_problems.hpp"
 
 namespace p2p {
 
+class DeploymentChanges;
+class DeploymentReader;
+
+/// The parts of the feature that other features may call.
+struct DeployInterfaces {
+  Placements& placements;
+  Maintenance& maintenance;
+  NodeDrain& drain;
+  StoreProblems& store_problems;
+};
+
+struct InstalledDeploy {
+  DeployInterfaces provided;
+  std::unique_ptr<Feature> feature;
+};
+
 /// `refuse_calls` drains or resumes this node.
-[[nodiscard]] Result<Providing<Placements>> install_deploy(DeployContext& node,
-                                                           std::function<void(bool)> refuse_calls);
+[[nodiscard]] Result<InstalledDeploy> install_deploy(DeployContext& node,
+                                                     std::function<void(bool)> refuse_calls);
 
 inline constexpr PeerRoute piece_route{.verb = "GET",
                                        .pattern = "/peer/packages/{hash}/{offset}",
@@ -18,7 +38,7 @@ inline constexpr PeerRoute piece_route{.verb = "GET",
                                        .max_response = package_piece,
                                        .timeout = std::chrono::seconds(60)};  // for a megabyte: 140 kbit/s
 
-void add_deployment_routes(NodeContext& node, Deployments& deployments);
-void add_package_routes(NodeContext& node, PackageAccess& packages);
+void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, DeploymentChanges& changes);
+void add_package_routes(ClusterContext& node, PackageAccess& packages);
 
 }  // namespace p2p

@@ -3,6 +3,7 @@
 
 #include "feature/feature.hpp"
 #include "feature/provided.hpp"
+#include "feature/store_problems.hpp"
 
 namespace p2p {
 
@@ -14,6 +15,7 @@ struct ServiceStoreContext : ClusterContext {
   /// Whether this node has a service in that folder.
   std::function<bool(std::string_view folder)> has_folder;
   const Provided<Placements>& placements;
+  const Provided<StoreProblems>& store_problems;
 };
 
 }  // namespace p2p

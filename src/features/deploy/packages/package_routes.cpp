@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "deploy/deploy.hpp"
+#include "model/rights.hpp"
 #include "service_layer/api_context.hpp"
 
 namespace p2p {
@@ -73,7 +74,7 @@ void send_piece(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
 
 }  // namespace
 
-void add_package_routes(NodeContext& node, PackageAccess& packages) {
+void add_package_routes(ClusterContext& node, PackageAccess& packages) {
   node.peers.handle(piece_route, std::bind_front(&send_piece, std::ref(packages)));
   // clang-format off
   node.add_routes({

@@ -7,6 +7,7 @@
 #include "deploy/deploy_context.hpp"
 #include "endpoints/endpoints_context.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/services_folder.hpp"
 #include "hubs/hubs_context.hpp"
 #include "jobs/jobs_context.hpp"
 #include "leases/leases_context.hpp"
@@ -25,20 +26,26 @@ struct FeatureWiring {
   Provided<Variables> vars;
   Provided<FactSource> fact_source;
   Provided<Placements> placements;
+  Provided<Maintenance> maintenance;
+  Provided<NodeDrain> drain;
+  Provided<StoreProblems> store_problems;
   Provided<JobSubmitter> jobs;
   Provided<NotificationSink> notifications;
 
-  AccessContext for_access{node, vars, placements, jobs};
-  ControlContext for_control{node, inventory, placements};
-  DeployContext for_deploy{node, vars, notifications};
+  AccessContext for_access{node, vars, placements, maintenance, jobs};
+  ControlContext for_control{node, inventory, maintenance, drain};
+  DeployContext for_deploy{node,          node.config, node.view,
+                           node.services, node.health, node.services_folder,
+                           node.actions,  vars,        notifications};
   EndpointsContext for_endpoints{node, placements};
-  HubsContext for_hubs{node, vars, placements};
-  JobsContext for_jobs{node, inventory, vars, fact_source, placements, notifications};
-  LeasesContext for_leases{node, placements};
+  HubsContext for_hubs{node, vars, maintenance};
+  JobsContext for_jobs{node, inventory, vars, fact_source, placements, maintenance, drain, notifications};
+  LeasesContext for_leases{node, node.view, node.services, node.services_folder, placements};
   NotifyContext for_notify{node, inventory, placements, jobs};
   ServiceStoreContext for_service_store{node, std::bind_front(&FeatureWiring::folder_of, this),
-                                        std::bind_front(&FeatureWiring::has_folder, this), placements};
-  VarsContext for_vars{node, notifications};
+                                        std::bind_front(&FeatureWiring::has_folder, this), placements,
+                                        store_problems};
+  VarsContext for_vars{node, node.services, node.health, node.services_folder, notifications};
 
  private:
   [[nodiscard]] std::optional<std::string> folder_of(std::string_view service) const {
