@@ -64,7 +64,7 @@ void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeep
   if (const auto& reason = slot.running != nullptr ? slot.update_reason : slot.reason)
     loaded.output = lines_after_cause(reason->message);
   // Unlike a disabled copy, it has to be replaced if its machine does not return.
-  if (node.services.is_stopped_for_reboot(slot.folder)) {
+  if (node.services.program_shutdown().is_stopped_for_reboot(slot.folder)) {
     loaded.state = ServiceKeeper::Loaded::State::busy;
     loaded.facts = {};
   }
@@ -234,8 +234,8 @@ class DeployFeature final : public Feature {
  private:
   void table_changed(const DeploymentTable& before) {
     for (const Deployment& deployment : table_.snapshot().deployments) {
-      node_.services.set_interchangeable(deployment.service, deployment.has_number());
-      node_.services.set_always_retried(deployment.service, deployment.copies.has_value());
+      node_.services.publisher().set_interchangeable(deployment.service, deployment.has_number());
+      node_.services.failures().set_always_retried(deployment.service, deployment.copies.has_value());
       announce_rollout(node_, before.find(deployment.service), deployment);
     }
     local_.keep();

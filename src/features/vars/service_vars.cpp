@@ -13,8 +13,9 @@
 namespace p2p {
 
 ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
-  node.services.add_vars = [this](const std::string& folder, const std::string& service,
-                                  ServiceSettings& settings) -> std::optional<FailureReason> {
+  node.services.settings_changes().add_vars = [this](
+                                                  const std::string& folder, const std::string& service,
+                                                  ServiceSettings& settings) -> std::optional<FailureReason> {
     if (settings.vars.empty() && !readers_.contains(folder)) return std::nullopt;
     Reader& reader = readers_.try_emplace(folder, Reader{.touched_by = change_}).first->second;
     reader.service = service;
@@ -173,12 +174,12 @@ void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
   reader.refusal = "it has not taken the new value yet";
   node_.log.info("Vars", "{}: applying changed variables", slot.service);
   hide_secrets(slot.folder, wanted);
-  node_.services.change_config(slot.folder, std::move(wanted.config),
-                               [this, folder = slot.folder](const FailureReason& reason) {
-                                 node_.log.error("Vars", "{}: {}", folder, reason.message);
-                                 if (const auto found = readers_.find(folder); found != readers_.end())
-                                   found->second.refusal = first_line(node_.log.masked(reason.message));
-                               });
+  node_.services.settings_changes().change_config(
+      slot.folder, std::move(wanted.config), [this, folder = slot.folder](const FailureReason& reason) {
+        node_.log.error("Vars", "{}: {}", folder, reason.message);
+        if (const auto found = readers_.find(folder); found != readers_.end())
+          found->second.refusal = first_line(node_.log.masked(reason.message));
+      });
 }
 
 std::vector<VarReport::Use> ServiceVars::uses() const {
@@ -230,7 +231,7 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   if (slot.running == nullptr && !slot.is_idle())
     return done(Value(folder + " has not started: it must " + slot.step));
   auto conclude = [this, folder, was_working = reader.was_working,
-                   stale = node_.services.proxy_problem(slot.service),
+                   stale = node_.services.program_listings().proxy_problem(slot.service),
                    is_excused = is_trial_ || reader.lacks_value,
                    done = std::move(done)](const Result<void>& works) mutable {
     if (works) return done(stale.empty() ? Value() : Value(folder + " works, but " + stale));

@@ -52,8 +52,9 @@ void Drainer::refuse_calls_after_drain() {
   const auto confirmed = [this, drain = unlisting_drain_] {
     if (!drain.expired()) drain_->note_unlisted(node_.clock.now());
   };
-  if (node_.services.listings().empty() || !node_.services.confirm_listings) return confirmed();
-  node_.services.confirm_listings(confirmed);
+  if (node_.services.program_listings().all().empty() || !node_.services.program_listings().confirm)
+    return confirmed();
+  node_.services.program_listings().confirm(confirmed);
 }
 
 NodeDrain::DrainStatus Drainer::drain_status() const {
@@ -64,7 +65,7 @@ NodeDrain::DrainStatus Drainer::drain_status() const {
     status.is_lingering = true;
     status.waits_for = name + " may still be finishing requests";
   }
-  if (std::string stale = node_.services.stale_proxies_text(); !stale.empty())
+  if (std::string stale = node_.services.program_listings().stale_proxies_text(); !stale.empty())
     status.warnings.push_back(std::move(stale));
   return status;
 }

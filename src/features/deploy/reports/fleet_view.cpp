@@ -44,7 +44,7 @@ FleetNodes FleetView::nodes(const ServiceReport* own) const {
       node.heard_at = node_.clock.now();
       node.drain = own_drain_();
       node.problem = table_.unstored_problem();
-      node.stale_proxies = node_.services.stale_proxies();
+      node.stale_proxies = node_.services.program_listings().stale_proxies();
       for (const std::string& service : table_.snapshot().services())
         node.reports[service] = keeper_.report(service);
       if (own != nullptr) node.reports[own->service] = *own;

@@ -33,7 +33,7 @@ class NodeReports {
     bool is_unsuitable = false;  ///< its version of this program has no deployments
     std::string problem{};       ///< why it cannot store the table of this node
     DrainStage drain = DrainStage::none;
-    std::map<std::string, std::string> stale_proxies{};  ///< as in ServiceRegistry
+    std::map<std::string, std::string> stale_proxies{};  ///< as in ProgramListings
   };
 
   NodeReports(Peers& peers, const Leadership& leadership);

@@ -47,7 +47,7 @@ void OwnReports::report(const std::string& from, std::uint64_t version, const st
       !problem.empty() && table_.unstored_version() >= version)
     page.set("problem", std::move(problem));
   Value stale = Value::object();
-  for (const auto& [id, cause] : node_.services.stale_proxies()) stale.set(id, cause);
+  for (const auto& [id, cause] : node_.services.program_listings().stale_proxies()) stale.set(id, cause);
   if (stale.size() > 0) page.set("stale_proxies", std::move(stale));
   if (also.empty()) return done(std::move(page.set("services", std::move(services))));
   report_one(also, [page = std::move(page), services = std::move(services),

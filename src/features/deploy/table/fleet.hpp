@@ -39,7 +39,7 @@ struct FleetNode {
   std::size_t copies = 0;  ///< that it holds, of services with a number of them
   Claim claim = Claim::none;
   std::function<std::size_t(const std::string& service)> count_missing_vars{};
-  std::map<std::string, std::string> stale_proxies{};  ///< as in ServiceRegistry
+  std::map<std::string, std::string> stale_proxies{};  ///< as in ProgramListings
 
   [[nodiscard]] bool responds() const { return !is_silent && row.status == "alive"; }
   [[nodiscard]] bool has_ready(std::string_view service) const {

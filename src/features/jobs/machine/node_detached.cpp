@@ -83,11 +83,11 @@ Reboot::Machine NodeDetached::machine() {
       .drain_status = [this] { return node_.drain->drain_status(); },
       .stop_programs =
           [this](const auto& done) {
-            node_.services.stop_programs([this, done] {
+            node_.services.program_shutdown().stop_programs([this, done] {
               if (!node_.is_stopping) done();
             });
           },
-      .resume_programs = [this] { node_.services.resume_programs(); }};
+      .resume_programs = [this] { node_.services.program_shutdown().resume_programs(); }};
 }
 
 /// Whoever sees the end of the patch also sees the new facts.

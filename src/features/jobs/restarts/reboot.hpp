@@ -57,7 +57,7 @@ class Reboot {
     std::function<void(const NodeDrain::DrainOptions&)> drain_after_moves{};
     std::function<std::vector<NodeDrain::Move>()> moves = [] { return std::vector<NodeDrain::Move>(); };
     std::function<NodeDrain::DrainStatus()> drain_status = [] { return NodeDrain::DrainStatus(); };
-    /// As in ServiceRegistry. `done` may run inside the call.
+    /// As in ProgramShutdown. `done` may run inside the call.
     std::function<void(const std::function<void()>& done)> stop_programs = [](const auto& done) { done(); };
     std::function<void()> resume_programs = [] {};
   };
