@@ -4,8 +4,8 @@
 #include <cstdlib>
 
 #include "base/json/json.hpp"
+#include "service_store/database_lineage.hpp"
 #include "service_store/etcd_keys.hpp"
-#include "service_store/store_ancestry.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view input(reinterpret_cast<const char*>(data), size),

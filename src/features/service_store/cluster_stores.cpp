@@ -2,7 +2,7 @@
 
 #include "feature/placements.hpp"
 #include "model/protocol_level.hpp"
-#include "service_store/store_ancestry.hpp"
+#include "service_store/database_lineage.hpp"
 #include "service_store/store_conversion.hpp"
 #include "service_store/store_survey.hpp"
 

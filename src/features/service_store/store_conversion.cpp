@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "fleet/format_permit.hpp"
-#include "service_store/store_ancestry.hpp"
+#include "service_store/database_lineage.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {

@@ -6,7 +6,7 @@
 
 #include "database/store_folder.hpp"
 #include "service_store/store_backend.hpp"
-#include "service_store/store_copy.hpp"
+#include "service_store/store_replica.hpp"
 
 namespace p2p {
 

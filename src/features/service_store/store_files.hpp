@@ -11,7 +11,7 @@
 #include "database/store_folder.hpp"
 #include "feature/feature.hpp"
 #include "fleet/writer_run.hpp"
-#include "service_store/store_copy.hpp"
+#include "service_store/store_replica.hpp"
 
 namespace p2p {
 

@@ -4,7 +4,7 @@
 
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
-#include "service_store/store_ancestry.hpp"
+#include "service_store/database_lineage.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {

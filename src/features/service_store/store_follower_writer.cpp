@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "model/method_path.hpp"
-#include "service_store/store_ancestry.hpp"
+#include "service_store/database_lineage.hpp"
 #include "service_store/store_follower.hpp"
 #include "state/cluster_keys.hpp"
 

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/json/json.hpp"
-#include "service_store/store_ancestry.hpp"
+#include "service_store/database_lineage.hpp"
 #include "state/state_test_kit.hpp"
 #include "state/superseded.hpp"
 

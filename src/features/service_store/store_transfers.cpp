@@ -2,7 +2,7 @@
 
 #include "base/threads/pool_job.hpp"
 #include "model/method_path.hpp"
-#include "service_store/store_ancestry.hpp"
+#include "service_store/database_lineage.hpp"
 
 namespace p2p {
 namespace {

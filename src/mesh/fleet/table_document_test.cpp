@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "fleet/table_copy.hpp"
+#include "fleet/table_replica.hpp"
 #include "model/documents/fields.hpp"
 
 namespace p2p {

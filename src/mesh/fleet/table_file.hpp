@@ -15,7 +15,7 @@
 #include "base/secrets/digest.hpp"
 #include "fleet/conditional_write.hpp"
 #include "fleet/leadership.hpp"
-#include "fleet/table_copy.hpp"
+#include "fleet/table_replica.hpp"
 #include "fleet/table_signer.hpp"
 #include "fleet/table_store.hpp"
 #include "fleet/writer_run.hpp"

@@ -1,4 +1,4 @@
-#include "service_store/store_ancestry.hpp"
+#include "service_store/database_lineage.hpp"
 
 #include <algorithm>
 #include <set>

@@ -6,8 +6,8 @@
 // Threads: any. The functions with a database or a StateDir block.
 #pragma once
 
-#include "service_store/store_copy.hpp"
 #include "service_store/store_image.hpp"
+#include "service_store/store_replica.hpp"
 
 namespace p2p {
 

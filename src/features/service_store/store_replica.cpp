@@ -1,4 +1,4 @@
-#include "service_store/store_copy.hpp"
+#include "service_store/store_replica.hpp"
 
 #include <algorithm>
 
