@@ -74,8 +74,11 @@ void ServicesFolder::on_listing(FolderListing listing) {
   at->linked_folders = listing.linked;
   if (!listing.exists) return on_no_program(*at, false);
   if (!listing.has_program()) {
-    if (at->examined_stamp != listing.stamp)
+    if (at->examined_stamp != listing.stamp) {
       examine_dependents(at->name);  // it may contain headers for other services
+      if (const std::string advice = nodejs_advice(listing.files); !advice.empty())
+        log_.warn("Hosting", "{} is ignored, because it has no service.toml{}", at->name, advice);
+    }
     at->examined_stamp = listing.stamp;
     return at->missing.empty() && !at->lacks_program ? on_no_program(*at, true) : on_program_removed(*at);
   }

@@ -289,6 +289,16 @@ TEST(ServicesFolder, folders_without_a_service_are_ignored) {
   EXPECT_TRUE(node.log.has("WARN | Hosting | Wrong Name: not a valid name for a service")) << node.log.text();
 }
 
+TEST(ServicesFolder, a_script_for_nodejs_without_its_setting_is_not_ignored_silently) {
+  TestNode node;
+  node.put("shop/main.mjs", "");
+  node.start();
+  const char* warning =
+      "WARN | Hosting | shop is ignored, because it has no service.toml; to run main.mjs, add";
+  EXPECT_TRUE(node.until([&] { return node.log.has(warning); })) << node.log.text();
+  EXPECT_EQ(node.status("shop"), "none");
+}
+
 TEST(ServicesFolder, what_belongs_to_no_service_is_named_at_once) {
   TestNode node;
   const std::string& services = node.settings.services_dir;
