@@ -24,8 +24,9 @@ host_test(cpp_timer_failures ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/t
           $<TARGET_FILE:p2p_service_host> $<TARGET_FILE:p2p_conformance>)
 conforms(python ${Python3_EXECUTABLE} -s -m service_framework)
 host_test(python_sdk ${Python3_EXECUTABLE} -m unittest discover -v -s sdk/python/tests)
-# Debian's Python, for which ./run installs the plugins.
+# Debian's Python, for which ./run installs the plugins and pydantic.
 host_test(python_kit_pytest /usr/bin/python3 -m pytest -q -p no:cacheprovider sdk/python/tests/with_pytest.py)
+host_test(python_sdk_pydantic /usr/bin/python3 -m unittest discover -v -s sdk/python/tests -p test_model.py)
 function(can_run result program)   # a version manager has a placeholder for every version that it knows
   execute_process(COMMAND ${program} -c "" RESULT_VARIABLE status OUTPUT_QUIET ERROR_QUIET)
   if(NOT status EQUAL 0)
