@@ -12,6 +12,7 @@ function(slow seconds)
 endfunction()
 
 takes(60 host.python_sdk)
+takes(35 simulation.store simulation.services)
 takes(30 mcp api.calls demo guide.web-pages network.quorum_history system)
 takes(20 apply.access sso.expiry api.background api.rights api.long_calls)
 takes(10 cli.config_shown cli.hints host.node_sdk_conformance host.node_sdk_process)
@@ -82,7 +83,7 @@ slow(20 sso.command_line apply.schemas apply.runbooks)
 slow(60 apply.cluster apply.interruptions apply.seeded apply.deployments)
 slow(90 apply.program_edits)
 slow(35 apply.settings apply.vars)
-slow(45 api.jobs cli.shell mcp.cluster network.dial_out_trust network.labels simulation.services)
+slow(45 api.jobs cli.shell mcp.cluster network.dial_out_trust network.labels)
 slow(30 api.cache_redis api.moving_service cli.cp cli.develop cli.run_as cli.run_output cli.var_types network.service_impact)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.

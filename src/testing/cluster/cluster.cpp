@@ -183,9 +183,13 @@ bool Cluster::is_cut(const Machine& one, const Machine& other) const {
   return !cuts_.empty() && cuts_.contains(std::minmax(one.id, other.id));
 }
 
-void Cluster::heal() {
+void Cluster::repair_network() {
   if (!cuts_.empty()) history.note("the network is repaired");
   cuts_.clear();
+}
+
+void Cluster::heal() {
+  repair_network();
   for (Machine* each : members_) start(*each);
 }
 

@@ -71,6 +71,7 @@ class Cluster {
   /// While they are on, a few messages are late, and a few transactions of etcd have an unknown outcome.
   void set_random_faults(bool are_on) { etcd.has_faults = are_on; }
   [[nodiscard]] bool has_random_faults() const { return etcd.has_faults; }
+  void repair_network();
   /// Repairs the network, and starts all members.
   void heal();
 

@@ -83,6 +83,7 @@ bool Cluster::remove_coordinator(Machine& machine) {
       retire(machine);
       return true;
     }
+    if (writer() == &machine) break;
     advance(1s);
   }
   return false;

@@ -32,6 +32,21 @@ std::unexpected<Error> etcd_error(const std::string& text) {
   return fail(Errc::unavailable, "etcdserver: " + text);
 }
 
+bool changes_a_key_twice(const Array& operations) {
+  std::vector<KeyRange> deleted;
+  for (const Value& operation : operations)
+    if (const Value& removal = operation["request_delete_range"]; removal.is_object())
+      deleted.emplace_back(removal);
+  std::set<std::string> written;
+  for (const Value& operation : operations) {
+    if (!operation["request_put"].is_object()) continue;
+    const std::string key = etcd_bytes(operation["request_put"]["key"]);
+    const auto has_key = [&key](const KeyRange& range) { return range.contains(key); };
+    if (!written.insert(key).second || std::ranges::any_of(deleted, has_key)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<Value> EtcdKeySpace::answer(std::string_view path, const Value& request) {
@@ -55,7 +70,10 @@ Result<Value> EtcdKeySpace::transact(const Value& request) {
   const bool succeeds =
       std::ranges::all_of(items_of(request["compare"]), std::bind_front(&EtcdKeySpace::holds, this));
   const Array& operations = items_of(request[succeeds ? "success" : "failure"]);
-  if (auto valid = check(operations); !valid) return fail(valid.error());
+  for (const char* branch : {"success", "failure"})
+    if (changes_a_key_twice(items_of(request[branch])))
+      return etcd_error("duplicate key given in txn request");
+  if (auto readable = check_revisions(operations); !readable) return fail(readable.error());
 
   Array responses;
   bool has_changed = false;
@@ -81,21 +99,11 @@ Result<Value> EtcdKeySpace::transact(const Value& request) {
   return response;
 }
 
-Result<void> EtcdKeySpace::check(const Array& operations) const {
-  std::vector<KeyRange> deleted;
-  for (const Value& operation : operations)
-    if (const Value& removal = operation["request_delete_range"]; removal.is_object())
-      deleted.emplace_back(removal);
-  std::set<std::string> written;
+Result<void> EtcdKeySpace::check_revisions(const Array& operations) const {
   for (const Value& operation : operations) {
     const std::uint64_t wanted = etcd_number(operation["request_range"]["revision"]);
     if (wanted > revision_) return etcd_error("mvcc: required revision is a future revision");
     if (wanted != 0 && wanted < compacted_) return etcd_error("mvcc: required revision has been compacted");
-    if (!operation["request_put"].is_object()) continue;
-    const std::string key = etcd_bytes(operation["request_put"]["key"]);
-    const auto has_key = [&key](const KeyRange& range) { return range.contains(key); };
-    if (!written.insert(key).second || std::ranges::any_of(deleted, has_key))
-      return etcd_error("duplicate key given in txn request");
   }
   return {};
 }

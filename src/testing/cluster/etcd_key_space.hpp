@@ -30,7 +30,7 @@ class EtcdKeySpace {
   [[nodiscard]] Result<Value> transact(const Value& request);
   [[nodiscard]] Result<Value> run_alone(const std::string& kind, const Value& request);
   [[nodiscard]] Result<Value> compact(const Value& request);
-  [[nodiscard]] Result<void> check(const Array& operations) const;
+  [[nodiscard]] Result<void> check_revisions(const Array& operations) const;
   [[nodiscard]] bool holds(const Value& condition) const;
   [[nodiscard]] Value read_range(const Value& request) const;
   /// Returns the number of deleted keys.
