@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!own.add(p2p::json::parse(first).value_or(p2p::Value())) ||
       !other.add(p2p::json::parse(input.substr(first.size())).value_or(p2p::Value())))
     return 0;
-  (void)p2p::store_kinship(own.image, other.image);
+  (void)p2p::compare_lineages(own.image, other.image);
   const p2p::MergedStore merged =
       p2p::merge_store_images("shop", own.image, other.image, 3, p2p::store_size_limit, "head");
   if (!p2p::StorePages().add(merged.image.page(0))) std::abort();

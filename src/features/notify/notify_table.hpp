@@ -63,7 +63,7 @@ struct NotifyTable {
   /// Who has set each receiver, unless an earlier release did. Release 1.3.0 would reject a receiver with such a member.
   std::map<std::string, std::string> authors{};
   UnknownMembers unknown{};
-  std::vector<std::string> written{};  ///< see TableCopy
+  std::vector<std::string> written{};  ///< see TableReplica
 
   [[nodiscard]] const NotifyReceiver* find(std::string_view name) const;
   /// As `check_match`.

@@ -115,11 +115,11 @@ void ClusterStores::run_on_document(const StoreRequests& requests, Ended done) {
   const std::string& name = requests.front().store;
   std::string_view text = empty_store;
   std::size_t other_bytes = 0;
-  for (const auto& [each, copy] : files_.copies()) {
+  for (const auto& [each, replica] : files_.replicas()) {
     if (each == name)
-      text = copy.text;
+      text = replica.text;
     else
-      other_bytes += copy.text.size();
+      other_bytes += replica.text.size();
   }
   StoreRound round = apply_to_store(text, requests, other_bytes);
   if (std::ranges::any_of(requests, &is_write_of_service))
@@ -213,11 +213,11 @@ void ClusterStores::list_after(const std::string& last, Listed done) {
 }
 
 StoreList ClusterStores::summaries() const {
-  return survey_stores(files_.copies(), databases_.states()).list;
+  return survey_stores(files_.replicas(), databases_.states()).list;
 }
 
 std::vector<FeatureProblem> ClusterStores::problems() const {
-  auto [list, all] = survey_stores(files_.copies(), databases_.states());
+  auto [list, all] = survey_stores(files_.replicas(), databases_.states());
   const auto add = [&all](ProblemCode code, const std::string& reason) {
     if (!reason.empty()) all.push_back(make_problem(code, {reason}));
   };

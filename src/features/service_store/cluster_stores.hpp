@@ -42,7 +42,7 @@ class ClusterStores final : public StoreBackend {
   [[nodiscard]] std::string earlier_coordinator() const;
 
   // cluster_stores_conversion.cpp
-  [[nodiscard]] StoreCopy document(const std::string& name) const;
+  [[nodiscard]] StoreReplica document(const std::string& name) const;
   /// Empty if the store can be converted now.
   [[nodiscard]] std::string conversion_obstacle(const std::string& name) const;
   void convert_next();
@@ -50,7 +50,7 @@ class ClusterStores final : public StoreBackend {
   void convert(const std::string& name, Job done);
   /// Empties the store if the round meets damage.
   [[nodiscard]] Ended repairing(const std::string& name, Ended done);
-  void install_database(const std::string& name, StoreCopy content, Written done);
+  void install_database(const std::string& name, StoreReplica content, Written done);
   void commit_marker(const std::string& name, Written done);
 
   ClusterContext& node_;

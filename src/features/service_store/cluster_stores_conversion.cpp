@@ -7,13 +7,14 @@
 
 namespace p2p {
 
-StoreCopy ClusterStores::document(const std::string& name) const {
-  const auto found = files_.copies().find(name);
-  return found == files_.copies().end() ? StoreCopy() : found->second;
+StoreReplica ClusterStores::document(const std::string& name) const {
+  const auto found = files_.replicas().find(name);
+  return found == files_.replicas().end() ? StoreReplica() : found->second;
 }
 
 std::string ClusterStores::conversion_obstacle(const std::string& name) const {
-  if (const auto copy = files_.copies().find(name); copy != files_.copies().end() && !copy->second.keys)
+  if (const auto replica = files_.replicas().find(name);
+      replica != files_.replicas().end() && !replica->second.keys)
     return damaged_store(name).message();
   if (const auto failed = unconverted_.find(name);
       failed != unconverted_.end() && node_.clock.now() < failed->second.retry_at)
@@ -23,10 +24,10 @@ std::string ClusterStores::conversion_obstacle(const std::string& name) const {
 }
 
 void ClusterStores::convert_next() {
-  if (files_.copies().empty() || pauses_.is_in_round() || !node_.leadership.check_may_write() ||
+  if (files_.replicas().empty() || pauses_.is_in_round() || !node_.leadership.check_may_write() ||
       files_.awaits_standby())
     return;
-  for (const auto& [name, copy] : files_.current()) {
+  for (const auto& [name, replica] : files_.current()) {
     if (files_.is_converted(name) || pauses_.is_paused(name) || is_busy(name)) continue;
     if (!check_may_convert_stores(node_)) return;
     if (!conversion_obstacle(name).empty()) continue;
@@ -62,7 +63,7 @@ StoreBackend::Ended ClusterStores::repairing(const std::string& name, Ended done
   };
 }
 
-void ClusterStores::install_database(const std::string& name, StoreCopy content, Written done) {
+void ClusterStores::install_database(const std::string& name, StoreReplica content, Written done) {
   // A merge may change the document between the steps, and so may another writer.
   const auto check_unchanged = [this, name, mark = document(name).mark(),
                                 term =

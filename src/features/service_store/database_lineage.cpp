@@ -16,8 +16,8 @@ constexpr std::size_t superseded_bytes_per_file = StateDir::max_file_bytes / 4;
 
 std::string store_entry_prefix(const std::string& name) { return "store " + name + " key "; }
 
-struct StoreAncestry {
-  std::string origin{};  // as in StoreCopy
+struct DatabaseLineage {
+  std::string origin{};  // as in StoreReplica
   Lineage lineage{0};
   std::uint64_t number = 0;               // of the last commit that `lineage` has
   std::uint64_t run = 1, generation = 0;  // of later commits; 1 until a writer without etcd has begun one
@@ -29,9 +29,9 @@ struct StoreAncestry {
             {"run", fmt::format("{} {} {}", run, generation, number)}};
   }
 
-  static StoreAncestry noted_in(const StoreImage& image) {
+  static DatabaseLineage noted_in(const StoreImage& image) {
     StoreNotes notes = image.notes;
-    StoreAncestry noted;
+    DatabaseLineage noted;
     std::istringstream numbers(notes["run"]);
     numbers >> noted.run >> noted.generation >> noted.number;
     Result<Lineage> lineage = Lineage::parse(notes["lineage"]);
@@ -43,9 +43,9 @@ struct StoreAncestry {
   }
 
   /// As of the image's commit. `rows` are by number; without them, it only tells which changes the image contains.
-  static StoreAncestry of(const StoreImage& image, const std::string& name = {},
-                          std::span<const StoreRow> rows = {}) {
-    StoreAncestry next = noted_in(image);
+  static DatabaseLineage of(const StoreImage& image, const std::string& name = {},
+                            std::span<const StoreRow> rows = {}) {
+    DatabaseLineage next = noted_in(image);
     if (image.state.number <= next.number) return next;
     const auto record = [&, version = next.lineage.version()](std::uint64_t commit,
                                                               const LineageEntries& keys) {
@@ -99,6 +99,50 @@ std::vector<StoreRow> combined_rows(const std::string& name, const StoreImage& o
   return rows;
 }
 
+/// The merge of the standby's image into the writer's. Its steps are those of ReplicaMerge in store_replica.cpp, where their
+/// scenarios are. Each returns the entries that are superseded.
+class ImageMerge {
+ public:
+  ImageMerge(const std::string& name, StoreImage& writer, const StoreImage& standby, StoreSize room)
+      : name_(name),
+        writer_(writer),
+        standby_(standby),
+        room_(room),
+        writers_(entries_only_in(name, writer, standby)),
+        standbys_(entries_only_in(name, standby, writer)) {}
+
+  [[nodiscard]] Lineage::Merged merge_entries(Lineage& of_writer, const Lineage& of_standby,
+                                              std::uint64_t generation) const {
+    return of_writer.merge(writers_, of_standby, standbys_, generation);
+  }
+
+  [[nodiscard]] Object take_standbys_image() { return take({standbys_, {}}); }
+
+  [[nodiscard]] Object take(Lineage::Merged merged) {
+    std::vector<StoreRow> rows =
+        combined_rows(name_, writer_, standby_, differing_entries(writers_, merged.entries));
+    const StoreSize size = size_of_rows(rows);
+    if (size.keys > room_.keys || size.bytes > room_.bytes) return supersede_standbys_image();
+    writer_.rows = std::move(rows);
+    return std::move(merged.superseded);
+  }
+
+  [[nodiscard]] Object take_and_keep_replaced(Lineage::Merged merged) {
+    for (Member& replaced : differing_entries(writers_, merged.entries))
+      if (!replaced.second.is_null()) merged.superseded.push_back(std::move(replaced));
+    return take(std::move(merged));
+  }
+
+  [[nodiscard]] Object supersede_standbys_image() const { return differing_entries(standbys_, writers_); }
+
+ private:
+  const std::string& name_;
+  StoreImage& writer_;
+  const StoreImage& standby_;
+  const StoreSize room_;
+  const LineageEntries writers_, standbys_;  // the entries that only this side has
+};
+
 }  // namespace
 
 Result<void> begin_store_run(StoreDatabase& database, const std::string& name,
@@ -109,7 +153,7 @@ Result<void> begin_store_run(StoreDatabase& database, const std::string& name,
   const Result<StoreNotes> notes = database.notes();
   if (!notes) return fail(notes.error());
   StoreImage image{.notes = *notes};
-  StoreCursor cursor{StoreAncestry::noted_in(image).number};
+  StoreCursor cursor{DatabaseLineage::noted_in(image).number};
   for (bool is_last = false; !is_last;) {
     const Result<StorePage> page = database.changes_after(cursor);
     if (!page) return fail(page.error());
@@ -118,70 +162,64 @@ Result<void> begin_store_run(StoreDatabase& database, const std::string& name,
     image.state = page->state;
     is_last = page->is_last;
   }
-  StoreAncestry next = StoreAncestry::of(image, name, image.rows);
+  DatabaseLineage next = DatabaseLineage::of(image, name, image.rows);
   next.number = image.state.number;
   next.run = change.run;
   next.generation = change.generation;
   return database.set_notes(next.notes(), StoreDatabase::Sync::now);
 }
 
-Result<void> inherit_store_lineage(StoreDatabase& database, const StoreCopy& document) {
+Result<void> inherit_store_lineage(StoreDatabase& database, const StoreReplica& document) {
   const Result<StoreState> state = database.state();
   if (!state) return fail(state.error());
   // Damage always has the same hash, but stores that began anew after it are not related.
   const std::string& origin =
-      document.origin == StoreCopy(truncated_store).hash ? state->head : document.origin;
-  return database.set_notes(StoreAncestry{origin, document.lineage, state->number}.notes(),
+      document.origin == StoreReplica(truncated_store).hash ? state->head : document.origin;
+  return database.set_notes(DatabaseLineage{origin, document.lineage, state->number}.notes(),
                             StoreDatabase::Sync::now);
 }
 
-Result<StoreImage> image_of_document(const std::string& name, const StoreCopy& document) {
+Result<StoreImage> image_of_document(const std::string& name, const StoreReplica& document) {
   std::optional<std::vector<StoreRow>> rows = rows_of_store_document(document.text);
   if (!rows) return fail(damaged_store(name));
   return StoreImage{.state = {.size = size_of_rows(*rows)},
-                    .notes = StoreAncestry{document.origin, document.lineage}.notes(),
+                    .notes = DatabaseLineage{document.origin, document.lineage}.notes(),
                     .rows = *std::move(rows)};
 }
 
-StoreKinship store_kinship(const StoreImage& copy, const StoreImage& other) {
-  const StoreAncestry own = StoreAncestry::of(copy), others = StoreAncestry::of(other);
-  if (!others.exists() || (!copy.state.head.empty() && copy.state.head == other.state.head))
-    return StoreKinship::includes;
-  if (own.origin != others.origin) return StoreKinship::unrelated;
-  return own.lineage.includes(others.lineage) ? StoreKinship::includes : StoreKinship::lacks_changes;
+LineageOrder compare_lineages(const StoreImage& replica, const StoreImage& other) {
+  const DatabaseLineage own = DatabaseLineage::of(replica), others = DatabaseLineage::of(other);
+  if (!others.exists() || (!replica.state.head.empty() && replica.state.head == other.state.head))
+    return LineageOrder::includes;
+  if (own.origin != others.origin) return LineageOrder::unrelated;
+  return own.lineage.includes(others.lineage) ? LineageOrder::includes : LineageOrder::lacks_changes;
 }
 
 MergedStore merge_store_images(const std::string& name, StoreImage own, const StoreImage& other,
                                std::uint64_t generation, StoreSize room, const std::string& head) {
-  StoreAncestry next = StoreAncestry::of(own, name, own.rows);
-  const StoreAncestry others = StoreAncestry::of(other, name, other.rows);
+  DatabaseLineage next = DatabaseLineage::of(own, name, own.rows);
+  const DatabaseLineage others = DatabaseLineage::of(other, name, other.rows);
   const bool is_missing = !next.exists();
   if (is_missing || next.origin == std::string(restored_origin) + others.origin) next.origin = others.origin;
-  const bool is_related = next.origin == others.origin;
-  const LineageEntries mine = entries_only_in(name, own, other), theirs = entries_only_in(name, other, own);
+
+  // Only a document is known to be older than a writer that has never gone back: it was away while etcd had the store.
+  const bool is_standby_outdated = generation == 0 && !next.origin.empty() && other.state.number == 0;
+
+  ImageMerge steps(name, own, other, room);
   Object superseded;
-  if (is_related || next.origin.starts_with(restored_origin)) {
-    Lineage::Merged merged =
-        next.lineage.merge(mine, is_related ? others.lineage : Lineage(1), theirs, generation);
-    if (is_missing) merged = {theirs, {}};
-    const Object replaced = differing_entries(mine, merged.entries);
-    std::vector<StoreRow> rows = combined_rows(name, own, other, replaced);
-    const StoreSize size = size_of_rows(rows);
-    const bool fits = size.keys <= room.keys && size.bytes <= room.bytes;
-    superseded = fits ? std::move(merged.superseded) : differing_entries(theirs, mine);
-    if (fits) own.rows = std::move(rows);
-    // The standby is only presumed to be newer than a backup without a lineage, so the backup's values are kept too.
-    if (fits && !is_related)
-      std::ranges::copy_if(replaced, std::back_inserter(superseded),
-                           [](const Member& each) { return !each.second.is_null(); });
-    if (!is_related) next = {.origin = head};
-  } else if (generation > 0 || next.origin.empty() || other.state.number > 0) {
-    // Only a document is known to be older than a writer that has never gone back: it was away while etcd had the store.
-    superseded = differing_entries(theirs, mine);
+  if (next.origin == others.origin) {
+    Lineage::Merged merged = steps.merge_entries(next.lineage, others.lineage, generation);
+    superseded = is_missing ? steps.take_standbys_image() : steps.take(std::move(merged));
+  } else if (next.origin.starts_with(restored_origin)) {
+    superseded = steps.take_and_keep_replaced(steps.merge_entries(next.lineage, Lineage(1), generation));
+    next = {.origin = head};
+  } else if (!is_standby_outdated) {
+    superseded = steps.supersede_standbys_image();
   }
+
   const std::uint64_t number = std::max(own.state.number, other.state.number) + 1;
   own.state = {size_of_rows(own.rows), number, head, number};
-  own.notes = StoreAncestry{next.origin, next.lineage, number}.notes();
+  own.notes = DatabaseLineage{next.origin, next.lineage, number}.notes();
   return {std::move(own), std::move(superseded)};
 }
 

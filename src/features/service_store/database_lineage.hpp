@@ -1,4 +1,4 @@
-// The Lineage of a converted store, and the merge of two copies (docs/adr/0058-one-rule-for-going-back.md).
+// The Lineage of a converted store, and the merge of two replicas (docs/adr/0058-one-rule-for-going-back.md).
 //
 // A commit records nothing for it. The store's notes hold the lineage as of one commit, and the run that has made all later ones;
 // the numbers of the rows tell the rest. Each writer process renews the notes once. Commits through etcd count as the last run's.
@@ -15,19 +15,19 @@ namespace p2p {
 [[nodiscard]] Result<void> begin_store_run(StoreDatabase& database, const std::string& name,
                                            const Lineage::Change& change);
 /// After `document` has been imported.
-[[nodiscard]] Result<void> inherit_store_lineage(StoreDatabase& database, const StoreCopy& document);
+[[nodiscard]] Result<void> inherit_store_lineage(StoreDatabase& database, const StoreReplica& document);
 /// What its conversion would give, without a head.
-[[nodiscard]] Result<StoreImage> image_of_document(const std::string& name, const StoreCopy& document);
+[[nodiscard]] Result<StoreImage> image_of_document(const std::string& name, const StoreReplica& document);
 
-enum class StoreKinship { includes, lacks_changes, unrelated };
-/// What `copy` is to `other`. It needs no rows.
-[[nodiscard]] StoreKinship store_kinship(const StoreImage& copy, const StoreImage& other);
+enum class LineageOrder { includes, lacks_changes, unrelated };
+/// What `replica` is to `other`. It needs no rows.
+[[nodiscard]] LineageOrder compare_lineages(const StoreImage& replica, const StoreImage& other);
 
 struct MergedStore {
   StoreImage image;
   Object superseded;
 };
-/// On the writer, with two whole images, by the rules of StoreCopy::merge. The result is one commit with the given head.
+/// On the writer, with two whole images, by the rules of StoreReplica::merge. The result is one commit with the given head.
 [[nodiscard]] MergedStore merge_store_images(const std::string& name, StoreImage own, const StoreImage& other,
                                              std::uint64_t generation, StoreSize room,
                                              const std::string& head);

@@ -22,39 +22,39 @@ class EtcdCatchUp : public std::enable_shared_from_this<EtcdCatchUp> {
         done_(std::move(done)) {}
 
   void start() {
-    databases_.run(keys_.name(), std::bind_front(read_copy, head_.head),
+    databases_.run(keys_.name(), std::bind_front(read_replica, head_.head),
                    std::bind_front(&EtcdCatchUp::compare, shared_from_this()));
   }
 
  private:
-  struct Copy {
+  struct Replica {
     std::string head;
     std::set<std::string> keys{};  ///< only if the head differs
   };
 
-  static Result<Copy> read_copy(const std::string& wanted_head, StoreDatabase& database) {
+  static Result<Replica> read_replica(const std::string& wanted_head, StoreDatabase& database) {
     const Result<StoreState> state = database.state();
     if (!state) return fail(state.error());
-    Copy copy{state->head};
-    if (copy.head == wanted_head) return copy;
-    const Result<void> visited = database.visit("", false, [&copy](StoreRow row) {
-      copy.keys.insert(copy.keys.end(), std::move(row.key));
+    Replica replica{state->head};
+    if (replica.head == wanted_head) return replica;
+    const Result<void> visited = database.visit("", false, [&replica](StoreRow row) {
+      replica.keys.insert(replica.keys.end(), std::move(row.key));
       return true;
     });
     if (!visited) return fail(visited.error());
-    return copy;
+    return replica;
   }
 
-  void compare(Result<Copy> copy) {
-    if (copy) {
-      if (copy->head == head_.head) return done_({});
-      commit_.previous_head = copy->head;
-      unlisted_ = std::move(copy->keys);
+  void compare(Result<Replica> replica) {
+    if (replica) {
+      if (replica->head == head_.head) return done_({});
+      commit_.previous_head = replica->head;
+      unlisted_ = std::move(replica->keys);
       // A later revision means that etcd's files have been put back to an earlier time.
-      if (const std::uint64_t revision = revision_in_head(group_, copy->head); revision < head_.revision)
+      if (const std::uint64_t revision = revision_in_head(group_, replica->head); revision < head_.revision)
         known_revision_ = revision;
-    } else if (copy.error().code() != Errc::not_found && !is_store_damage(copy.error())) {
-      return done_(fail(copy.error()));
+    } else if (replica.error().code() != Errc::not_found && !is_store_damage(replica.error())) {
+      return done_(fail(replica.error()));
     }
     keys_.read_notes(head_, [this, self = shared_from_this()](Result<StoreNotes> notes) {
       if (!notes) return done_(fail(notes.error()));
@@ -72,7 +72,7 @@ class EtcdCatchUp : public std::enable_shared_from_this<EtcdCatchUp> {
     });
   }
 
-  /// The next listed keys that are newer than the copy. Neighbours share a range.
+  /// The next listed keys that are newer than the replica. Neighbours share a range.
   std::vector<EtcdKeys::Range> take_newer() {
     std::vector<EtcdKeys::Range> ranges;
     bool is_in_range = false;
@@ -131,7 +131,7 @@ class EtcdCatchUp : public std::enable_shared_from_this<EtcdCatchUp> {
   ControlStore::Written done_;
   StoreCommit commit_{.number = head_.number, .head = head_.head};
   std::uint64_t known_revision_ = 0;
-  std::set<std::string> unlisted_;  // keys of the copy
+  std::set<std::string> unlisted_;  // keys of the replica
   EtcdKeys::Listing listing_;
   std::size_t position_ = 0, keys_per_read_ = min_keys_per_etcd_read;
 };

@@ -1,4 +1,4 @@
-// EtcdEntries: commits converted stores to etcd, on the writer of three or more coordinators. The database is then a copy that
+// EtcdEntries: commits converted stores to etcd, on the writer of three or more coordinators. The database is then a replica that
 // answers reads and checks versions. A round begins when its store `is_current`, is planned on the database, and ends with `commit`
 // or `confirm`. docs/protocol/store.md describes the protocol.
 //

@@ -24,7 +24,7 @@ struct EtcdHead {
   std::string head{};
 };
 
-/// A head that also says that a copy with it has all changes up to `revision` of that group's etcd.
+/// A head that also says that a replica with it has all changes up to `revision` of that group's etcd.
 [[nodiscard]] std::string head_after_revision(std::string_view group, std::uint64_t revision,
                                               std::uint64_t random);
 /// 0 for a head from another group, or from a time without etcd.

@@ -35,7 +35,7 @@ Result<void> convert_local_store(StoreFolder& folder, const StateDir& state, con
   return state.update(store_file(name), [&](std::string_view text) -> Result<Secret> {
     std::error_code ignored;
     const bool is_new = text.empty() && !std::filesystem::exists(state.path() / store_file(name), ignored);
-    const StoreCopy document = is_new ? StoreCopy() : StoreCopy(text);
+    const StoreReplica document = is_new ? StoreReplica() : StoreReplica(text);
     if (!document.is_marker())
       if (auto written = write_store_database(folder, state, name, document, head); !written)
         return fail(written.error());
@@ -72,11 +72,11 @@ LocalRound run_local_round(StoreFolder& folder, const StateDir& state, const Sto
   return {std::move(round), failure};
 }
 
-Result<StoreFiles::Copies> read_local_stores(StoreFolder& folder, const StateDir& state) {
-  Result<StoreFiles::Copies> all = StoreFiles::read_all(state);
+Result<StoreFiles::Replicas> read_local_stores(StoreFolder& folder, const StateDir& state) {
+  Result<StoreFiles::Replicas> all = StoreFiles::read_all(state);
   if (!all) return all;
-  for (const auto& [name, copy] : *all)
-    if (copy.is_marker()) std::ignore = folder.open(name);  // StoreDatabases::states then has the outcome
+  for (const auto& [name, replica] : *all)
+    if (replica.is_marker()) std::ignore = folder.open(name);  // StoreDatabases::states then has the outcome
   return all;
 }
 
@@ -112,7 +112,7 @@ void LocalStores::run(StoreRequests requests, Ended done) {
 void LocalStores::list(Listed done) {
   databases_.run_on_folder(
       [&state = node_.state](StoreFolder& folder) { return read_local_stores(folder, state); },
-      [this, done = std::move(done)](const Result<StoreFiles::Copies>& documents) mutable {
+      [this, done = std::move(done)](const Result<StoreFiles::Replicas>& documents) mutable {
         survey_ = documents ? survey_stores(*documents, databases_.states())
                             : StoreSurvey{.unreadable = {make_problem(ProblemCode::store_failing,
                                                                       {documents.error().message()})}};

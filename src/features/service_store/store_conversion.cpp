@@ -13,7 +13,7 @@ Result<void> check_may_convert_stores(ClusterContext& node) {
 }
 
 Result<void> write_store_database(StoreFolder& folder, const StateDir& state, const std::string& name,
-                                  const StoreCopy& document, const std::string& head) {
+                                  const StoreReplica& document, const std::string& head) {
   std::optional<std::vector<StoreRow>> rows = rows_of_store_document(document.text);
   if (!rows) return fail(damaged_store(name));
   Result<StoreDatabase> database = StoreDatabase::in_memory();
@@ -49,6 +49,6 @@ Error converted_store_error(const std::string& name, const Error& error) {
           damaged_store(name).detail()};
 }
 
-StoreCopy emptied_store() { return StoreCopy(truncated_store).with_text(empty_store); }
+StoreReplica emptied_store() { return StoreReplica(truncated_store).with_text(empty_store); }
 
 }  // namespace p2p

@@ -18,7 +18,7 @@ namespace p2p {
 [[nodiscard]] Result<void> check_may_convert_stores(ClusterContext& node);
 /// All steps but the marker.
 [[nodiscard]] Result<void> write_store_database(StoreFolder& folder, const StateDir& state,
-                                                const std::string& name, const StoreCopy& document,
+                                                const std::string& name, const StoreReplica& document,
                                                 const std::string& head);
 [[nodiscard]] std::string store_not_converted(const std::string& name, const Error& error);
 /// Tells the writes that a document's limits have refused what keeps the store from being converted.
@@ -26,7 +26,7 @@ void explain_document_limits(StoreRound& round, const StoreRequests& requests, c
 
 /// For a store with a marker, whose missing database is damage.
 [[nodiscard]] Error converted_store_error(const std::string& name, const Error& error);
-/// What replaces a damaged store. It is unrelated to all other copies, so that none of them is merged into it.
-[[nodiscard]] StoreCopy emptied_store();
+/// What replaces a damaged store. It is unrelated to all other replicas, so that none of them is merged into it.
+[[nodiscard]] StoreReplica emptied_store();
 
 }  // namespace p2p

@@ -32,13 +32,13 @@ StoreFiles::StoreFiles(ClusterContext& node)
   serve_standby();
 }
 
-Result<StoreFiles::Copies> StoreFiles::read_all(const StateDir& state) {
+Result<StoreFiles::Replicas> StoreFiles::read_all(const StateDir& state) {
   const auto files = state.names_in("stores");
   if (!files) return fail(files.error());
-  Copies all;
+  Replicas all;
   for (const std::string& file : *files) {
     const std::string name = std::filesystem::path(file).stem();
-    if (is_service_name(name) && file == store_file(name)) all[name] = read_store_copy(state, name);
+    if (is_service_name(name) && file == store_file(name)) all[name] = read_store_replica(state, name);
   }
   return all;
 }
@@ -68,14 +68,14 @@ Result<StoreRound> StoreFiles::update(const StateDir& state, std::span<const Sto
 }
 
 Result<void> StoreFiles::load(const StoreStates& databases) {
-  Result<Copies> all = read_all(node_.state);
+  Result<Replicas> all = read_all(node_.state);
   if (!all) return fail(all.error());
-  copies_ = *std::move(all);
+  replicas_ = *std::move(all);
   // A database that has lost its marker would be overwritten. An empty one stems from a conversion that was interrupted.
   for (const auto& [name, state] : databases)
-    if ((!state || state->size.keys > 0) && copies_.try_emplace(name, converted_store).second)
+    if ((!state || state->size.keys > 0) && replicas_.try_emplace(name, converted_store).second)
       unsaved_.insert(name);
-  for (const auto& [name, copy] : copies_) share(name);
+  for (const auto& [name, replica] : replicas_) share(name);
   const std::uint64_t generation = read_generation(node_.state).value_or(0);
   const bool has_fallen_back = std::ranges::any_of(databases, [this](const auto& each) {
     return node_.state.read(store_fallback_file(each.first)).has_value();
@@ -86,7 +86,7 @@ Result<void> StoreFiles::load(const StoreStates& databases) {
     awaits_standby_until_ = node_.clock.now() + time_for_standby;
     // Texts from etcd have no lineage either, but the standby may have been off when they were written.
     if (predates_store_lineages(node_.state))
-      for (auto& [name, copy] : copies_) copy.mark_as_restored();
+      for (auto& [name, replica] : replicas_) replica.mark_as_restored();
   }
   return {};
 }
@@ -94,8 +94,8 @@ Result<void> StoreFiles::load(const StoreStates& databases) {
 /// The store then moves into etcd in the same transaction as the tables, with a commit that is on its way to the disk.
 void StoreFiles::share(const std::string& name) {
   const auto read = [this, name] {
-    if (commit_ && commit_->name == name) return commit_->copy.text;
-    return copies_.contains(name) ? copies_.at(name).text : std::string();
+    if (commit_ && commit_->name == name) return commit_->replica.text;
+    return replicas_.contains(name) ? replicas_.at(name).text : std::string();
   };
   control_.add(store_record(name), {.read = read, .apply = [this, name](std::string_view text) {
                                       adopt(name, text);
@@ -108,9 +108,9 @@ void StoreFiles::tick() {
   save_next();
 }
 
-const StoreFiles::Copies& StoreFiles::current() {
+const StoreFiles::Replicas& StoreFiles::current() {
   if (control_.term() != followed_term_) follow_etcd();
-  return copies_;
+  return replicas_;
 }
 
 bool StoreFiles::is_converted(const std::string& name) const {
@@ -118,13 +118,13 @@ bool StoreFiles::is_converted(const std::string& name) const {
     if (const auto record = control_.documents().find(store_record(name));
         record != control_.documents().end())
       return record->second.text == converted_store;
-  const auto copy = copies_.find(name);
-  return copy != copies_.end() && copy->second.is_marker();
+  const auto replica = replicas_.find(name);
+  return replica != replicas_.end() && replica->second.is_marker();
 }
 
 std::vector<std::string> StoreFiles::converted() const {
   std::set<std::string> names;
-  for (const auto& [name, copy] : copies_) names.insert(name);
+  for (const auto& [name, replica] : replicas_) names.insert(name);
   const StoredDocuments& records = control_.documents();
   for (auto at = records.lower_bound(store_record_prefix);
        at != records.end() && at->first.starts_with(store_record_prefix); ++at)
@@ -134,7 +134,8 @@ std::vector<std::string> StoreFiles::converted() const {
 }
 
 void StoreFiles::mark_converted(const std::string& name) {
-  if (const StoreCopy& copy = copies_[name]; !copy.is_marker()) use(name, copy.with_text(converted_store));
+  if (const StoreReplica& replica = replicas_[name]; !replica.is_marker())
+    use(name, replica.with_text(converted_store));
 }
 
 // ---------------------------------------------------------------- writing
@@ -148,7 +149,7 @@ void StoreFiles::commit(const std::string& name, std::optional<std::string> text
       if (written) adopt(name, control_.documents().at(store_record(name)).text);
       done(written);
     });
-  StoreCopy next = copies_.contains(name) ? copies_.at(name) : StoreCopy();
+  StoreReplica next = replicas_.contains(name) ? replicas_.at(name) : StoreReplica();
   if (text) next = next.with_text(*text);
   const Result<Lineage::Change> change = run_.change(next.lineage.version() + 1);
   if (!change) return done(fail(Error(change.error()).with("sent", false)));
@@ -163,16 +164,16 @@ void StoreFiles::begin_commit(Commit commit) {
 }
 
 void StoreFiles::adopt(const std::string& name, std::optional<std::string_view> text) {
-  const auto old = copies_.find(name);
+  const auto old = replicas_.find(name);
   // The marker waits for the database, and a store that the writer lacks must not hide one.
-  if (text ? *text == converted_store : old != copies_.end() && old->second.is_marker()) return;
-  const bool has_lineage = old != copies_.end() && old->second.lineage.is_recorded();
-  if (old != copies_.end() && old->second.text == text.value_or(empty_store) && !has_lineage) return;
-  StoreCopy next(text.value_or(empty_store));
+  if (text ? *text == converted_store : old != replicas_.end() && old->second.is_marker()) return;
+  const bool has_lineage = old != replicas_.end() && old->second.lineage.is_recorded();
+  if (old != replicas_.end() && old->second.text == text.value_or(empty_store) && !has_lineage) return;
+  StoreReplica next(text.value_or(empty_store));
   // This node may have been restored from a time without etcd, and have served the store while the others were off.
   if (has_lineage && has_gone_back_ && next.keys && control_.is_shared())
     superseded_[name] = lost_to(name, old->second, next);
-  if (old != copies_.end() && old->second.keys > 0U && (!text || !next.keys)) {
+  if (old != replicas_.end() && old->second.keys > 0U && (!text || !next.keys)) {
     node_.log.warn("Store", "the writer's store of {} is {}; keeping this node's copy as {}.old", name,
                    text ? "damaged" : "missing", store_file(name));
     displaced_[name] = old->second.text;
@@ -180,8 +181,8 @@ void StoreFiles::adopt(const std::string& name, std::optional<std::string_view> 
   use(name, std::move(next));
 }
 
-void StoreFiles::use(const std::string& name, StoreCopy copy) {
-  copies_.insert_or_assign(name, std::move(copy));
+void StoreFiles::use(const std::string& name, StoreReplica replica) {
+  replicas_.insert_or_assign(name, std::move(replica));
   share(name);
   unsaved_.insert(name);
   save_next();
@@ -195,14 +196,14 @@ void StoreFiles::save_next() {
       commit_ ? commit_->name : unsaved_.extract(next == unsaved_.end() ? unsaved_.begin() : next).value();
   const std::string old = displaced_.contains(last_saved_) ? displaced_.at(last_saved_) : "";
   auto write = [&state = node_.state, name = last_saved_, old,
-                copy = commit_ ? commit_->copy : copies_.at(last_saved_),
+                replica = commit_ ? commit_->replica : replicas_.at(last_saved_),
                 superseded = commit_ ? commit_->superseded : superseded_[last_saved_]] {
     Result<void> written =
-        copy.is_marker() ? raise_format_for_databases(state) : raise_format_for_copies(state);
+        replica.is_marker() ? raise_format_for_databases(state) : raise_format_for_copies(state);
     if (written && !old.empty()) written = state.write(store_file(name) + ".old", old);
     if (written) written = keep_superseded(state, "store-" + name, superseded);
-    if (written) written = write_store_copy(state, name, copy);
-    return written ? written : fail(store_write_error(state, name, copy.text, written.error()));
+    if (written) written = write_store_replica(state, name, replica);
+    return written ? written : fail(store_write_error(state, name, replica.text, written.error()));
   };
   run_on_pool(node_.loop, alive_, std::move(write),
               [this, is_commit = commit_.has_value(),
@@ -213,7 +214,7 @@ void StoreFiles::save_next() {
                 }
                 save_error_ = written ? "" : written.error().detail()["cause"].as_string();
                 // `tick` then writes what has been committed, which also shows when the disk works again.
-                if (!written) unsaved_.insert(copies_.try_emplace(last_saved_).first->first);
+                if (!written) unsaved_.insert(replicas_.try_emplace(last_saved_).first->first);
                 if (is_commit) end_commit(written);
                 is_saving_ = false;
                 merge_offer();
@@ -223,7 +224,7 @@ void StoreFiles::save_next() {
 
 void StoreFiles::end_commit(const Result<void>& written) {
   Commit ended = std::exchange(commit_, {}).value();
-  if (written) copies_[ended.name] = std::move(ended.copy);
+  if (written) replicas_[ended.name] = std::move(ended.replica);
   if (!control_.is_shared()) return ended.done(written);
   follow_etcd();
   ended.done(written ? written : fail(store_response_lost(true, written.error().message())));
@@ -234,14 +235,14 @@ void StoreFiles::end_commit(const Result<void>& written) {
 /// Only the writer can tell an etcd without stores from one that it has not read yet.
 void StoreFiles::follow_etcd() {
   followed_term_ = control_.term();
-  copy_error_.clear();
+  replication_error_.clear();
   bool is_complete = !followed_term_.empty();
   for (const auto& [record, document] : control_.documents()) {
     if (!record.starts_with(store_record_prefix)) continue;
     adopt(record.substr(store_record_prefix.size()), document.text);
     is_complete = true;
   }
-  for (const auto& [name, copy] : copies_)
+  for (const auto& [name, replica] : replicas_)
     if (is_complete && !control_.documents().contains(store_record(name))) adopt(name, std::nullopt);
 }
 

@@ -1,4 +1,4 @@
-// StoreFiles: a coordinator's copies of all stores' documents, in memory and in stores/SERVICE.json. Without etcd the writer's are the
+// StoreFiles: a coordinator's replicas of all stores' documents, in memory and in stores/SERVICE.json. Without etcd the writer's are the
 // stores, and a standby copies them. With etcd they follow its records, for backups and for the time after it. A store is never
 // removed, only emptied. The document of a converted store is a marker.
 //
@@ -17,12 +17,12 @@ namespace p2p {
 
 class StoreFiles {
  public:
-  using Copies = std::map<std::string, StoreCopy, std::less<>>;
+  using Replicas = std::map<std::string, StoreReplica, std::less<>>;
 
   explicit StoreFiles(ClusterContext& node);
   /// These two block. The second is for local mode, where the directory's lock orders the nodes. It gives no results
   /// if the store has been converted.
-  [[nodiscard]] static Result<Copies> read_all(const StateDir& state);
+  [[nodiscard]] static Result<Replicas> read_all(const StateDir& state);
   [[nodiscard]] static Result<StoreRound> update(const StateDir& state,
                                                  std::span<const StoreRequest> requests);
 
@@ -30,19 +30,19 @@ class StoreFiles {
   [[nodiscard]] Result<void> load(const StoreStates& databases);
   void tick();
   /// On the writer, these are the committed stores.
-  [[nodiscard]] const Copies& current();
-  [[nodiscard]] const Copies& copies() const { return copies_; }
-  /// On the writer, unless `is_committing`. `keys` have been written, as for StoreCopy::record. Without a text it confirms that this node is
+  [[nodiscard]] const Replicas& current();
+  [[nodiscard]] const Replicas& replicas() const { return replicas_; }
+  /// On the writer, unless `is_committing`. `keys` have been written, as for StoreReplica::record. Without a text it confirms that this node is
   /// still the writer.
   void commit(const std::string& name, std::optional<std::string> text, std::span<const std::string> keys,
               ControlStore::Written done);
   /// Whether the store's document is the marker of a database: in etcd if that has the document, otherwise in this node's file.
   [[nodiscard]] bool is_converted(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> converted() const;
-  /// Call it once this node has the store's database on disk. Until then it keeps its last document, which may be its only copy.
+  /// Call it once this node has the store's database on disk. Until then it keeps its last document, which may be its only replica.
   void mark_converted(const std::string& name);
   [[nodiscard]] bool is_committing() const { return commit_.has_value(); }
-  /// For some seconds after a restore, until the standby has handed over its newer copies.
+  /// For some seconds after a restore, until the standby has handed over its newer replicas.
   [[nodiscard]] bool awaits_standby() const {
     return node_.clock.now() < awaits_standby_until_ && has_standby();
   }
@@ -57,25 +57,27 @@ class StoreFiles {
   [[nodiscard]] bool is_saved(const std::string& name) const {
     return !unsaved_.contains(name) && !(is_saving_ && last_saved_ == name);
   }
-  [[nodiscard]] const std::string& problem() const { return save_error_.empty() ? copy_error_ : save_error_; }
+  [[nodiscard]] const std::string& problem() const {
+    return save_error_.empty() ? replication_error_ : save_error_;
+  }
 
  private:
   struct Commit {
     std::string name;
-    StoreCopy copy;
+    StoreReplica replica;
     ControlStore::Written done;
     Object superseded{};
   };
   struct Offer {
     std::string name;
-    StoreCopy copy;
+    StoreReplica replica;
     NodeDone reply;
   };
 
   void share(const std::string& name);
   /// Without a text, the writer has no such store.
   void adopt(const std::string& name, std::optional<std::string_view> text);
-  void use(const std::string& name, StoreCopy copy);
+  void use(const std::string& name, StoreReplica replica);
   void begin_commit(Commit commit);
   void save_next();
   void end_commit(const Result<void>& written);
@@ -98,7 +100,7 @@ class StoreFiles {
   ClusterContext& node_;
   ControlStore& control_;
   WriterRun run_;
-  Copies copies_;
+  Replicas replicas_;
   std::set<std::string> unsaved_;
   std::map<std::string, std::string> displaced_;  // good texts to save before their files are replaced
   std::map<std::string, Object> superseded_;      // likewise
@@ -106,8 +108,8 @@ class StoreFiles {
   std::optional<Offer> offer_;                    // waits for that commit
   Instant awaits_standby_until_{};
   bool are_databases_merged_ = false, writer_has_databases_ = false;
-  std::string followed_term_, last_saved_, save_error_, copy_error_;
-  bool is_saving_ = false, is_copying_ = false, has_gone_back_ = false;
+  std::string followed_term_, last_saved_, save_error_, replication_error_;
+  bool is_saving_ = false, is_replicating_ = false, has_gone_back_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -1,5 +1,5 @@
-// StoreFiles: the exchange between a writer and its standby. The standby sends the marks of its copies, and gets those that differ.
-// If such a copy lacks changes that its own has, it offers its own, and gets the merged one. With release 1.3.0 on either side, only
+// StoreFiles: the exchange between a writer and its standby. The standby sends the marks of its replicas, and gets those that differ.
+// If such a replica lacks changes that its own has, it offers its own, and gets the merged one. With release 1.3.0 on either side, only
 // hashes and texts are exchanged, and the writer's text wins. A store that either side has converted is left to StoreFollower.
 #include "feature/placements.hpp"
 #include "model/method_path.hpp"
@@ -9,18 +9,18 @@
 namespace p2p {
 namespace {
 
-constexpr std::size_t stores_per_copy = 8;
+constexpr std::size_t stores_per_exchange = 8;
 constexpr const char* has_databases_member = "/databases";  // not the name of a service
 constexpr std::chrono::seconds time_after_merge{10};
-constexpr PeerRoute store_copy_route{.verb = "POST",
-                                     .pattern = "/peer/stores/copy",
-                                     .scope = "admin:nodes",
-                                     .max_request = 4 * max_store_bytes,
-                                     .max_response = 3 * stores_per_copy * max_store_bytes,
-                                     .timeout = std::chrono::seconds(20),
-                                     .keeps_connection = true};
+constexpr PeerRoute store_replication_route{.verb = "POST",
+                                            .pattern = "/peer/stores/copy",
+                                            .scope = "admin:nodes",
+                                            .max_request = 4 * max_store_bytes,
+                                            .max_response = 3 * stores_per_exchange * max_store_bytes,
+                                            .timeout = std::chrono::seconds(20),
+                                            .keeps_connection = true};
 
-std::string store_copy_error(const Error& error) {
+std::string store_replication_error(const Error& error) {
   return "the standby cannot copy the stores of services: " + error.message();
 }
 
@@ -33,19 +33,18 @@ void StoreFiles::follow_writer() {
   const ClusterMember* const writer =
       node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;
   if (writer == nullptr || !writer->is_living() || writer->level() < placement_level)
-    return copy_error_.clear();
-  if (std::exchange(is_copying_, true)) return;
+    return replication_error_.clear();
+  if (std::exchange(is_replicating_, true)) return;
   const bool merges = writer->level() >= lineage_level;
   Value marks = Value::object();
-  for (const auto& [name, copy] : copies_) marks.set(name, merges ? copy.mark() : copy.hash);
-  node_.peers.request(store_copy_route,
-                      {.node = writer->id, .body = merges ? Value{{"marks", marks}} : marks},
-                      [this, merges](const Result<Value>& changes) {
-                        is_copying_ = false;
-                        if (!changes) copy_error_ = copies_.empty() ? "" : store_copy_error(changes.error());
-                        if (changes && changes->is_object() && follows_writer())
-                          take_changes(*changes, merges);
-                      });
+  for (const auto& [name, replica] : replicas_) marks.set(name, merges ? replica.mark() : replica.hash);
+  node_.peers.request(
+      store_replication_route, {.node = writer->id, .body = merges ? Value{{"marks", marks}} : marks},
+      [this, merges](const Result<Value>& changes) {
+        is_replicating_ = false;
+        if (!changes) replication_error_ = replicas_.empty() ? "" : store_replication_error(changes.error());
+        if (changes && changes->is_object() && follows_writer()) take_changes(*changes, merges);
+      });
 }
 
 void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
@@ -54,9 +53,9 @@ void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
   for (const auto& [name, change] : changes.as_object()) {
     if (!is_service_name(name) || is_converted(name)) continue;
     ++taken;
-    const auto own = copies_.find(name);
-    const bool has_own = own != copies_.end() && own->second.keys;
-    const Result<StoreCopy> sent = StoreCopy::read_message(change);
+    const auto own = replicas_.find(name);
+    const bool has_own = own != replicas_.end() && own->second.keys;
+    const Result<StoreReplica> sent = StoreReplica::read_message(change);
     if (change.is_string())
       adopt(name, change.as_string());
     else if (writer_merges && has_own && !(sent && sent->includes(own->second)))
@@ -66,21 +65,21 @@ void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
     else if (change.is_null())
       adopt(name, std::nullopt);
   }
-  if (is_copying_) return;
-  copy_error_.clear();
-  if (taken == stores_per_copy) follow_writer();
+  if (is_replicating_) return;
+  replication_error_.clear();
+  if (taken == stores_per_exchange) follow_writer();
 }
 
 void StoreFiles::offer(const std::string& name) {
-  if (std::exchange(is_copying_, true)) return;  // the next exchange finds it again
-  node_.peers.request(store_copy_route,
+  if (std::exchange(is_replicating_, true)) return;  // the next exchange finds it again
+  node_.peers.request(store_replication_route,
                       {.node = node_.leadership.coordinators().front(),
-                       .body = {{"offer", copies_.at(name).message().set("store", name)}}},
+                       .body = {{"offer", replicas_.at(name).message().set("store", name)}}},
                       [this, name](const Result<Value>& response) {
-                        is_copying_ = false;
-                        const Result<StoreCopy> merged =
-                            response ? StoreCopy::read_message(*response) : fail(response.error());
-                        copy_error_ = merged ? "" : store_copy_error(merged.error());
+                        is_replicating_ = false;
+                        const Result<StoreReplica> merged =
+                            response ? StoreReplica::read_message(*response) : fail(response.error());
+                        replication_error_ = merged ? "" : store_replication_error(merged.error());
                         if (!merged || !follows_writer() || is_converted(name)) return;
                         use(name, *merged);
                         follow_writer();
@@ -90,7 +89,7 @@ void StoreFiles::offer(const std::string& name) {
 // ---------------------------------------------------------------- the writer
 
 void StoreFiles::serve_standby() {
-  node_.peers.handle(store_copy_route, [this](const PeerCall& call, NodeDone reply) {
+  node_.peers.handle(store_replication_route, [this](const PeerCall& call, NodeDone reply) {
     if (auto serves = check_serves_standby(); !serves) return reply(fail(serves.error()));
     if (const Value& offered = call.body["offer"]; offered.is_object())
       return take_offer(offered, std::move(reply));
@@ -105,18 +104,19 @@ Result<void> StoreFiles::check_serves_standby() const {
   return fail(Errc::conflict, "this node is not a writer with a standby");
 }
 
-/// A damaged store does not replace the standby's copy, which may be the only good one.
+/// A damaged store does not replace the standby's replica, which may be the only good one.
 Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
   std::vector<std::string> changed;
-  for (const auto& [name, copy] : copies_)
-    if (copy.keys ? marks[name] != Value(standby_merges ? copy.mark() : copy.hash) : marks[name].is_null())
+  for (const auto& [name, replica] : replicas_)
+    if (replica.keys ? marks[name] != Value(standby_merges ? replica.mark() : replica.hash)
+                     : marks[name].is_null())
       changed.push_back(name);
   for (const auto& [name, mark] : marks.as_object())
-    if (!copies_.contains(name) && mark.is_string() && !mark.as_string().starts_with(StoreCopy().hash))
+    if (!replicas_.contains(name) && mark.is_string() && !mark.as_string().starts_with(StoreReplica().hash))
       changed.push_back(name);
   const bool has_databases = !converted().empty();
   const std::size_t left_out =
-      std::erase_if(changed, [&, marker = StoreCopy(converted_store).hash](const std::string& name) {
+      std::erase_if(changed, [&, marker = StoreReplica(converted_store).hash](const std::string& name) {
         return is_converted(name) || (marks[name].is_string() && marks[name].as_string().starts_with(marker));
       });
   if (changed.empty() && (are_databases_merged_ || (!has_databases && left_out == 0)))
@@ -124,9 +124,9 @@ Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
   Value changes = Value::object();
   if (has_databases) changes.set(has_databases_member, true);
   const std::size_t first = node_.random.next() >> 1U;  // so that busy stores hold up no other
-  for (std::size_t i = 0; i < std::min(changed.size(), stores_per_copy); ++i) {
+  for (std::size_t i = 0; i < std::min(changed.size(), stores_per_exchange); ++i) {
     const std::string& name = changed[(first + i) % changed.size()];
-    if (const auto own = copies_.find(name); own == copies_.end())
+    if (const auto own = replicas_.find(name); own == replicas_.end())
       changes.set(name, nullptr);
     else if (!own->second.keys)
       changes.set(name, truncated_store);
@@ -141,7 +141,7 @@ void StoreFiles::await_standby_longer() {
 }
 
 void StoreFiles::take_offer(const Value& message, NodeDone reply) {
-  Result<StoreCopy> offered = StoreCopy::read_message(message);
+  Result<StoreReplica> offered = StoreReplica::read_message(message);
   if (!offered) return reply(fail(offered.error()));
   if (!message["store"].is_string() || !is_service_name(message["store"].as_string()))
     return reply(fail(Errc::invalid_request, "store: not a valid name of a service"));
@@ -157,18 +157,18 @@ void StoreFiles::merge_offer() {
   if (auto serves = check_serves_standby(); !serves) return offered.reply(fail(serves.error()));
   const Result<std::uint64_t> generation = read_generation(node_.state);
   if (!generation) return offered.reply(fail(generation.error()));
-  StoreCopy next = copies_.contains(name) ? copies_.at(name) : StoreCopy();
+  StoreReplica next = replicas_.contains(name) ? replicas_.at(name) : StoreReplica();
   if (next.is_marker())
     return offered.reply(fail(Errc::conflict, "the store of " + name + " has been converted"));
   if (!next.keys) return offered.reply(fail(damaged_store(name)));
   std::size_t room = max_bytes_of_stores;
-  for (const auto& [other, copy] : copies_)
-    if (other != name) room -= std::min(room, copy.text.size());
-  Object superseded = next.merge(name, offered.copy, *generation, std::min(room, max_store_bytes));
+  for (const auto& [other, replica] : replicas_)
+    if (other != name) room -= std::min(room, replica.text.size());
+  Object superseded = next.merge(name, offered.replica, *generation, std::min(room, max_store_bytes));
   auto respond = [this, name, reply = std::move(offered.reply)](const Result<void>& written) mutable {
     if (!written) return reply(fail(written.error()));
     node_.log.info("Store", "merged the standby's copy of the store of {}", name);
-    reply(copies_.at(name).message());
+    reply(replicas_.at(name).message());
   };
   begin_commit({name, std::move(next), std::move(respond), std::move(superseded)});
 }

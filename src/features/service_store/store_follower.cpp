@@ -29,11 +29,11 @@ struct StoreFollower::Arrival {
   std::string name, head;
   Step step;
   bool is_shared;
-  std::optional<StoreCopy> document;
+  std::optional<StoreReplica> document;
   StoreImage image;
 
   /// Empty if there is no usable one.
-  Result<StoreImage> own_copy(StoreFolder& folder, bool with_rows) const {
+  Result<StoreImage> own_replica(StoreFolder& folder, bool with_rows) const {
     if (document) return image_of_document(name, *document).value_or(StoreImage());
     const Result<StoreDatabase*> database = folder.open(name, IfMissing::empty);
     const Result<StoreState> now = database ? (*database)->state() : fail(database.error());
@@ -44,23 +44,23 @@ struct StoreFollower::Arrival {
   }
 
   /// Nothing is merged into etcd, so this node keeps what it may be the only one to have.
-  Result<void> keep_own_changes(StoreFolder& folder, const StoreImage& own, StoreKinship kinship) const {
+  Result<void> keep_own_changes(StoreFolder& folder, const StoreImage& own, LineageOrder order) const {
     const bool has_gone_back =
         read_generation(*state).value_or(1) > 0 && (!document || document->lineage.is_recorded());
-    if (kinship == StoreKinship::unrelated && !has_gone_back && own.state.number < image.state.number)
+    if (order == LineageOrder::unrelated && !has_gone_back && own.state.number < image.state.number)
       return {};
-    const Result<StoreImage> whole = own_copy(folder, true);
+    const Result<StoreImage> whole = own_replica(folder, true);
     return whole ? keep_superseded_rows(*state, name, lost_to(name, *whole, image)) : fail(whole.error());
   }
 
   Result<Step> operator()(StoreFolder& folder) {
-    const Result<StoreImage> own = own_copy(folder, false);
+    const Result<StoreImage> own = own_replica(folder, false);
     if (!own) return fail(own.error());
-    const StoreKinship kinship = store_kinship(image, *own);
-    if (kinship != StoreKinship::includes && step != Step::fetch_merged) {
+    const LineageOrder order = compare_lineages(image, *own);
+    if (order != LineageOrder::includes && step != Step::fetch_merged) {
       if (!is_shared) return Step::merge;
       if (!image.is_whole) return Step::fetch_all;
-      if (auto kept = keep_own_changes(folder, *own, kinship); !kept) return fail(kept.error());
+      if (auto kept = keep_own_changes(folder, *own, order); !kept) return fail(kept.error());
     }
     const bool is_whole = image.is_whole;
     Result<void> saved = raise_format_for_databases(*state);
@@ -89,9 +89,10 @@ bool StoreFollower::still_follows() const {
 }
 
 const StoreState* StoreFollower::own_state(const std::string& name) const {
-  const auto copy = files_.copies().find(name);
+  const auto replica = files_.replicas().find(name);
   const auto state = databases_.states().find(name);
-  if (copy == files_.copies().end() || !copy->second.is_marker() || state == databases_.states().end())
+  if (replica == files_.replicas().end() || !replica->second.is_marker() ||
+      state == databases_.states().end())
     return nullptr;
   return state->second ? &*state->second : nullptr;
 }

@@ -1,6 +1,6 @@
 // StoreFollower: keeps the converted stores of a standby, or of a coordinator that etcd has not elected, at a commit of the writer.
 // Every second it asks for the writer's heads, and fetches the stores that differ. If the writer lacks changes that a standby has,
-// the standby keeps its copy until the writer has merged it. See docs/protocol/store.md.
+// the standby keeps its replica until the writer has merged it. See docs/protocol/store.md.
 //
 // Threads: the main loop.
 #pragma once

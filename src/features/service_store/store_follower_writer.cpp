@@ -1,4 +1,4 @@
-// StoreFollower: the writer's side. It names its heads, and merges the copy of a standby that asks for it.
+// StoreFollower: the writer's side. It names its heads, and merges the replica of a standby that asks for it.
 #include <fmt/format.h>
 
 #include "model/method_path.hpp"
@@ -11,15 +11,15 @@ namespace {
 
 constexpr std::chrono::seconds follower_report_lifetime{5};
 
-/// On the databases' thread. Without a `document`, the writer's copy is its database.
+/// On the databases' thread. Without a `document`, the writer's replica is its database.
 struct StoreMerge {
   const StateDir* state;
   std::string name, head;
   StoreSize room;
-  std::optional<StoreCopy> document;
+  std::optional<StoreReplica> document;
   StoreImage other;
 
-  Result<StoreImage> own_copy(StoreFolder& folder) const {
+  Result<StoreImage> own_replica(StoreFolder& folder) const {
     if (document) return image_of_document(name, *document);
     const Result<StoreDatabase*> database = folder.open(name, IfMissing::empty);
     return database ? StoreImage::read(**database) : fail(database.error());
@@ -27,7 +27,7 @@ struct StoreMerge {
 
   Result<void> operator()(StoreFolder& folder) const {
     const Result<std::uint64_t> generation = read_generation(*state);
-    Result<StoreImage> own = generation ? own_copy(folder) : fail(generation.error());
+    Result<StoreImage> own = generation ? own_replica(folder) : fail(generation.error());
     if (!own) return fail(own.error());
     MergedStore merged = merge_store_images(name, *std::move(own), other, *generation, room, head);
     Result<void> saved =
@@ -45,7 +45,7 @@ StoreSize room_beside(StoreSize others) {
 
 }  // namespace
 
-/// A damaged store does not replace a follower's copy, which may be the only good one.
+/// A damaged store does not replace a follower's replica, which may be the only good one.
 Value StoreFollower::writers_heads() const {
   Value heads = Value::object();
   for (const std::string& name : files_.converted()) {

@@ -98,7 +98,7 @@ TEST_F(StoreImages, a_follower_is_always_at_a_commit_of_the_writer) {
         ++seen["a commit between pages"];
       }
       ++seen[sent.is_whole ? "whole" : "changes"];
-      EXPECT_EQ(store_kinship(pages.image, saved()), StoreKinship::includes);
+      EXPECT_EQ(compare_lineages(pages.image, saved()), LineageOrder::includes);
       ASSERT_TRUE(std::move(pages.image).save(folder, "shop", base.head));
       EXPECT_EQ(saved().state, sent.state);
       EXPECT_EQ(versions_in(saved()), history.at(sent.state.head));
@@ -165,10 +165,10 @@ TEST(StoreMerging, the_result_is_the_standbys_commits_and_then_the_writers_and_e
     const KeyVersions theirs = write_some(standby);
     ++run;
     const KeyVersions own = write_some(writer);
-    EXPECT_EQ(store_kinship(writer.image(), standby.image()) == StoreKinship::includes, theirs.empty());
+    EXPECT_EQ(compare_lineages(writer.image(), standby.image()) == LineageOrder::includes, theirs.empty());
 
     const MergedStore merged = merged_by(run, writer.image(), standby.image());
-    EXPECT_EQ(store_kinship(merged.image, standby.image()), StoreKinship::includes);
+    EXPECT_EQ(compare_lineages(merged.image, standby.image()), LineageOrder::includes);
     const MergedStore again = merged_by(run, merged.image, standby.image());
     EXPECT_EQ(versions_in(again.image), versions_in(merged.image));
     EXPECT_TRUE(again.superseded.empty());
@@ -199,17 +199,17 @@ TEST(StoreMerging, any_number_of_changes_returns_unless_the_writer_has_emptied_t
 }
 
 TEST(StoreMerging, a_document_and_its_conversion_have_one_lineage) {
-  StoreCopy document(R"({"format":1,"entries":{"a":["v",1],"b":["v",1]}})");
+  StoreReplica document(R"({"format":1,"entries":{"a":["v",1],"b":["v",1]}})");
   ImagedStore converted;
   ASSERT_TRUE(inherit_store_lineage(converted.write(2, {{"a", "v"}, {"b", "v"}}).database, document));
   const StoreImage newer = converted.write(3, {{"a", ""}, {"c", "w"}}).image();
-  EXPECT_EQ(store_kinship(newer, image_of_document("shop", document).value()), StoreKinship::includes);
+  EXPECT_EQ(compare_lineages(newer, image_of_document("shop", document).value()), LineageOrder::includes);
   document.mark_as_restored();
   const MergedStore merged = merged_by(4, image_of_document("shop", document).value(), newer);
   EXPECT_EQ(versions_in(merged.image), versions_in(newer));
   EXPECT_TRUE(merged.superseded.empty());
 
-  StoreCopy older(R"({"format":1,"entries":{"b":["old",1]}})");
+  StoreReplica older(R"({"format":1,"entries":{"b":["old",1]}})");
   EXPECT_EQ(merged_by(4, image_of_document("shop", older).value(), newer).superseded.size(), 2U);
   older.mark_as_restored();
   const MergedStore presumed = merged_by(4, image_of_document("shop", older).value(), newer);

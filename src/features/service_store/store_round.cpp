@@ -16,7 +16,8 @@ namespace {
 constexpr std::size_t max_unpaged_bytes = std::size_t{1} << 20,
                       max_bytes_read_in_round = std::size_t{4} << 20;
 
-/// No fewer than an entry of a page has.
+/// An upper bound for the number of JSON values that this row adds to a page. It avoids parsing the value: each nested value
+/// follows a comma or an opening bracket, and the entry itself adds at most five.
 std::size_t json_values_in(const StoreRow& row) {
   return 5 + static_cast<std::size_t>(
                  std::ranges::count_if(row.value, [](char c) { return c == ',' || c == '[' || c == '{'; }));

@@ -24,7 +24,7 @@ struct StoreRoom {
   std::optional<Error> no_puts{};  ///< the result of every request that puts a key
   /// A document has its own limits and way to count bytes, and serves all requests in one round.
   bool is_document = false;
-  /// Deleting a key that is absent is a change too, because another copy may still have it.
+  /// Deleting a key that is absent is a change too, because another replica may still have it.
   bool marks_absent_keys = false;
 };
 

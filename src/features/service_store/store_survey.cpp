@@ -28,7 +28,7 @@ StoreUse use_of_documents(std::size_t bytes, std::size_t limit, std::string_view
                                percent, limit_text)};
 }
 
-Result<StoreSize> size_of_store(const std::string& name, const StoreCopy& document,
+Result<StoreSize> size_of_store(const std::string& name, const StoreReplica& document,
                                 const StoreStates& databases) {
   if (!document.keys) return fail(damaged_store(name));
   if (!document.is_marker()) return StoreSize{*document.keys, document.text.size()};
@@ -40,7 +40,7 @@ Result<StoreSize> size_of_store(const std::string& name, const StoreCopy& docume
 
 }  // namespace
 
-StoreSurvey survey_stores(const StoreFiles::Copies& documents, const StoreStates& databases) {
+StoreSurvey survey_stores(const StoreFiles::Replicas& documents, const StoreStates& databases) {
   StoreSurvey survey;
   for (const auto& [name, document] : documents) {
     const Result<StoreSize> size = size_of_store(name, document, databases);

@@ -15,7 +15,7 @@ struct StoreSurvey {
 };
 
 /// A database counts only if its store has the marker.
-[[nodiscard]] StoreSurvey survey_stores(const StoreFiles::Copies& documents, const StoreStates& databases);
+[[nodiscard]] StoreSurvey survey_stores(const StoreFiles::Replicas& documents, const StoreStates& databases);
 /// What to report after a round has failed with `error`. Empty for damage, which a survey finds.
 [[nodiscard]] std::string store_write_failure(const Error& error);
 /// For stores that are full or nearly so, alone or together.

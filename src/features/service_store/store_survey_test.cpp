@@ -32,9 +32,9 @@ TEST(StoreSurvey, stores_can_be_full_together) {
 
 TEST(StoreSurvey, the_marker_decides_which_form_counts_and_needs_its_database) {
   const StoreState state{.size = {7, 700}};
-  const StoreSurvey survey = survey_stores({{"converted", StoreCopy(converted_store)},
-                                            {"interrupted", StoreCopy()},
-                                            {"lost", StoreCopy(converted_store)}},
+  const StoreSurvey survey = survey_stores({{"converted", StoreReplica(converted_store)},
+                                            {"interrupted", StoreReplica()},
+                                            {"lost", StoreReplica(converted_store)}},
                                            {{"converted", state}, {"interrupted", state}});
   ASSERT_EQ(survey.list.stores.size(), 3U);
   EXPECT_EQ(survey.list.stores[0].keys, 7U);

@@ -25,9 +25,9 @@ StoreTransfers::StoreTransfers(ClusterContext& node, const StoreFiles& files) : 
   node.peers.handle(store_rows_route, std::bind_front(&StoreTransfers::serve, this));
 }
 
-std::optional<StoreCopy> StoreTransfers::document(const std::string& name) const {
-  const auto own = files_.copies().find(name);
-  if (own == files_.copies().end() || own->second.is_marker()) return std::nullopt;
+std::optional<StoreReplica> StoreTransfers::document(const std::string& name) const {
+  const auto own = files_.replicas().find(name);
+  if (own == files_.replicas().end() || own->second.is_marker()) return std::nullopt;
   return own->second;
 }
 

@@ -25,8 +25,8 @@ class StoreTransfers {
   void remember(const std::string& node, const std::string& name, const StoreState& state) {
     bases_[{node, name}] = state;
   }
-  /// This node's copy, if that is not a database yet.
-  [[nodiscard]] std::optional<StoreCopy> document(const std::string& name) const;
+  /// This node's replica, if that is not a database yet.
+  [[nodiscard]] std::optional<StoreReplica> document(const std::string& name) const;
   [[nodiscard]] bool is_sending() const { return !outgoing_.empty(); }
   void tick();
 

@@ -115,6 +115,12 @@ void Lineage::shorten(std::size_t most) {
 
 // ---------------------------------------------------------------- merging
 
+/// Decides about one entry, from its last change in each replica:
+///
+/// 1. Both replicas have the entry as run 1 left it. Run 2 changes it, and only the other replica has that change.
+/// 2. The writer is restored. If it leaves the entry alone, the other replica contains the writer's last change, and wins.
+/// 3. If the writer changes it in run 3, neither contains the other's change. That of the current generation wins.
+/// 4. If the writer has been restored again since run 3, the later run wins. In both cases the loser is superseded.
 Lineage::Verdict Lineage::judge(Stamp own, const Lineage& other, Stamp others, std::uint64_t current) const {
   const bool is_current = is_of(own, current);
   const bool is_own_new = !other.contains(own, is_current);
@@ -137,9 +143,9 @@ Lineage::Merged Lineage::merge(const LineageEntries& own, const Lineage& other, 
     const bool takes_theirs = verdict == Verdict::other || verdict == Verdict::other_supersedes;
     if (const LineageEntry& winner = takes_theirs ? theirs : mine; !winner.value.is_null())
       merged.entries[name] = winner;
-    // Entries can differ without a known change if an earlier release has written both copies.
+    // Entries can differ without a known change if an earlier release has written both replicas.
     const bool is_plain_update = verdict == Verdict::own || verdict == Verdict::other;
-    // Nor has such a release recorded removals, so an entry that its copy lacks may never have been there.
+    // Nor has such a release recorded removals, so an entry that its replica lacks may never have been there.
     const bool is_only_absent =
         !takes_theirs && theirs.value.is_null() && other.stamp_of(content_key(name)).run == 0;
     if (!is_plain_update && !is_only_absent && (has_intent ? intents_differ : mine.content != theirs.content))

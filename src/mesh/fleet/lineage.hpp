@@ -1,7 +1,7 @@
-// Lineage: which changes a copy of a table or store contains. Version numbers repeat after a restore, so they cannot tell. With
-// their lineages, two copies are merged entry by entry, by one rule:
+// Lineage: which changes a replica of a table or store contains. Version numbers repeat after a restore, so they cannot tell. With
+// their lineages, two replicas are merged entry by entry, by one rule:
 //
-//   - An entry that only one copy has changed or removed since they parted takes that change.
+//   - An entry that only one replica has changed or removed since they parted takes that change.
 //   - If both have, a change of the writer's current generation wins, and otherwise the later one. The other is *superseded*.
 //
 // A *run* is the changes that one writer process makes in one generation (state/generation.hpp). A process never goes back in
@@ -31,7 +31,7 @@ using LineageEntries = std::map<std::string, LineageEntry>;
 
 class Lineage {
  public:
-  /// Both cost about 40 bytes each in every copy.
+  /// Both cost about 40 bytes each in every replica.
   static constexpr std::size_t max_runs = 100, max_stamps = 1000;
 
   struct Change {
@@ -43,18 +43,18 @@ class Lineage {
     Object superseded;  ///< the values that have lost; null for a removal
   };
 
-  /// Of a copy that an earlier release wrote, which is assumed to contain all changes up to its version.
+  /// Of a replica that an earlier release wrote, which is assumed to contain all changes up to its version.
   explicit Lineage(std::uint64_t version = 0) : base_(version), rest_{0, version} {}
   [[nodiscard]] static Result<Lineage> parse(std::string_view text);
   [[nodiscard]] std::string text() const;
 
   [[nodiscard]] bool is_recorded() const { return !runs_.empty(); }
   [[nodiscard]] std::uint64_t version() const;
-  /// Whether this copy contains all changes of `other`. For those of the generation `current`, no assumption is enough.
+  /// Whether this replica contains all changes of `other`. For those of the generation `current`, no assumption is enough.
   [[nodiscard]] bool includes(const Lineage& other, std::uint64_t current = no_generation) const;
 
   void record(const Change& change, const LineageEntries& before, const LineageEntries& after);
-  /// Adds the changes of another copy. `current` is the writer's generation.
+  /// Adds the changes of another replica. `current` is the writer's generation.
   [[nodiscard]] Merged merge(const LineageEntries& own, const Lineage& other, const LineageEntries& others,
                              std::uint64_t current);
   /// Stops listing all but the `most` entries that were changed last.
@@ -82,7 +82,7 @@ class Lineage {
   Stamp rest_;                             // of all entries that are not listed
 };
 
-/// What is superseded when the copy `lost` is given up as a whole.
+/// What is superseded when the replica `lost` is given up as a whole.
 [[nodiscard]] Object differing_entries(const LineageEntries& lost, const LineageEntries& kept);
 
 }  // namespace p2p

@@ -40,7 +40,8 @@ Result<void> TableDocument::parse(std::string_view text, const json::Limits& lim
   const Result<Value> whole = json::parse(text, limits);
   if (!whole || !whole->is_object()) return fail(Errc::parse_error, "the table is damaged");
   Object members = whole->as_object();
-  std::erase_if(members, [](const Member& each) { return each.first == "lineage"; });  // TableCopy holds it
+  std::erase_if(members,
+                [](const Member& each) { return each.first == "lineage"; });  // TableReplica holds it
   const Result<void> read = decode_document(type, DocumentForm::stored, std::move(members), table);
   return read ? read : fail(Errc::parse_error, "the table is damaged: " + read.error().message());
 }

@@ -12,7 +12,7 @@
 //
 //   - Unknown members are kept.
 //   - A row that cannot be read, or has a higher `min_level`, is kept, skipped and reported by `skipped_entries`.
-//   - A user may remove such a row, or replace it by setting its name. Both call `remove_skipped`, which TableCopy does for the
+//   - A user may remove such a row, or replace it by setting its name. Both call `remove_skipped`, which TableReplica does for the
 //     names in `written`. Any other edit that adds a row of that name fails with conflict.
 //
 // Pure. Threads: any.

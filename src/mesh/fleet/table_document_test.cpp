@@ -28,7 +28,7 @@ constexpr std::array memo_table_fields{field<&MemoTable::version>("version").req
                                        field<&MemoTable::memos>("memos").required()};
 constinit const DocumentType MemoTable::document = document_type<MemoTable>(memo_table_fields);
 
-using Memos = TableCopy<MemoTable>;
+using Memos = TableReplica<MemoTable>;
 
 /// The first version that the writer `run` makes.
 Memos memos_written_by(std::uint64_t run, std::string_view text) {

@@ -1,5 +1,5 @@
 // TableFile: a replicated table in one file of the state directory, which all nodes of this machine share. `Table` is as
-// for TableCopy. A node replaces its copy only by one that includes it. The writer merges copies that have diverged.
+// for TableReplica. A node replaces its copy only by one that includes it. The writer merges copies that have diverged.
 //
 // Threads: the main loop.
 #pragma once
@@ -142,7 +142,7 @@ class TableFile final : public TableStore {
   }
 
  private:
-  using Copy = TableCopy<Table>;
+  using Copy = TableReplica<Table>;
   using Step = std::function<Result<void>(Copy&)>;
   struct Version {
     Copy copy;

@@ -16,8 +16,8 @@ template <class Table>
   std::optional<Table> edited;
   // A commit makes its checks before it runs the edit, and changes nothing if that fails.
   const Result<void> stopped = table.commit([&](Table& current) -> Result<void> {
-    const TableCopy<Table> before{current};
-    TableCopy<Table> next = before;
+    const TableReplica<Table> before{current};
+    TableReplica<Table> next = before;
     if (auto made = edit(next.table); !made) return made;
     if (auto settled = next.settle_skipped(before); !settled) return settled;
     if (serialise_table(next.table).size() > spec.format.max_bytes)

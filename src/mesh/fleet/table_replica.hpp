@@ -1,7 +1,7 @@
-// TableCopy: a replicated table with its Lineage. `Table` has the member `version`. It is a document (table_document.hpp), or has
+// TableReplica: a replicated table with its Lineage. `Table` has the member `version`. It is a document (table_document.hpp), or has
 // the functions `serialise` and `parse`.
-// Copies can be merged if it also has `rows` (table_rows.hpp). For rules across entries it may have `reconcile`, which is called on
-// the result with each of the two copies. An edit names in its optional member `written` the entries that a user has set, so that they
+// Replicas can be merged if it also has `rows` (table_rows.hpp). For rules across entries it may have `reconcile`, which is called on
+// the result with each of the two replicas. An edit names in its optional member `written` the entries that a user has set, so that they
 // count as changed even if their value is the same.
 //
 // Pure. Threads: any.
@@ -16,25 +16,25 @@
 namespace p2p {
 
 template <class Table>
-struct TableCopy {
+struct TableReplica {
   static constexpr bool has_rows = requires { Table::rows(); };
 
   Table table{};
   Lineage lineage{0};
 
-  [[nodiscard]] static Result<TableCopy> parse(std::string_view text) {
+  [[nodiscard]] static Result<TableReplica> parse(std::string_view text) {
     Result<Table> parsed = parse_table<Table>(text);
     if (!parsed) return fail(parsed.error());
     Result<Lineage> changes = lineage_of_table(text, parsed->version);
     if (!changes) return fail(changes.error());
-    return TableCopy{*std::move(parsed), *std::move(changes)};
+    return TableReplica{*std::move(parsed), *std::move(changes)};
   }
   [[nodiscard]] std::string text() const { return table_with_lineage(serialise_table(table), lineage); }
   [[nodiscard]] LineageEntries entries() const { return entries_of_table(serialise_table(table), rows()); }
-  [[nodiscard]] bool includes(const TableCopy& other) const { return lineage.includes(other.lineage); }
+  [[nodiscard]] bool includes(const TableReplica& other) const { return lineage.includes(other.lineage); }
 
   /// After an edit: the rows that a user has set replace skipped ones, and no other row may take their names.
-  [[nodiscard]] Result<void> settle_skipped([[maybe_unused]] const TableCopy& before) {
+  [[nodiscard]] Result<void> settle_skipped([[maybe_unused]] const TableReplica& before) {
     if constexpr (requires { Table::document; }) {
       if constexpr (requires { table.written; })
         for (const std::string& name : table.written) remove_skipped(table, name);
@@ -42,21 +42,21 @@ struct TableCopy {
     }
     return {};
   }
-  /// Records the edit that has made this copy of `before`.
-  void record(const Lineage::Change& change, const TableCopy& before) {
+  /// Records the edit that has made this replica of `before`.
+  void record(const Lineage::Change& change, const TableReplica& before) {
     LineageEntries old = before.entries();
     for (const std::string& name : take_written()) old.erase(name);
     lineage.record(change, old, entries());
   }
-  /// In place of `record`, for local mode, which has only one copy.
+  /// In place of `record`, for local mode, which has only one replica.
   void forget_lineage() {
     take_written();
     lineage = Lineage(table.version);
   }
 
   /// Returns what is superseded. That is all of `other` unless the result `fits`.
-  [[nodiscard]] Object merge(const TableCopy& other, std::uint64_t generation,
-                             const std::function<bool(const TableCopy&)>& fits) {
+  [[nodiscard]] Object merge(const TableReplica& other, std::uint64_t generation,
+                             const std::function<bool(const TableReplica&)>& fits) {
     const Table before = table;
     const LineageEntries own = entries(), others = other.entries();
     Lineage::Merged merged = lineage.merge(own, other.lineage, others, generation);

@@ -31,7 +31,7 @@ struct RunbookTable {
   /// One for each skipped row; not stored. It never runs, but has the row's schedule, so that a pause lasts and each due time
   /// is reported.
   std::vector<StoredRunbook> stand_ins{};
-  std::vector<std::string> written{};  ///< see TableCopy
+  std::vector<std::string> written{};  ///< see TableReplica
   UnknownMembers unknown{};
 
   /// These include the stand-ins, and are valid until the table changes. `all` is sorted by name.

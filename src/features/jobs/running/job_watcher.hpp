@@ -1,5 +1,6 @@
 // JobWatcher: whether a person has seen a job end. A connection does not prove that: it may be a script's, or a sleeping laptop's.
-// So a client that shows the job to a person says so in its reader's name, and takes its leave after it has shown the end.
+// So a client that shows the job to a person marks that in the name of its reader. After it has shown the job's end, it sends one
+// more request to close that reader.
 //
 // Threads: any.
 #pragma once

@@ -83,7 +83,7 @@ struct ScheduleTable {
   std::uint64_t version = 0;
   RowMap<ScheduleState> schedules{};
   std::vector<std::string> restores{};  ///< those for which the schedules have been paused
-  std::vector<std::string> written{};   ///< see TableCopy
+  std::vector<std::string> written{};   ///< see TableReplica
   UnknownMembers unknown{};
 
   /// Null unless this release cannot read the state of that schedule. Its claims are then unknown, so it must not run.
