@@ -280,7 +280,7 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
   }
   const std::uint64_t before = table_.snapshot().version;
   table_.propose(edit, [this, page, done = std::move(done)](const Result<Confirmations>& replicas) mutable {
-    if (!replicas) return done(fail(copies.error()));
+    if (!replicas) return done(fail(replicas.error()));
     if (!replicas->unreachable.empty() && !node_.leadership.store().is_shared())
       page->warnings->push_back("the standby " + names_text(replicas->unreachable) +
                                 " does not have this change yet");

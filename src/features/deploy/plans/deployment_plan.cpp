@@ -27,13 +27,13 @@ NodeRows fleet_rows(const FleetNodes& fleet) {
 }
 
 /// A machine that is off and not in the inventory must be selected by its id or its status.
-Result<ChosenNodes> choose(const DeploymentRequest& request, const FleetNodes& fleet) {
+Result<NodesInPlan> choose(const DeploymentRequest& request, const FleetNodes& fleet) {
   const NodeSelector select = request.select.resolved(fleet_rows(fleet));
   const std::vector<std::string> exact = select.exact_ids();
   for (const std::string& id : exact)
     if (find_node(fleet, id) == nullptr && !request.is_whole)
       return fail(Error(Errc::node_not_found, "no node " + id).with("hint", "p2p_admin nodes"));
-  ChosenNodes chosen;
+  NodesInPlan chosen;
   for (const FleetNode& node : fleet) {
     const bool is_gone = node.row.is_off() && !node.is_expected();
     if (select.matches(node.row) &&
@@ -47,12 +47,12 @@ Result<ChosenNodes> choose(const DeploymentRequest& request, const FleetNodes& f
 }
 
 /// Unlike a request, a stored selection may name machines that have since been removed.
-Result<ChosenNodes> choose_same(const Deployment* current, const std::string& service,
+Result<NodesInPlan> choose_same(const Deployment* current, const std::string& service,
                                 const FleetNodes& fleet) {
   if (current == nullptr || current->package.empty())
     return fail(Error(Errc::not_found, service + ": not deployed, so there is no selection to keep")
                     .with("hint", "select its nodes instead of using --same-nodes"));
-  ChosenNodes chosen;
+  NodesInPlan chosen;
   for (const FleetNode& node : fleet)
     if (node.is_expected() && current->candidates().matches(node.row)) chosen.push_back(&node);
   if (chosen.empty())
@@ -63,13 +63,13 @@ Result<ChosenNodes> choose_same(const Deployment* current, const std::string& se
 }
 
 /// Nodes that share a services folder cannot run different versions.
-ChosenNodes with_neighbours(const ChosenNodes& chosen, const FleetNodes& fleet) {
+NodesInPlan with_neighbours(const NodesInPlan& chosen, const FleetNodes& fleet) {
   std::set<std::string_view> ids, folders;
   for (const FleetNode* node : chosen) {
     ids.insert(node->id);
     if (!node->folder.empty()) folders.insert(node->folder);
   }
-  ChosenNodes all;
+  NodesInPlan all;
   for (const FleetNode& node : fleet)
     if (ids.contains(node.id) || (!node.is_off && folders.contains(node.folder))) all.push_back(&node);
   return all;
@@ -78,7 +78,7 @@ ChosenNodes with_neighbours(const ChosenNodes& chosen, const FleetNodes& fleet) 
 /// Each node decides by the stored selector whether the service belongs to it. Where that could differ from the plan, the
 /// ids are stored instead: services and states change, and a node that restarts must not lose its service. Nodes of
 /// earlier releases would ignore labels and facts, and take the service for theirs.
-NodeSelector settled(const NodeSelector& select, const ChosenNodes& chosen, const FleetNodes& fleet) {
+NodeSelector settled(const NodeSelector& select, const NodesInPlan& chosen, const FleetNodes& fleet) {
   const bool is_stable =
       select.services.empty() && select.status.empty() && select.labels.empty() && !select.among &&
       std::ranges::all_of(fleet, [&](const FleetNode& node) {
@@ -98,7 +98,7 @@ NodeSelector label_selector(const NodeSelector& select, const FleetNodes& fleet)
   return kept;
 }
 
-Result<void> check_by_hand(const DeploymentRequest& request, const ChosenNodes& chosen) {
+Result<void> check_by_hand(const DeploymentRequest& request, const NodesInPlan& chosen) {
   const auto by_hand = ids_of(chosen, [&](const FleetNode& node) {
     const ServiceReport* const report = node.report(request.service);
     return report != nullptr && report->is_by_hand && report->package != request.package;
@@ -111,7 +111,7 @@ Result<void> check_by_hand(const DeploymentRequest& request, const ChosenNodes& 
           .with("hint", "use --replace to overwrite it; a backup is kept for rollback"));
 }
 
-Result<void> check_settings(const DeploymentRequest& request, const ChosenNodes& chosen,
+Result<void> check_settings(const DeploymentRequest& request, const NodesInPlan& chosen,
                             const FleetNodes& fleet) {
   if (request.settings.empty()) return {};
   NodeRows coordinators, rows;
@@ -122,7 +122,7 @@ Result<void> check_settings(const DeploymentRequest& request, const ChosenNodes&
   return check_settings_known(request.settings, rows);
 }
 
-Result<void> check_canary(const Deployment& current, const ChosenNodes& chosen) {
+Result<void> check_canary(const Deployment& current, const NodesInPlan& chosen) {
   if (current.rollout.status == RolloutStatus::failed && !current.rollout.is_canary)
     return fail(
         Error(Errc::conflict, "canary: the last rollout of " + current.service + " stopped halfway")
@@ -149,7 +149,7 @@ Deployment::Canaries present_canaries(const Deployment& current) {
 
 /// A request keeps what it does not mention of the current copies, unless it is whole. `matching`: the nodes that it selects.
 Result<std::optional<Copies>> copies_for(const Deployment* current, const DeploymentRequest& request,
-                                         bool keeps_selection, const ChosenNodes& matching,
+                                         bool keeps_selection, const NodesInPlan& matching,
                                          const FleetNodes& fleet) {
   std::optional<Copies> copies = current != nullptr && !request.is_whole ? current->copies : std::nullopt;
   if (request.copies && !copies) copies.emplace();
@@ -203,7 +203,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                                    const FleetNodes& fleet, const Author& author) {
   const bool keeps_selection = request.keeps_selection || (current != nullptr && current->copies &&
                                                            request.select.empty() && !request.is_whole);
-  Result<ChosenNodes> chosen =
+  Result<NodesInPlan> chosen =
       keeps_selection ? choose_same(current, request.service, fleet) : choose(request, fleet);
   if (!chosen) return fail(chosen.error());
   // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.

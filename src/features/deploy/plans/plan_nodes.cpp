@@ -12,7 +12,7 @@
 
 namespace p2p {
 
-std::vector<std::string> ids_of(const ChosenNodes& nodes,
+std::vector<std::string> ids_of(const NodesInPlan& nodes,
                                 const std::function<bool(const FleetNode&)>& is_meant) {
   std::vector<std::string> ids;
   for (const FleetNode* node : nodes)
@@ -20,7 +20,7 @@ std::vector<std::string> ids_of(const ChosenNodes& nodes,
   return ids;
 }
 
-Result<ChosenNodes> choose_holders(const Deployment* current, Deployment& next, const FleetNodes& fleet) {
+Result<NodesInPlan> choose_holders(const Deployment* current, Deployment& next, const FleetNodes& fleet) {
   using State = CopySite::State;
   std::vector<CopySite> sites;
   std::vector<std::string> ids;
@@ -41,13 +41,13 @@ Result<ChosenNodes> choose_holders(const Deployment* current, Deployment& next, 
     return fail(
         Errc::conflict,
         "copies: every selected node is off, drained or runs an older p2p_admin; nothing was changed");
-  ChosenNodes chosen;
+  NodesInPlan chosen;
   for (const std::string& id : ids) chosen.push_back(find_node(fleet, id));
   next.select = selector_of_ids(std::move(ids));
   return chosen;
 }
 
-std::vector<RolloutNode> steps_for(ChosenNodes chosen, const Deployment& next, const Batch& batch) {
+std::vector<RolloutNode> steps_for(NodesInPlan chosen, const Deployment& next, const Batch& batch) {
   const std::string& service = next.service;
   // The copies that serve go last, so that others can take over from them.
   if (next.has_program_that_stops_first())
@@ -78,7 +78,7 @@ std::vector<std::string> nodes_losing_service(const Deployment& current, Deploym
   return ids;
 }
 
-Result<void> check_can_be_tried(const Deployment& next, bool is_canary, const ChosenNodes& chosen,
+Result<void> check_can_be_tried(const Deployment& next, bool is_canary, const NodesInPlan& chosen,
                                 const FleetNodes& fleet) {
   const auto is_usable = [](const FleetNode* node) { return !node->is_off && !node->is_unsuitable; };
   if (std::ranges::any_of(chosen, is_usable)) return {};

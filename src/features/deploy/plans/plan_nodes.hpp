@@ -13,17 +13,17 @@
 
 namespace p2p {
 
-using ChosenNodes = std::vector<const FleetNode*>;
+using NodesInPlan = std::vector<const FleetNode*>;
 
-[[nodiscard]] std::vector<std::string> ids_of(const ChosenNodes& nodes,
+[[nodiscard]] std::vector<std::string> ids_of(const NodesInPlan& nodes,
                                               const std::function<bool(const FleetNode&)>& is_meant);
 
 /// Sets `next.select` to the holders of its copies, and returns them. Those of `current` are preferred.
-[[nodiscard]] Result<ChosenNodes> choose_holders(const Deployment* current, Deployment& next,
+[[nodiscard]] Result<NodesInPlan> choose_holders(const Deployment* current, Deployment& next,
                                                  const FleetNodes& fleet);
 
 /// Assigns each node to a step of the rollout.
-[[nodiscard]] std::vector<RolloutNode> steps_for(ChosenNodes chosen, const Deployment& next,
+[[nodiscard]] std::vector<RolloutNode> steps_for(NodesInPlan chosen, const Deployment& next,
                                                  const Batch& batch);
 
 /// The nodes that have the service, or would get it on their return, and will not have it once `next` is done.
@@ -32,6 +32,6 @@ using ChosenNodes = std::vector<const FleetNode*>;
 
 /// Without a live node to try the version on, a canary proves nothing, and removals would end the service.
 [[nodiscard]] Result<void> check_can_be_tried(const Deployment& next, bool is_canary,
-                                              const ChosenNodes& chosen, const FleetNodes& fleet);
+                                              const NodesInPlan& chosen, const FleetNodes& fleet);
 
 }  // namespace p2p

@@ -42,7 +42,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
     next.copies = current.history.front().copies;
     next.asked = current.history.front().asked;
     if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
-    if (auto held = next.copies ? choose_holders(&current, next, fleet) : ChosenNodes(); !held)
+    if (auto held = next.copies ? choose_holders(&current, next, fleet) : NodesInPlan(); !held)
       return fail(held.error());
     next.history.erase(next.history.begin());
     // --replace was given for the nodes of the current selection.
@@ -50,7 +50,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
   }
   next.by = author.by;
   next.at = author.at;
-  ChosenNodes chosen;
+  NodesInPlan chosen;
   for (const FleetNode& node : fleet)
     if (node.is_expected() && next.select.matches(node.row) &&
         (!has_canaries || current.canaries.contains(node.id)))
