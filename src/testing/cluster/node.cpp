@@ -60,7 +60,8 @@ Peers::Network network_of(Node& node) {
                           Peers::TextDone done) { node.requests.send(std::move(request), std::move(done)); },
           .set_tag = [&node](std::string_view key,
                              std::string value) { node.gossip.set_tag(key, std::move(value)); },
-          .send_event = [&node](const std::string& name) { node.gossip.send_event(name); }};
+          .send_event = [&node](const std::string& name) { node.gossip.send_event(name); },
+          .rpc = &node.rpc};
 }
 
 }  // namespace

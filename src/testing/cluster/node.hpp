@@ -16,6 +16,7 @@
 #include "audit/node_audit.hpp"
 #include "etcd/etcd_store.hpp"
 #include "feature/feature.hpp"
+#include "registry/rpc_methods.hpp"
 #include "testing/cluster/disk.hpp"
 #include "testing/cluster/gossip.hpp"
 #include "testing/cluster/requests.hpp"
@@ -82,6 +83,11 @@ class Node {
   SimLoop loop;
   Gossip gossip{*this};
   Requests requests{*this};
+  /// The path of calls, for services and for the rights of callers. No call leaves the node.
+  MethodRegistry methods;
+  CallStatsTable call_stats;
+  CallRunner runner{methods, loop, call_stats.loop(0), nullptr, machine.id};
+  RPCMethods rpc{runner, nullptr, {}};
   /// The step of `stop` between `begin_stop` and `finish`.
   std::function<void(Job done)> stop_services = [](Job done) { done(); };
 
