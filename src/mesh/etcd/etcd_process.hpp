@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "base/log/log.hpp"
-#include "etcd/etcd_client.hpp"
 #include "etcd/etcd_folder.hpp"
+#include "etcd/etcd_gateway.hpp"
 #include "etcd/etcd_program.hpp"
 #include "net/processes/child_process.hpp"
 
@@ -52,7 +52,7 @@ class EtcdProcess {
 
   enum class Blame : std::uint8_t { unknown, trial_due, trial_passed, files };
   struct Trial {
-    EtcdClient client;
+    EtcdGateway client;
     std::unique_ptr<ChildProcess> child{};
   };
 

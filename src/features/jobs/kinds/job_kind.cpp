@@ -20,13 +20,14 @@ std::span<const JobKind* const> job_kinds() {
 
 JobTraits traits_of(const JobSpec& spec) {
   JobTraits traits = kind_of(spec).traits(spec);
-  if (spec.waits_for_jobs) traits.coordinator_level = std::max(traits.coordinator_level, patch_level);
+  if (spec.waits_for_jobs)
+    traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, patch_level);
   if (spec.keeps_available)
     traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, readiness_level);
   if (spec.runbook.name.empty()) return traits;
   traits.right = {.action = Action::runbook, .object = spec.runbook.name};
   traits.has_rivals = spec.batch.has_value();
-  traits.coordinator_level = std::max(traits.coordinator_level, runbooks_level);
+  traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, runbooks_level);
   return traits;
 }
 
