@@ -65,6 +65,7 @@ math(EXPR last "${last} - 1")
 foreach(i RANGE ${last})
   string(JSON folder MEMBER "${P2P_FLOORPLAN}" folders ${i})
   file(GLOB place src/*/${folder} src/${folder})   # testing is a group by itself
+  list(FILTER place EXCLUDE REGEX "/src/testing/[^/]+$")   # and its subfolders are no folders of the floor plan
   add_subdirectory(${place})
 endforeach()
 add_subdirectory(services/system)
