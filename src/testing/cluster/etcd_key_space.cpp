@@ -4,7 +4,7 @@
 #include <set>
 #include <stdexcept>
 
-#include <p2p/convert.hpp>
+#include <p2p/detail/base64.hpp>
 
 #include "etcd/store_mirror.hpp"
 

@@ -66,6 +66,11 @@ Peers::Network network_of(Node& node) {
 
 }  // namespace
 
+Machine::Machine(std::string name, bool can_coordinate)
+    : id(std::move(name)), is_coordinator(can_coordinate) {}
+
+Machine::~Machine() = default;
+
 bool Machine::responds() const { return node != nullptr && !node->loop.is_frozen(); }
 
 Node::Node(Cluster& its_cluster, Machine& its_machine)

@@ -29,7 +29,10 @@ class Cluster;
 class Node;
 
 struct Machine {
-  Machine(std::string name, bool can_coordinate) : id(std::move(name)), is_coordinator(can_coordinate) {}
+  Machine(std::string name, bool can_coordinate);
+  Machine(const Machine&) = delete;
+  Machine& operator=(const Machine&) = delete;
+  ~Machine();
 
   [[nodiscard]] std::filesystem::path state_path() const { return disk.path() / "state"; }
   /// Whether a node runs on it, and is not frozen.
