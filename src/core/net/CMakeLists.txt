@@ -1,4 +1,4 @@
-p2p_folder(net COLD "http_client/|processes/|addresses/(host|local|port|socket)|sockets/(connect[.]|dial|one_shot|socket_stand_in|udp|unix)|impl/(child|libcurl|machine_trust|proc_net|transfer)")
+p2p_folder(net)
 target_compile_definitions(p2p_net PUBLIC BOOST_ASIO_NO_DEPRECATED)
 target_link_libraries(p2p_net PUBLIC Boost::headers Threads::Threads PRIVATE fmt::fmt OpenSSL::SSL)
 find_package(CURL REQUIRED)
