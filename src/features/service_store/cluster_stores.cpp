@@ -129,6 +129,9 @@ void ClusterStores::run_on_document(const StoreRequests& requests, Ended done) {
   for (std::size_t i = 0; i < round.results.size(); ++i)
     if (requests[i].is_write() && round.results[i])
       std::ranges::move(requests[i].written_keys(), std::back_inserter(keys));
+  // An administrator who empties a misspelt store must not create it.
+  if (!changed && !files_.may_exist(name) && std::ranges::none_of(requests, &is_write_of_service))
+    keys.clear();
   files_.commit(name, std::move(changed), keys,
                 [round = std::move(round), done = std::move(done)](const Result<void>& committed) mutable {
                   done(std::move(round), committed);

@@ -51,8 +51,16 @@ class StoreFiles {
   void note_databases_merged() { are_databases_merged_ = true; }
   /// On a standby, which may not have any yet.
   [[nodiscard]] bool writer_has_databases() const { return writer_has_databases_; }
-  /// A key that a restore has lost may still be on the standby, so its removal is recorded too.
-  [[nodiscard]] bool records_removals() const { return has_gone_back_ && has_standby(); }
+  /// Whether removing an absent key is a change. The writer cannot always know that it has gone back in time:
+  ///
+  /// 1. The writer loses a store's files, or its disk is set back to a snapshot. The standby still has the key.
+  /// 2. A service deletes the key, which is absent on the writer, and gets a confirmation.
+  /// 3. The standby's replica is merged. Unless the removal was recorded, the key is back.
+  [[nodiscard]] bool records_removals() const { return has_standby(); }
+  /// Whether the writer has the store, or knows that it may have lost it.
+  [[nodiscard]] bool may_exist(const std::string& name) const {
+    return has_gone_back_ || replicas_.contains(name);
+  }
   [[nodiscard]] bool is_saved() const { return unsaved_.empty() && !is_saving_; }
   [[nodiscard]] bool is_saved(const std::string& name) const {
     return !unsaved_.contains(name) && !(is_saving_ && last_saved_ == name);

@@ -20,6 +20,6 @@ int main(int count, char** arguments) {
                      "documents were converted", "the writer was restored",
                      "the writer lost the files of a store", "a coordinator recovered alone",
                      "the standby returned a write", "a write was reported as superseded"},
-      .least_seeds = 25};
+      .least_seeds = 40};
   return p2p::sim::run_seeds(simulation, {arguments, static_cast<std::size_t>(count)});
 }
