@@ -43,7 +43,7 @@ TEST(Clock, spans_for_people_are_rounded) {
 
 TEST(Clock, converts_durations_to_numbers) {
   EXPECT_EQ(milliseconds(1500us), 1.5);
-  EXPECT_EQ(seconds(250ms), 0.25);
+  EXPECT_EQ(p2p::seconds(250ms), 0.25);
 }
 
 }  // namespace
