@@ -200,6 +200,8 @@ class DeployFeature final : public Feature {
   }
 
   [[nodiscard]] DeployInterfaces interfaces() { return {placements_, reservations_, drainer_, keeper_}; }
+  [[nodiscard]] DeploymentChanges& changes() { return changes_; }
+  [[nodiscard]] DeploymentReader& reader() { return reader_; }
 
   void tick() override {
     if (node_.is_stopping) return;
@@ -290,7 +292,7 @@ Result<InstalledDeploy> install_deploy(DeployContext& node, std::function<void(b
   const Result<std::filesystem::path> directory = node.state.directory("packages");
   if (!directory) return fail(directory.error());
   auto feature = std::make_unique<DeployFeature>(node, PackageStore(*directory), std::move(refuse_calls));
-  return InstalledDeploy{feature->interfaces(), std::move(feature)};
+  return InstalledDeploy{feature->interfaces(), feature->changes(), feature->reader(), std::move(feature)};
 }
 
 }  // namespace p2p

@@ -25,6 +25,9 @@ struct DeployInterfaces {
 
 struct InstalledDeploy {
   DeployInterfaces provided;
+  /// What the routes /deployments call, for a caller without HTTP such as a simulation.
+  DeploymentChanges& changes;
+  DeploymentReader& reader;
   std::unique_ptr<Feature> feature;
 };
 
