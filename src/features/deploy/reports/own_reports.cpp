@@ -9,6 +9,15 @@
 #include "framework/service_registry.hpp"
 
 namespace p2p {
+namespace {
+
+/// A removed service stays loaded for a moment after its folder is gone, and must not be taken for a manual copy.
+bool is_folder_gone(const std::filesystem::path& folder) {
+  std::error_code error;
+  return !std::filesystem::exists(folder, error) && !error;
+}
+
+}  // namespace
 
 OwnReports::OwnReports(DeployContext& node, DeploymentStore& table, const ServiceKeeper& keeper,
                        const Drainer& drainer)
@@ -35,6 +44,9 @@ void OwnReports::report(const std::string& from, std::uint64_t version, const st
   Value services = Value::array();
   for (const std::string& service : table_.snapshot().services()) {
     ServiceReport own = keeper_.report(service);
+    // This report may replace the one that a deployment has asked for, while that still waits for a slower node.
+    if (own.is_by_hand && is_folder_gone(std::filesystem::path(node_.config.services_dir) / service))
+      own.is_by_hand = false;
     if (auto readable = table_.snapshot().check_readable(service); !readable)
       own.error = readable.error().message();
     services.push_back(own.to_value());
@@ -61,9 +73,7 @@ void OwnReports::report_one(const std::string& service, std::move_only_function<
   ServiceReport own = keeper_.report(service);
   if (!own.is_by_hand) return done(std::move(own));
   const auto hash_of_folder = [folder = std::filesystem::path(node_.config.services_dir) / service] {
-    // A removed service stays loaded for a moment after its folder is gone.
-    if (std::error_code error; !std::filesystem::exists(folder, error) && !error)
-      return std::optional<std::string>();
+    if (is_folder_gone(folder)) return std::optional<std::string>();
     const Result<Package> package = pack_folder(folder);
     return std::optional(package ? package->hash : std::string());
   };
