@@ -1,287 +1,209 @@
-// p2p_service_simulation [FIRST [LAST]]: an hour of planned work and faults for each seed; by default 1 to 1000. A single
-// seed prints its history. The rules:
+// p2p_service_simulation: the real `deploy`, `leases` and `vars` run scripted services on simulated time. In each seed, an
+// administrator deploys, sets variables, drains and reboots for three minutes, amid faults. testing/cluster/seeds.hpp describes the
+// command line. The rules:
 //
-// 1. Planned work that reports plain success never takes the last ready copy, apart from an exclusive service's handover.
-// 2. Exclusive copies overlap only if a node is frozen, and one broken path costs no lease. Every third seed changes
-//    the failover time amid the faults.
-// 3. When faults end, every deployment that can be satisfied is ready within three minutes, and nothing moves afterwards.
+// 1. Planned work that reports plain success never takes the last ready copy, apart from an exclusive service's handover. A
+//    restart succeeds only when the machine's services are ready again.
+// 2. Exclusive copies never overlap, and one broken path costs no lease. Deployments change the failover time amid the faults.
+// 3. When the faults end, every service soon has its copies, with the deployed version and the stored values. Then nothing moves.
 // 4. Any shortfall of over a minute is listed as a problem.
 // 5. Programs, which every fourth seed has, get their time to stop, and a rollout stops one copy at a time.
-#include <charconv>
+// 6. No copy is stopped, no rollout fails and no deployment is refused as a manual copy without a reason.
+// 7. A confirmed change is not lost. If it is reported as successful, the version has passed a health check on each machine, and
+//    the copies have the value. No secret is logged.
+//
+// Rule 6 accepts any restart while a service is being changed or its machine has just returned. Rollouts still load some
+// versions twice, and a machine that returns starts the version in its folder even if that was rolled back meanwhile.
+#include <algorithm>
+#include <list>
 
-#include "tests/simulation/services/planned_work.hpp"
+#include "testing/cluster/seeds.hpp"
+#include "tests/simulation/services/deployer.hpp"
+#include "tests/simulation/services/drains.hpp"
+#include "tests/simulation/services/faults.hpp"
+#include "tests/simulation/services/restart_jobs.hpp"
+#include "tests/simulation/services/rules.hpp"
+#include "tests/simulation/services/variable_setter.hpp"
 
 namespace p2p::sim {
 namespace {
 
-constexpr Seconds faults_end = 50min, time_to_recover = 3min, run_length = 1h;
+constexpr std::chrono::seconds time_of_faults = 3min, time_to_recover = 3min, time_at_rest = 40s;
 
-class Scenario {
+class Story {
  public:
-  Scenario(unsigned seed, bool is_verbose) : cluster(seed, is_verbose) {}
-
-  void run() {
-    cluster.tick(1s);
-    deploy_all();
-    // In bursts, so that they overlap.
-    for (Seconds burst = 1min; burst < faults_end - 1min; burst += cluster.draw(5min, 20min))
-      for (std::size_t left = 2 + cluster.draw(4); left > 0; --left)
-        events_.emplace(cluster.began + burst + cluster.draw(0s, 50s), [this] { draw_event(); });
-    events_.emplace(cluster.began + faults_end, [this] { end_faults(); });
-    while (cluster.now() - cluster.began < run_length && cluster.violation.empty()) step();
+  Story(std::uint64_t seed, History& history) : seed_(seed), world_(seed, history) {
+    for (const Workload& workload : world_.workloads) deployers_.emplace_back(world_, workload);
   }
 
-  Cluster cluster;
+  void play() {
+    set_up();
+    cause_events();
+    end_faults();
+    settle("the cluster does not settle");
+    rest();
+    variables_.check_logs();
+  }
 
  private:
-  void deploy_all() {
-    const Value select = cluster.draw(4) == 0 ? Value() : Value{{"role", "worker"}};
-    const Value replacing = cluster.draw(3) == 0 ? Value(30'000) : Value();
-    const std::array<std::size_t, 3> copies{2 + cluster.draw(2), 1, 1};
-    for (std::size_t service = 0; service < copies.size(); ++service)
-      cluster.deploy(
-          service, '1',
-          {{"copies", copies.at(service)}, {"select", select}, {"replace_unhealthy_ms", replacing}});
-    cluster.deploy(3, '1', {{"select", Value{{"nodes", Value::array({"w01", "w02"})}}}});
-  }
+  [[nodiscard]] bool has_failed() const { return world_.history.has_failed(); }
 
-  [[nodiscard]] bool needs_quick_renewals() const {
-    return cluster.changes_failover && std::ranges::any_of(cluster.machines, [](const Machine& machine) {
-             return machine.cut_from != nullptr && !machine.copies.at(exclusive_service).installed.empty();
-           });
+  void set_up() {
+    Cluster& cluster = world_.cluster;
+    cluster.advance(2s);
+    for (std::uint64_t added = 0; added < seed_ % 3; ++added) {
+      if (!cluster.add_coordinator()) world_.history.fail("a coordinator cannot be added");
+      cluster.advance(2s);
+    }
+    for (const Instant end = world_.now() + 1min;
+         !variables_.is_idle() && world_.now() < end && !has_failed();) {
+      world_.step();
+      variables_.tick();
+    }
+    settle("the first deployments do not settle");
+    faults_.take_backup();
+    // Rule 5 needs an update of the program with a fixed port, on machines without trouble.
+    if (world_.runtime.are_programs && !has_failed()) deployers_.back().update();
+    cluster.set_random_faults(cluster.dice.one_in(3));
   }
 
   void step() {
-    constexpr Seconds long_step = CopyPlacer::leader_settles;
-    const bool is_quiet = !work_.is_busy() && !needs_quick_renewals() &&
-                          cluster.now() - cluster.changed_at > long_step &&
-                          (events_.empty() || events_.begin()->first > cluster.now() + long_step);
-    cluster.tick(is_quiet ? long_step : 1s);
-    work_.tick();
-    check_exclusive();
-    for (std::size_t service = 0; service < service_count; ++service) {
-      check_shortfall(service);
-      if (cluster.now() - cluster.began > faults_end + time_to_recover) check_recovery(service);
+    world_.step();
+    faults_.tick();
+    drains_.tick();
+    jobs_.tick();
+    variables_.tick();
+    for (Deployer& deployer : deployers_) {
+      deployer.tick();
+      shortfalls_.check(deployer.workload, deployer.is_deployed());
     }
-    while (!events_.empty() && events_.begin()->first <= cluster.now())
-      events_.extract(events_.begin()).mapped()();
+    if (!have_faults_ended_) return;
+    jobs_.cancel_all();
+    drains_.resume_all();
   }
 
-  // ---------------------------------------------------------------- events
-
-  /// The first machines get the first copies, so they are hit more often.
-  Machine& draw_machine() {
-    const std::size_t count = cluster.machines.size();
-    return cluster.machines[cluster.draw(3) == 0
-                                ? cluster.draw(count)
-                                : Cluster::coordinator_count + cluster.draw(std::min<std::size_t>(
-                                                                   count - Cluster::coordinator_count, 5))];
+  void pass(std::chrono::nanoseconds time) {
+    for (const Instant end = world_.now() + time; world_.now() < end && !has_failed();) step();
   }
 
-  template <class T>
-  void set_for(Seconds length, T& place, T value, T afterwards, const std::string& what) {
-    place = value;
-    cluster.log("for {} s: {}", length.count(), what);
-    events_.emplace(std::min(cluster.now() + length, cluster.began + faults_end - 1s),
-                    [this, &place, afterwards, what] {
-                      place = afterwards;
-                      cluster.log("over: {}", what);
-                    });
-  }
-
-  /// Sometimes the holder then loses all coordinators, and keeps running until its lease expires.
-  void change_failover() {
-    const Seconds time = std::array{10s, 10s, 20s, 40s}.at(cluster.draw(4));
-    cluster.disturbed_at = cluster.now();
-    if (cluster.draw(5) == 0)
-      cluster.restore(time);
-    else
-      cluster.deploy(exclusive_service, '1', {{"same_nodes", true}, {"failover_ms", time / 1ms}});
-    if (cluster.writer != nullptr && cluster.draw(3) == 0) cluster.writer->stop(10s, true, false);
-    for (Machine& machine : cluster.machines) {
-      if (!machine.works(exclusive_service) || cluster.draw(2) == 0) continue;
-      const Seconds length = cluster.draw(3s, 60s);
-      cluster.frozen_until = std::max(cluster.frozen_until, cluster.now() + length);
-      set_for(length, machine.is_isolated, true, false, machine.id + " is isolated");
-      ++cluster.counts["isolated holders"];
+  /// In bursts, so that some events overlap and others meet a calm cluster. Seeds differ in how many of them are faults.
+  void cause_events() {
+    Dice& dice = world_.cluster.dice;
+    const auto faults_in_ten = dice.pick<std::size_t>({0, 3, 3, 6});
+    for (const Instant end = world_.now() + time_of_faults; world_.now() < end && !has_failed();) {
+      pass(dice.one_in(5) ? dice.between(22s, 40s) : dice.between(0s, 6s));
+      if (dice.below(10) < faults_in_ten)
+        faults_.cause_one();
+      else
+        administer(dice);
     }
+    pass(20s);
   }
 
-  void draw_event() {
-    if (cluster.changes_failover && cluster.draw(4) == 0) return change_failover();
-    const std::size_t kind = cluster.draw(20);
-    if (kind < 4) return work_.start_job();
-    if (kind < 8) return work_.start_drain(draw_machine());
-    cluster.disturbed_at = cluster.now();
-    if (kind >= 10) return draw_fault(draw_machine());
-    const char version = kind == 8 ? bad_version : static_cast<char>('2' + cluster.draw(8));
-    cluster.deploy(cluster.draw(service_count), version, {{"same_nodes", true}});
+  void administer(Dice& dice) {
+    const std::size_t choice = dice.below(10);
+    if (choice < 2) return jobs_.start();
+    if (choice < 4)
+      return drains_.start(*dice.pick(dice.one_in(5) ? world_.cluster.members() : world_.workers()));
+    if (choice < 6) return variables_.change_something();
+    std::next(deployers_.begin(), static_cast<std::ptrdiff_t>(dice.below(deployers_.size())))
+        ->change_something();
   }
 
-  void draw_fault(Machine& machine) {
-    const std::size_t service = cluster.draw(service_count);
-    const Defect defect = cluster.draw(2) == 0 ? Defect::fails_to_start : Defect::unhealthy;
-    const std::string broken =
-        service_names.at(service) + (defect == Defect::unhealthy ? " is unhealthy" : " fails");
-    const Seconds brief = cluster.draw(3s, 90s), lasting = cluster.draw(1min, 30min);
-    switch (cluster.draw(9)) {
-      case 0:
-        return machine.stop(!machine.is_coordinator && cluster.draw(6) == 0 ? 2 * run_length : brief, true,
-                            false);
-      case 1: return cluster.writer == nullptr ? void() : cluster.writer->stop(brief, true, false);
-      case 2:
-        cluster.frozen_until = std::max(cluster.frozen_until, cluster.now() + brief);
-        return set_for(brief, machine.is_frozen, true, false, machine.id + " is frozen");
-      case 3:
-        if (machine.is_coordinator) return;
-        return set_for<const Machine*>(lasting, machine.cut_from, cluster.writer, nullptr,
-                                       machine.id + " is cut off from the writer");
-      case 4:
-        return set_for(lasting, machine.start_time, cluster.draw(20s, 80s), 2s,
-                       machine.id + " starts services slowly");
-      case 5:
-        return set_for(lasting / 3, cluster.common_defects.at(service), defect, Defect::none,
-                       broken + " everywhere");
-      default:
-        return set_for(lasting, machine.copies.at(service).defect, defect, Defect::none,
-                       broken + " on " + machine.id);
-    }
-  }
-
-  /// Some machines stay dead.
+  /// Sometimes a machine stays dead.
   void end_faults() {
-    work_.end_all();
-    for (Machine& machine : cluster.machines)
-      if (machine.back_at < cluster.began + run_length) machine.back_at = cluster.now();
+    world_.history.note("the faults end");
+    have_faults_ended_ = true;
+    faults_.repair_all();
+    variables_.wind_down();
+    for (Deployer& deployer : deployers_) deployer.wind_down();
+    if (!world_.cluster.dice.one_in(5)) return;
+    Machine& lost = world_.cluster.machine("w3");
+    world_.disturb(lost);
+    world_.site(lost).back_at = Instant::max();
+    world_.cluster.cut_power(lost);
   }
 
-  // ---------------------------------------------------------------- rules 2 to 4
-
-  void check_exclusive() {
-    const auto has_process = [](const Machine& machine) {
-      const Copy& copy = machine.copies.at(exclusive_service);
-      return (copy.runs || copy.starts_until || copy.stops_until) && !machine.is_frozen;
-    };
-    if (std::ranges::count_if(cluster.machines, has_process) > 1)
-      cluster.violate(2, "two exclusive copies run");
-  }
-
-  void check_recovery(std::size_t service) {
-    const Deployment& deployment = cluster.table->deployments[service];
-    std::size_t& wanted = possible_copies_.at(service);
-    if (wanted == 0)
-      wanted = static_cast<std::size_t>(std::ranges::count_if(cluster.fleet, [&](const FleetNode& node) {
-        return !node.is_off && deployment.candidates().matches(node.row);
-      }));
-    if (deployment.copies) wanted = std::min(wanted, deployment.copies->count);
-    // A version that no live machine could try is accepted.
-    if (deployment.package.starts_with(bad_version)) {
-      has_bad_version_ = true;
-    } else if (cluster.serving(service) != wanted) {
-      cluster.violate(3, fmt::format("{} has {} of {} ready copies", deployment.service,
-                                     cluster.serving(service), wanted));
+  /// Empty if the cluster is as the administrator wants it.
+  [[nodiscard]] std::string difference() {
+    for (const Machine* machine : world_.cluster.members())
+      if (world_.host(*machine) == nullptr && world_.site(*machine).back_at != Instant::max())
+        return machine->id + " has not returned";
+    if (!variables_.is_idle()) return "a change of a variable has not ended";
+    for (const Deployer& deployer : deployers_) {
+      if (!deployer.is_idle()) return "a change of " + deployer.workload.name + " has not ended";
+      if (std::string text = deployer.difference(); !text.empty()) return text;
     }
-    if (service + 1 == service_count && cluster.moved_at == cluster.now() && !has_bad_version_)
-      cluster.violate(3, "a copy has moved");
+    return variables_.difference();
   }
 
-  /// The problems of the machines themselves cover an unhealthy copy, and a deployment without a number of copies.
-  void check_shortfall(std::size_t service) {
-    const Deployment& deployment = cluster.table->deployments[service];
-    Instant& since = complete_at_.at(service);
-    if (!deployment.copies || cluster.writer == nullptr ||
-        cluster.serving(service) >= deployment.copies->count)
-      since = cluster.now();
-    if (cluster.now() - since <= 1min) return;
-    // If that node has stopped since its last report, `status` lists it as silent.
-    const auto is_unhealthy = [&](const FleetNode& node) {
-      const ServiceReport* const report = node.report(deployment.service);
-      return node.responds() && report != nullptr && report->readiness() == Readiness::unhealthy;
-    };
-    if (!cluster.shortfall(service).empty() || std::ranges::any_of(cluster.fleet, is_unhealthy)) {
-      ++cluster.counts["listed shortfalls"];
-      since = cluster.now() - 40s;  // looks again in 20 seconds
-    } else if (cluster.now() - since > 1min + 2 * CopyPlacer::max_report_age) {
-      cluster.violate(4, "the shortfall of " + deployment.service + " is not listed");
+  /// The cluster must be as wanted for a while, because its nodes notice the last faults late. Programs may have to stop several
+  /// times in a row.
+  void settle(const std::string& failure) {
+    const std::chrono::seconds time_to_notice = have_faults_ended_ ? 15s : 0s;
+    const Instant end = world_.now() + time_to_recover + 6 * world_.runtime.stop_time;
+    for (Instant differed_at = world_.now(); !has_failed() && world_.now() - differed_at <= time_to_notice;) {
+      step();
+      const std::string text = difference();
+      if (text.empty()) continue;
+      differed_at = world_.now();
+      if (world_.now() > end) world_.history.fail(failure + ": " + text);
     }
   }
 
-  PlannedWork work_{cluster};
-  std::multimap<Instant, std::function<void()>> events_;
-  std::array<Instant, service_count> complete_at_{cluster.began, cluster.began, cluster.began, cluster.began};
-  std::array<std::size_t, service_count> possible_copies_{};
-  bool has_bad_version_ = false;
+  void rest() {
+    const Instant settled_at = world_.now();
+    pass(time_at_rest);
+    if (world_.moved_at > settled_at) world_.history.fail("a copy has moved after the cluster had settled");
+    if (const std::string text = difference(); !text.empty())
+      world_.history.fail("the cluster had settled, but now " + text);
+  }
+
+  const std::uint64_t seed_;
+  World world_;
+  Faults faults_{world_};
+  Drains drains_{world_};
+  RestartJobs jobs_{world_};
+  VariableSetter variables_{world_};
+  std::list<Deployer> deployers_;
+  ShortfallWatch shortfalls_{world_};
+  bool have_faults_ended_ = false;
 };
 
-/// A simulation in which these never happen would prove nothing.
-bool has_met_all(Counts& counts) {
-  bool has_all = true;
-  for (const std::string_view situation : {"elections",
-                                           "jobs",
-                                           "successful restarts",
-                                           "failed restarts",
-                                           "complete drains",
-                                           "refused drains",
-                                           "drains with a copy that cannot move",
-                                           "seconds of waiting for another copy",
-                                           "outages with a warning",
-                                           "moves of an exclusive copy",
-                                           "moves of other copies",
-                                           "relayed lease requests",
-                                           "restores",
-                                           "isolated holders",
-                                           "elections after a failover was shortened",
-                                           "expired leases",
-                                           "rollbacks",
-                                           "listed shortfalls",
-                                           "slow stops of programs",
-                                           "programs stopped for an update",
-                                           "programs that outlived their node"}) {
-    fmt::print("{:8} {}\n", counts[situation], situation);
-    has_all = has_all && counts[situation] > 0;
-  }
-  return has_all;
-}
-
-int run_seeds(unsigned first, unsigned last) {
-  constexpr unsigned replay_interval = 100;
-  Counts counts;
-  unsigned failures = 0;
-  for (unsigned seed = first; seed <= last; ++seed) {
-    Scenario scenario(seed, first == last);
-    scenario.run();
-    if (seed % replay_interval == 0) {
-      Scenario replay(seed, false);
-      replay.run();
-      if (replay.cluster.counts != scenario.cluster.counts ||
-          to_stored(*replay.cluster.table) != to_stored(*scenario.cluster.table))
-        scenario.cluster.violation = "its replay differs";
-    }
-    for (const auto& [situation, count] : scenario.cluster.counts) counts[situation] += count;
-    if (scenario.cluster.violation.empty()) continue;
-    ++failures;
-    fmt::print("seed {}: {}\n", seed, scenario.cluster.violation);
-  }
-  const bool is_thorough = last - first < replay_interval || has_met_all(counts);
-  fmt::print("{} seeds, {} failed{}\n", last - first + 1, failures,
-             is_thorough ? "" : "; some situations never occurred");
-  return failures == 0 && is_thorough ? 0 : 1;
-}
-
-/// 0 if it is none.
-unsigned seed_in(std::string_view text) {
-  int seed = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), seed);
-  return end == text.end() && seed > 0 ? static_cast<unsigned>(seed) : 0;
+/// The rare ones need more seeds than an ordinary run has time for.
+std::vector<std::string> situations(bool with_rare_ones) {
+  std::vector<std::string> all{"a change of a variable was undone",
+                               "a copy got a new value",
+                               "a drain moved all copies",
+                               "a job waited for another copy",
+                               "a lease expired",
+                               "a lease moved",
+                               "a machine was rebooted",
+                               "a node was upgraded",
+                               "a program was stopped for an update",
+                               "a rollout succeeded",
+                               "a rollout was rolled back",
+                               "a service was removed",
+                               "missing copies were listed as a problem"};
+  if (with_rare_ones)
+    all.insert(all.end(),
+               {"a copy was stopped after another one had replaced it",
+                "a drain left a copy that could not move", "a drain was refused", "a planned restart failed",
+                "an earlier version was restored", "another coordinator was elected",
+                "planned work announced an outage", "the coordinator was restored from a backup",
+                "the holder of a lease needed a relay", "the writer changed during a rollout"});
+  return all;
 }
 
 }  // namespace
 }  // namespace p2p::sim
 
 int main(int count, char** arguments) {
-  const unsigned first = count > 1 ? p2p::sim::seed_in(arguments[1]) : 1;
-  const unsigned last = count > 1 ? p2p::sim::seed_in(arguments[count - 1]) : 1000;
-  if (count <= 3 && first > 0 && last >= first) return p2p::sim::run_seeds(first, last);
-  fmt::print(stderr, "usage: p2p_service_simulation [FIRST [LAST]], with seeds from 1 on\n");
-  return 2;
+  using namespace p2p::sim;
+  const bool is_long = count == 2 && std::string_view(arguments[1]) == "--long";
+  const Simulation simulation{
+      .play = [](std::uint64_t seed, History& history) { Story(seed, history).play(); },
+      .situations = situations(is_long),
+      .least_seeds = 7};
+  return run_seeds(simulation, {arguments, static_cast<std::size_t>(count)});
 }

@@ -1,0 +1,85 @@
+// World: the cluster of one seed, and what is true in it whatever its nodes believe: which processes exist, what is broken, and
+// when something last happened that may explain a restart or an outage.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "testing/cluster/cluster.hpp"
+#include "tests/simulation/services/boot_clock.hpp"
+#include "tests/simulation/services/versions.hpp"
+
+namespace p2p::sim {
+
+using namespace std::chrono_literals;
+
+class Host;
+class Process;
+
+enum class Defect { none, fails_to_start, unhealthy };
+
+/// What outlasts the nodes of a machine.
+struct Site {
+  Host* host = nullptr;                   ///< null while no node runs
+  std::map<std::string, Defect> defects;  ///< by service
+  bool is_slow = false;                   ///< in starting services
+  Instant back_at{};                      ///< when its node starts again
+  bool has_planned_work = false;          ///< a drain, or its turn in a job
+  int boots = 0;
+  Value saved_reboot;
+  Instant troubled_at{};        ///< when a fault or planned work last affected it
+  Instant cut_off_at{};         ///< when it last had no path to any coordinator
+  std::string last_copy_taken;  ///< the service that planned work on it has left without a ready copy
+  /// By service and number of the version: when it last passed a health check here.
+  std::map<std::pair<std::string, int>, Instant> passed_at;
+};
+
+class World {
+ public:
+  World(std::uint64_t seed, History& its_history);
+
+  /// Lets half a second pass, and starts the nodes that are due.
+  void step();
+  /// Stops the node in good order.
+  void restart(Machine& machine, std::chrono::nanoseconds downtime);
+
+  [[nodiscard]] Instant now() const { return history.clock.now(); }
+  [[nodiscard]] Site& site(const Machine& machine) { return sites_[machine.id]; }
+  [[nodiscard]] const Workload& workload(const std::string& name) const;
+  /// Null unless its node responds and is not stopping.
+  [[nodiscard]] Host* host(const Machine& machine);
+  [[nodiscard]] Host* writer();
+  [[nodiscard]] std::vector<Machine*> workers() const;
+  /// The ready copies of the service that accept calls, one for each machine.
+  [[nodiscard]] std::vector<const Process*> serving(const std::string& service);
+
+  /// Something has happened on the machine that the cluster needs a moment to notice.
+  void disturb(const Machine& machine) { disturbed_at = site(machine).troubled_at = now(); }
+  /// Whether the nodes can know which copies of the service are ready, and no administrator is changing it.
+  [[nodiscard]] bool is_calm(const std::string& service);
+  /// Whether a fault, a bad value or planned work has affected any machine since then.
+  [[nodiscard]] bool had_trouble_since(Instant time) const;
+
+  History& history;
+  const Runtime runtime;
+  const std::vector<Workload> workloads;
+  std::vector<Process*> processes;
+  Instant disturbed_at{};
+  Instant leases_at_risk_at{};  ///< when a coordinator was last missing
+  Instant restored_at{};
+  Instant bad_value_at{};  ///< when a variable may last have had a value that breaks its readers
+  Instant moved_at{};      ///< when a process last began to start or to stop
+  std::map<std::string, Instant> changed_at;  ///< by service: when a deployment or a variable last changed it
+  std::map<std::string, int> updating_to;     ///< by service: the version that a rollout is bringing
+  std::string last_lease_holder;
+
+ private:
+  const BootClock boot_clock_{history.clock};
+  std::map<std::string, Site> sites_;
+
+ public:
+  Cluster cluster;  ///< last, because its nodes use the other members
+};
+
+}  // namespace p2p::sim
