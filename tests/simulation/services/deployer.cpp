@@ -26,6 +26,12 @@ void Deployer::update() {
   deploy(*world_.writer(), {static_cast<int>(versions_.size()) + 1, Behaviour::good});
 }
 
+void Deployer::remove() {
+  const Host& writer = *world_.writer();
+  begin(Kind::remove, writer, "remove");
+  writer.changes().remove(workload.name, false, {}, administrator(), response_.from(writer.node.machine));
+}
+
 void Deployer::change_something() {
   const Host* const writer = world_.writer();
   if (writer == nullptr || response_.is_awaited() || !deployed_) return;
@@ -40,8 +46,7 @@ void Deployer::change_something() {
     return deploy(*writer, *deployed_);
   const std::size_t choice = dice_.below(12);
   if (choice < 2) {
-    begin(Kind::remove, *writer, "remove");
-    writer->changes().remove(workload.name, false, {}, administrator(), response_.from(machine));
+    remove();
   } else if (choice < 4) {
     begin(Kind::roll_back, *writer, "roll back");
     writer->changes().roll_back(workload.name, false, administrator(), response_.from(machine));

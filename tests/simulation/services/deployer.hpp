@@ -14,8 +14,9 @@ class Deployer {
 
   /// Makes a random change, unless one is in progress. A rollout that is in progress is sometimes undone.
   void change_something();
-  /// Deploys a new, good version. There must be a writer, and no change in progress.
+  /// These two need a writer, and that no change is in progress. `update` deploys a new, good version.
   void update();
+  void remove();
   /// From now on, it only deploys a good version where a bad one or none is deployed.
   void wind_down() { is_winding_down_ = true; }
   void tick();

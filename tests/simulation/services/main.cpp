@@ -62,9 +62,17 @@ class Story {
     }
     settle("the first deployments do not settle");
     faults_.take_backup();
-    // Rule 5 needs an update of the program with a fixed port, on machines without trouble.
-    if (world_.runtime.are_programs && !has_failed()) deployers_.back().update();
+    if (world_.runtime.are_programs && !has_failed()) stop_programs();
     cluster.set_random_faults(cluster.dice.one_in(3));
+  }
+
+  /// Rule 5 is strict only while there is no trouble, which is rare later on.
+  void stop_programs() {
+    for (Deployer& deployer : deployers_) {
+      if (deployer.workload.has_fixed_port) deployer.update();
+      if (deployer.workload.is_exclusive) deployer.remove();
+    }
+    pass(std::min<std::chrono::seconds>(world_.runtime.stop_time + 10s, 50s));
   }
 
   void step() {

@@ -13,7 +13,7 @@ constexpr std::chrono::seconds time_until_calm{20};
 /// Every fourth seed has programs. Some of them take longer to stop than a lease lasts, and than the writer waits for other services.
 Runtime runtime_of(std::uint64_t seed) {
   if (seed % 4 != 0) return {.stop_time = 1s};
-  return {.are_programs = true, .stop_time = seed % 8 == 0 ? 65s : 6s};
+  return {.are_programs = true, .stop_time = seed % 8 == 4 ? 65s : 6s};
 }
 
 }  // namespace
@@ -25,8 +25,11 @@ World::World(std::uint64_t seed, History& its_history)
                 {.name = "mail", .copies = 1},
                 {.name = "cron", .copies = 1, .is_exclusive = true},
                 {.name = "agent", .has_fixed_port = true}},
-      cluster(seed, history, {.workers = 3}, [this](Node& node) { node.keep<Host>(*this, node).install(); }) {
-}
+      cluster(seed, history, {.workers = 3}, [this](Node& node) {
+        node.keep<Host>(*this, node).install();
+        // Its start takes a moment, so that the nodes do not all tick at the same time.
+        node.loop.freeze_until(now() + node.cluster.dice.between(0ms, 990ms));
+      }) {}
 
 void World::step() {
   cluster.advance(500ms);
