@@ -11,19 +11,22 @@ function(slow seconds)
   set_tests_properties(${ARGN} PROPERTIES ENVIRONMENT_MODIFICATION P2P_NEEDS_REAL_ROOT=set:1)   # see testbed/user_namespace.py
 endfunction()
 
-takes(60 host.python_sdk)
 takes(35 simulation.store simulation.services)
-takes(30 mcp api.calls demo guide.web-pages network.quorum_history system)
+takes(30 mcp api.calls demo guide.web-pages system)
 takes(20 apply.access sso.expiry api.background api.rights api.long_calls)
-takes(10 cli.config_shown cli.hints host.node_sdk_conformance host.node_sdk_process)
-takes(20 access api.drain cli.events cluster api.exclusive)
+takes(10 cli.config_shown host.node_sdk_conformance host.node_sdk_process)
+takes(60 access)
+takes(20 gossip api.drain cli.events cluster api.exclusive)
 takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.look cli.problems cli.trial
-  guide.deploy-services guide.first-steps network.upgrade package.install)
+  guide.deploy-services guide.first-steps network.upgrade)
 takes(10 api.host_python api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
 
 slow(200 api.deploy browser.dashboard network.quorum)
 slow(15 choose_tests passed_parts check_tidy)   # they test the tools, not the program
+slow(15 docs phrases shellcheck sdk_budget)      # and these the repository
+slow(100 host.python_sdk)
+slow(40 network.quorum_history cli.hints package.install guide.README.ru)
 slow(60 browser.problems network.ending_access)
 slow(150 network.dial_out_faults network.quorum_failover)
 slow(120 network.quorum_etcd)
