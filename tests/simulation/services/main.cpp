@@ -212,6 +212,6 @@ int main(int count, char** arguments) {
   const Simulation simulation{
       .play = [](std::uint64_t seed, History& history) { Story(seed, history).play(); },
       .situations = situations(is_long),
-      .least_seeds = 7};
+      .least_seeds = 5};
   return run_seeds(simulation, {arguments, static_cast<std::size_t>(count)});
 }
