@@ -16,7 +16,7 @@ class Maintenance {
  public:
   /// Whether any service is deployed.
   [[nodiscard]] virtual bool has_services() const = 0;
-  /// Asks nobody. A copy whose node has not reported since `fresh_from` is `unheard`.
+  /// Uses the last reports, and sends no requests. A copy whose node has not reported since `fresh_from` is `unheard`.
   [[nodiscard]] virtual Availability availability(Instant fresh_from) const = 0;
   /// Asks the nodes about their copies, which takes a few seconds if one does not respond. Without services, `done` runs
   /// inside the call.

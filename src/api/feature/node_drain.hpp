@@ -22,7 +22,7 @@ class NodeDrain {
     std::string obstacle{};          ///< why it cannot move
     bool is_moving = false;
     bool is_needed = false;    ///< its replacement is not ready yet
-    bool is_stopping = false;  ///< a program, which has a time limit of its own for that
+    bool is_stopping = false;  ///< a program is stopping, within its own time limit
     bool is_program = false;
   };
   struct DrainOptions {
@@ -31,7 +31,7 @@ class NodeDrain {
   };
   /// The state of the services that stay on this node during its drain.
   struct DrainStatus {
-    bool is_asking = false;  ///< whether they may stop serving
+    bool is_asking = false;  ///< the node asks the writer whether they may stop serving
     std::string waits_for{};
     std::string refusal{};  ///< why the drain was given up; the node accepts calls
     std::vector<std::string> warnings{};

@@ -91,7 +91,7 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) 
   const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
                     slot->order == ServiceSlot::Order::run;
   const bool is_stopped = slot->order == ServiceSlot::Order::disable;
-  // A stopped copy keeps that order and its reason while it starts again.
+  // While a disabled copy starts again, its slot still has Order::disable and the old reason.
   const bool is_returning = slot->status == ServiceStatus::starting;
   const bool was_stopped =
       slot->reason && (slot->reason->step == "disabled" || slot->reason->step == "standby");
@@ -119,7 +119,7 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) 
 void reload_deployed(DeployContext& node, const std::string& name, ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) {
-    (void)node.loader.reload(name);  // a new one is found by itself too
+    (void)node.loader.reload(name);  // if this fails, the next scan finds the new folder
     return done({});
   }
   std::chrono::milliseconds limit = longest_reload;

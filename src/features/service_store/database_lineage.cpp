@@ -99,8 +99,7 @@ std::vector<StoreRow> combined_rows(const std::string& name, const StoreImage& o
   return rows;
 }
 
-/// The merge of the standby's image into the writer's. Its steps are those of ReplicaMerge in store_replica.cpp, where their
-/// scenarios are. Each returns the entries that are superseded.
+/// The merge of the standby's image into the writer's. Each step returns the entries that are superseded.
 class ImageMerge {
  public:
   ImageMerge(const std::string& name, StoreImage& writer, const StoreImage& standby, StoreSize room)
@@ -172,7 +171,7 @@ Result<void> begin_store_run(StoreDatabase& database, const std::string& name,
 Result<void> inherit_store_lineage(StoreDatabase& database, const StoreReplica& document) {
   const Result<StoreState> state = database.state();
   if (!state) return fail(state.error());
-  // Damage always has the same hash, but stores that began anew after it are not related.
+  // All damaged documents have the same hash, so the head is the origin. Otherwise unrelated stores would look related.
   const std::string& origin =
       document.origin == StoreReplica(truncated_store).hash ? state->head : document.origin;
   return database.set_notes(DatabaseLineage{origin, document.lineage, state->number}.notes(),
@@ -195,6 +194,12 @@ LineageOrder compare_lineages(const StoreImage& replica, const StoreImage& other
   return own.lineage.includes(others.lineage) ? LineageOrder::includes : LineageOrder::lacks_changes;
 }
 
+/// ReplicaMerge in store_replica.cpp has a scenario for each of the three cases:
+///
+/// 1. Both have the same origin, and are merged by their lineages. A writer that lacks the store takes the standby's image.
+/// 2. The writer's is a backup without a lineage. The standby wins, and the values that it replaces are kept as superseded.
+/// 3. Otherwise the writer's image stays, and the standby's differences are superseded. They are only dropped if the standby has an
+///    unconverted document, and the writer has neither been restored nor begun the store anew.
 MergedStore merge_store_images(const std::string& name, StoreImage own, const StoreImage& other,
                                std::uint64_t generation, StoreSize room, const std::string& head) {
   DatabaseLineage next = DatabaseLineage::of(own, name, own.rows);

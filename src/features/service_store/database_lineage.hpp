@@ -16,11 +16,11 @@ namespace p2p {
                                            const Lineage::Change& change);
 /// After `document` has been imported.
 [[nodiscard]] Result<void> inherit_store_lineage(StoreDatabase& database, const StoreReplica& document);
-/// What its conversion would give, without a head.
+/// The image that converting `document` would produce, without a head.
 [[nodiscard]] Result<StoreImage> image_of_document(const std::string& name, const StoreReplica& document);
 
 enum class LineageOrder { includes, lacks_changes, unrelated };
-/// What `replica` is to `other`. It needs no rows.
+/// Whether `replica` includes `other`, lacks some of its changes, or is unrelated. It reads no rows.
 [[nodiscard]] LineageOrder compare_lineages(const StoreImage& replica, const StoreImage& other);
 
 struct MergedStore {
@@ -33,7 +33,7 @@ struct MergedStore {
                                              const std::string& head);
 /// What is superseded if `kept` replaces `lost`.
 [[nodiscard]] Object lost_to(const std::string& name, const StoreImage& lost, const StoreImage& kept);
-/// In as many files as `status` needs to be able to read them.
+/// Saves the superseded entries, in files that are small enough for `status` to read.
 [[nodiscard]] Result<void> keep_superseded_rows(const StateDir& state, const std::string& name,
                                                 Object entries);
 

@@ -148,10 +148,10 @@ void EtcdEntries::confirm(const std::string& name, Done done) {
 
 void EtcdEntries::import(const std::string& name, Done done) {
   stores_[name].term.clear();
-  const auto copy = std::make_shared<EtcdImport>(EtcdKeys(control_, name), databases_);
+  const auto started = std::make_shared<EtcdImport>(EtcdKeys(control_, name), databases_);
   // The pass keeps its object alive.
-  copy->pass([&copied = *copy, done = std::move(done)](const Result<void>& passed) mutable {
-    done(passed && !copied.is_complete()
+  started->pass([&passing = *started, done = std::move(done)](const Result<void>& passed) mutable {
+    done(passed && !passing.is_complete()
              ? fail(store_not_reached("the store has changed during its import into etcd"))
              : passed);
   });

@@ -150,6 +150,10 @@ void StoreFiles::take_offer(const Value& message, NodeDone reply) {
   merge_offer();
 }
 
+/// 1. The standby finds that the writer's document lacks some of its changes. It keeps its own, and offers it.
+/// 2. The offer waits until no commit is under way, so that the merge starts from the last confirmed write.
+/// 3. The writer saves what is superseded, and then the merged document.
+/// 4. It responds with that document, and only then does the standby replace its own.
 void StoreFiles::merge_offer() {
   if (!offer_ || commit_) return;
   Offer offered = std::exchange(offer_, {}).value();

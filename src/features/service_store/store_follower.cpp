@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::chrono::seconds follower_lag_reported{10};  // longer than an election
 constexpr std::chrono::seconds follower_retry_pause{3};
-/// A restored writer serves no store meanwhile, and a merge may fail again and again.
+/// How long after its start a restored writer keeps waiting for merges. It serves no store until then, and a merge may fail repeatedly.
 constexpr std::chrono::seconds time_for_first_merges{50};
 
 bool has_all_heads(const Value& heads) {

@@ -97,6 +97,10 @@ Result<void> StoreFollower::check_merges() const {
   return fail(Errc::conflict, node_.peers.self() + " is not a writer with a standby");
 }
 
+/// 1. The standby finds that the writer's image lacks some of its changes. It keeps its own, and asks for a merge.
+/// 2. The writer fetches the standby's image, and pauses the store's rounds.
+/// 3. It saves what is superseded, and then the merged image. After a crash in between, the standby asks again.
+/// 4. The standby fetches the merged image, and only then replaces its own.
 void StoreFollower::serve_merge(const PeerCall& call, NodeDone reply) {
   if (auto allowed = check_store_peer(node_, call); !allowed) return reply(fail(allowed.error()));
   if (auto merges = check_merges(); !merges) return reply(fail(merges.error()));

@@ -224,7 +224,12 @@ bool EtcdStore::apply_documents() {
 
 std::string EtcdStore::new_term() const { return fmt::format("{} {:016x}", self(), parts_.random.next()); }
 
-/// Once the term is stored, earlier writers can commit nothing more, so the reading that follows has all of their changes.
+/// The handover between two writers:
+///
+/// 1. The writer sends a commit on the condition of its term, and is cut off before the response.
+/// 2. etcd elects this node's member, and this node stores a new term.
+/// 3. If the commit has arrived before that, the reading that follows has it. If it arrives later, its condition fails.
+/// 4. This node applies all that it has read, and only then begins to write.
 void EtcdStore::claim() {
   parts_.loop.cancel(std::exchange(timer_, 0));
   own_term_ = new_term();

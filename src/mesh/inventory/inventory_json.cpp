@@ -158,6 +158,11 @@ Value Inventory::document_with(Array rows, bool is_complete) const {
           {"machines", std::move(rows)}};
 }
 
+/// The sender's rows replace this node's, except for their labels and for when a machine was last seen:
+///
+/// 1. An administrator labels web-1, and this worker gets the signed labels.
+/// 2. The coordinator is restored from an earlier backup, and sends its rows without that change.
+/// 3. This worker keeps the newer labels, so that it can return them to the coordinator.
 Result<std::vector<std::string>> Inventory::merge(const Value& changes, bool is_own_file) {
   const Value& rows = changes["machines"];
   if (!is_count(changes["revision"], max_revision)) return invalid_inventory("revision");

@@ -9,7 +9,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds short_call_time{1};  // all new calls wait as long in each round
+constexpr std::chrono::seconds short_call_time{1};  // each round holds all new calls for up to this long
 constexpr std::chrono::milliseconds short_call_check{5}, long_call_check{100};
 /// Rounds before methods are held. Each can delay the update by the timeout of a method.
 constexpr int open_rounds = 5;

@@ -3,9 +3,9 @@
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds running_call_wait{5};   // new calls wait as long
+constexpr std::chrono::seconds running_call_wait{5};   // new calls are held for up to this long
 constexpr std::chrono::seconds stream_wait{1};         // while only streams run, which may never end
-constexpr std::chrono::seconds running_timer_wait{5};  // new calls wait as long, too
+constexpr std::chrono::seconds running_timer_wait{5};  // this holds new calls, too
 constexpr std::chrono::milliseconds running_call_check{5};
 constexpr std::string_view timers_step = "finish running timers";
 

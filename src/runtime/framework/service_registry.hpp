@@ -1,7 +1,7 @@
 // ServiceRegistry: the life cycle of this node's services: start, reload, restart and stop.
 //
 // hosting delivers a ServiceInstance for each folder. On a reload the new generation starts while the old one
-// serves; new calls switch over in one step, and a version that fails to start never replaces a working one.
+// is paused or, with `overlap`, serves; new calls switch over in one step, and a version that fails to start never replaces a working one.
 //
 // The registry owns one object for each related job, such as retries or the listings for proxies. Other folders use
 // those objects directly, through the accessors below. None of them knows the registry.

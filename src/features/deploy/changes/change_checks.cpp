@@ -50,7 +50,7 @@ Result<void> check_copies_survive(const ClusterContext& self, const Copies& copi
   return {};
 }
 
-/// Any coordinator may become the writer, and an older one would neither record nor respect the facts.
+/// Any coordinator may become the writer, and an older one would drop or ignore the deployment's ProgramFacts.
 Result<void> check_program(const ClusterContext& self, const DeploymentTable& table, const Deployment& next,
                            const FleetNodes& nodes) {
   if (!next.programs.contains(next.rollout.package) || next.rollout.is_rolling_back) return {};

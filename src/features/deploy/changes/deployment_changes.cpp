@@ -169,7 +169,8 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
     compare_deployments(table_.snapshot().find(service), *planned, *page.preview);
     return page;
   }
-  const bool was_skipped = !table_.snapshot().check_readable(service);  // only a removal has a plan then
+  // An unreadable row can only be removed; other changes have been refused earlier.
+  const bool was_skipped = !table_.snapshot().check_readable(service);
   if (auto raised = planned->copies ? table_.raise_format() : Result<void>(); !raised)
     return fail(raised.error());
   Differences differences;

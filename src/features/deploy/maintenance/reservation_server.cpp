@@ -82,7 +82,7 @@ void ReservationServer::decide_claims(const std::string& from, const Reservation
   if (open_claims_.size() == 1) begin_claim_round();
 }
 
-/// The requests of a batch of machines share one look at the fleet. A node that is slow to report does not delay them: its
+/// Claims that arrive together are decided from one poll of the nodes. A node that is slow to report does not delay them: its
 /// copies count as unknown until the next round.
 void ReservationServer::begin_claim_round() {
   std::set<std::string> claimed;

@@ -15,7 +15,7 @@ bool takes_down(const MachineClaim& claim, const std::string& node) {
   return claim.node == node || std::ranges::count(claim.dependants, node) > 0;
 }
 
-/// A machine that is about to go down is on, and one that asks to be drained is not drained, whatever gossip still says.
+/// Overrides stale gossip: a machine that asks to go down is alive, and one that asks to be drained is not drained yet.
 void correct_claimed_copies(const ReservationRequest& request, Availability& copies) {
   std::set<std::string_view> asking;
   for (const MachineClaim& claim : request.claims)
@@ -193,7 +193,7 @@ std::optional<Clearance> Reservations::awaited_work(const std::string& node, con
   for (auto [at, end] = entries_.equal_range(node); at != end; ++at) {
     const Entry& other = at->second;
     if (other.machine == own.machine || (own.is_one_batch && other.job == own.job)) return std::nullopt;
-    // If that machine fails, the job stops, and this one must not have given up waiting just before.
+    // Keep waiting for a machine of the same job: if it fails, the job stops before this one goes down.
     const bool is_sibling = other.job == own.job && other.machine == node;
     if (!other.job.empty())
       work = Clearance{is_sibling ? Verdict::queued : Verdict::wait,

@@ -8,7 +8,7 @@
 namespace p2p {
 namespace {
 
-/// A node that stops in order announces that it is draining, and then leaves.
+/// During a clean shutdown, a node announces that it is draining, and then leaves.
 bool is_in_planned_move(const Deployment& deployment, const ClusterView& view) {
   if (deployment.is_rolling()) return deployment.before && !deployment.before->package.empty();
   for (const auto& [id, move] : deployment.moves)
@@ -30,7 +30,7 @@ std::optional<std::uint64_t> PlacementLookup::epoch(std::string_view folder, std
   const ClusterViewPtr view = node_.peers.machines();
   const ClusterMember* const member = view->find(node);
   if (member == nullptr || deployment->is_exclusive()) return std::nullopt;
-  // Another machine could claim any folder.
+  // Nodes report their services folder themselves, so that is trusted only in local mode.
   NodeRows rows = node_.leadership.is_networked() ? NodeRows() : fleet_.neighbours_of(*member);
   rows.push_back(node_.view.row_of(*member));
   for (const NodeRow& row : rows)

@@ -46,7 +46,7 @@ class FleetView {
   void refresh(std::vector<std::string> ids, std::chrono::milliseconds max_age, Job done);
   /// Asks all `nodes_to_ask`. They also report on the service `also`, which need not be deployed.
   void ask_all(const std::string& also, Job done);
-  /// Asks those of `ids` that have responded to the previous `poll`, or have failed to.
+  /// Asks each of `ids` for a report, unless an earlier poll of that node is still in flight.
   void poll(const std::set<std::string>& ids, Job done);
 
  private:

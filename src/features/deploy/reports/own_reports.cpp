@@ -45,6 +45,7 @@ void OwnReports::report(const std::string& from, std::uint64_t version, const st
   for (const std::string& service : table_.snapshot().services()) {
     ServiceReport own = keeper_.report(service);
     // This report may replace the one that a deployment has asked for, while that still waits for a slower node.
+    // Looking up a name waits for no sync, so a stalled disk does not block the loop here.
     if (own.is_by_hand && is_folder_gone(std::filesystem::path(node_.config.services_dir) / service))
       own.is_by_hand = false;
     if (auto readable = table_.snapshot().check_readable(service); !readable)
@@ -64,7 +65,7 @@ void OwnReports::report(const std::string& from, std::uint64_t version, const st
   if (also.empty()) return done(std::move(page.set("services", std::move(services))));
   report_one(also, [page = std::move(page), services = std::move(services),
                     done = std::move(done)](ServiceReport own) mutable {
-    services.push_back(own.to_value());  // in place of an earlier one
+    services.push_back(own.to_value());  // the receiver keeps the last entry of each service
     done(std::move(page.set("services", std::move(services))));
   });
 }

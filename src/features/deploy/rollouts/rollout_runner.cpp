@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds rollout_report_age{700};
 void RolloutRunner::tick() { run_rollouts(rollout_report_age); }
 
 bool RolloutRunner::is_followed_closely(std::string_view service) const {
-  constexpr std::size_t max_nodes = 16;  // each look asks all of them
+  constexpr std::size_t max_nodes = 16;  // each check requests a report from every node
   const Deployment* const deployment = table_.snapshot().find(service);
   return deployment != nullptr && deployment->programs.contains(deployment->rollout.package) &&
          node_.peers.members()->members().size() <= max_nodes;

@@ -9,7 +9,8 @@
 
 namespace p2p {
 
-/// Waits for both, for 30 s at most: long enough that systemd's limit on the rate of restarts is never reached. Only a
+/// Waits until the address exists and the advertised name resolves, for 30 s at most. That is
+/// long enough that systemd's limit on the rate of restarts is never reached. Only a
 /// node that systemd has started waits; elsewhere the cause is more often a typing error.
 [[nodiscard]] Result<void> await_own_address(const Config& config, bool will_join, const Clock& clock,
                                              const PrintMessage& print);

@@ -20,7 +20,7 @@ namespace {
 
 constexpr int exit_try_again = 75, exit_refused = 78;  // EX_TEMPFAIL and EX_CONFIG of sysexits.h
 
-/// Found now, a limit has a name; later it is a crash or an error of something else.
+/// At the start, the error can name the limit. Later, it would show as a crash or as an unrelated error.
 Result<void> check_limits(std::vector<std::string>& warnings) {
   for (LowLimit& low : low_process_limits()) {
     if (low.is_fatal) return fail(Errc::unavailable, std::move(low.text));
@@ -63,7 +63,7 @@ Result<int> start_once(const NodeLaunch& launch, const std::optional<ManagedSett
                : fail(joined.error());
   std::ranges::move(warnings, std::back_inserter(config->warnings));
   const std::string state_dir = config->state_dir;
-  if (has_run) config->ready_fd = -1;  // it is closed
+  if (has_run) config->ready_fd = -1;  // the first start has closed it
   const auto read_again = [&launch, network = NetworkSettings(*config)] {
     Result<Config> changed = launch.read_config(std::nullopt);
     if (changed) network.complete(*changed);
