@@ -77,6 +77,7 @@ void ServiceRegistry::report_failure(const std::string& folder, FailureReason re
   if (!at.is_retry) at.has_given_up = false;
   finisher_.cancel_finishing(at);  // its candidate is no longer what the folder has
   at.folder_differs = true;
+  at.offered_content.clear();
   const Origin of_candidate = std::exchange(at.origin, Origin::folder);
   failures_.reject(at, std::move(reason));
   at.origin = of_candidate;
@@ -91,8 +92,14 @@ void ServiceRegistry::report_start_failure(const std::string& folder, FailureRea
   if (at.status == ServiceStatus::failed) failures_.give_up(at, std::move(reason.message));
 }
 
+/// The failure of another version must stay:
+///
+/// 1. A variable gets an invalid value, and reloads the service. A deployment has just replaced the folder.
+/// 2. The new version fails on that value, and the old one keeps running.
+/// 3. The value is undone. Without the failure, the deployment would take the running version for the new one.
 void ServiceRegistry::forget_failed_update(const std::string& folder) {
   Slot& at = slots_.get_or_add(folder);
+  if (at.running == nullptr || at.offered_content != at.running->instance().content_hash()) return;
   at.update_reason.reset();
   publisher_.notify_changed(at);
 }

@@ -74,7 +74,7 @@ class ServiceRegistry {
   /// Called when a service has stopped after `remove` or `disable`.
   std::function<void(const std::string& folder)> on_withdrawn;
 
-  /// The last reload has failed for a reason that is gone, and was not in the folder: its failure is no longer reported.
+  /// The last reload has failed for a reason that is gone. If it was one of the running version, its failure is no longer reported.
   void forget_failed_update(const std::string& folder);
 
   /// Stops the service and starts it again with a new object of the same code; calls wait meanwhile. A script is

@@ -136,6 +136,7 @@ void ServiceRegistry::offer(const std::string& folder, std::unique_ptr<ServiceIn
     at.has_given_up = false;
   }
   finisher_.cancel_finishing(at);
+  at.offered_content = instance->content_hash();
   ServiceOffer offer{std::move(instance), std::move(settings)};
   if (at.activity == Activity::idle && at.queued == nullptr) return make_candidate(at, std::move(offer));
   at.queue(std::move(offer));

@@ -71,6 +71,21 @@ TEST_F(ServiceReload, a_hundred_reloads_under_load_lose_no_call_and_leave_one_ob
   EXPECT_EQ(node.stats.running(), 0u);
 }
 
+TEST_F(ServiceReload, only_a_failed_reload_of_the_running_version_can_be_forgotten) {
+  const auto refusing = [] {
+    return initialize([](Planned&) -> Task<> { throw std::runtime_error("bad value"); });
+  };
+  node.offer("a", "a1");
+  node.offer("a", "a1", refusing());
+  ASSERT_FALSE(node.services.describe("a")["update"].is_null());
+  node.services.forget_failed_update("a");
+  EXPECT_TRUE(node.services.describe("a")["update"].is_null());
+
+  node.offer("a", "a2", refusing());
+  node.services.forget_failed_update("a");
+  EXPECT_FALSE(node.services.describe("a")["update"].is_null());
+}
+
 TEST_F(ServiceReload, a_version_that_fails_to_start_never_replaces_a_running_one) {
   node.offer("a", "a1");
   node.offer("a", "a2", initialize([](Planned&) -> Task<> { throw std::runtime_error("no database"); }));

@@ -106,10 +106,11 @@ struct ServiceSlot {
   std::optional<SettingsChange> applying;
   std::shared_ptr<Finishing> finishing;  ///< with Activity::finishing
   std::optional<FailureReason> reason, update_reason;
-  std::string problem;    ///< in the folder, which does not keep the service from running
-  std::string program;    ///< digest of its files; empty for the built-in service
-  bool has_page = false;  ///< the folder has a page for browsers
-  bool pending = false;   ///< the folder has changed and waits for the operator's reload
+  std::string offered_content;  ///< hash of the last offer; empty if a later load has failed before its offer
+  std::string problem;          ///< in the folder, which does not keep the service from running
+  std::string program;          ///< digest of its files; empty for the built-in service
+  bool has_page = false;        ///< the folder has a page for browsers
+  bool pending = false;         ///< the folder has changed and waits for the operator's reload
   std::string loaded_at;
   std::vector<Instant> failures;               ///< times of failed starts
   ServiceSettings::Restart restart_policy;     ///< limits for retries

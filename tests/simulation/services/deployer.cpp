@@ -35,7 +35,6 @@ void Deployer::remove() {
 void Deployer::change_something() {
   const Host* const writer = world_.writer();
   if (writer == nullptr || response_.is_awaited() || !deployed_) return;
-  if (workload.reads_variables && world_.is_reloading_invalid_value) return;
   const Machine& machine = writer->node.machine;
   if (change_) {
     if (change_->kind != Kind::deploy || !change_->confirmed_at) return;

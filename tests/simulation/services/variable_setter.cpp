@@ -38,8 +38,6 @@ void VariableSetter::set(const std::string& name, std::string_view prefix) {
                      .services = std::vector<std::string>{reading_service},
                      .healthy_for = 2s,
                      .reloads = world_.cluster.dice.one_in(3)};
-  if (prefix == invalid_value && world_.changed_at[reading_service] >= world_.now()) request.reloads = false;
-  world_.is_reloading_invalid_value = prefix == invalid_value && request.reloads;
   request.selection.nodes = {"*"};
   request.validate().value();
   world_.history.note(
@@ -53,7 +51,6 @@ void VariableSetter::tick() {
   const auto is_bad = [](const auto& each) { return !each.second.value.starts_with(good_value); };
   if (stored_.size() < 2 || std::ranges::any_of(stored_, is_bad)) world_.bad_value_at = world_.now();
   if (!change_) {
-    world_.is_reloading_invalid_value = false;
     if (const std::string name = name_to_set(); !name.empty() && world_.now() >= next_try_)
       set(name, good_value);
     return;

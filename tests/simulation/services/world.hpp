@@ -14,7 +14,7 @@ namespace p2p::sim {
 
 using namespace std::chrono_literals;
 
-class Host;  // NOLINT(cppcoreguidelines-virtual-class-destructor): it is final
+class Host;
 class Process;
 
 enum class Defect { none, fails_to_start, unhealthy };
@@ -73,9 +73,6 @@ class World {
   std::map<std::string, Instant> changed_at;  ///< by service: when a deployment or a variable last changed it
   std::map<std::string, int> updating_to;     ///< by service: the version that a rollout is bringing
   std::string last_lease_holder;
-  /// No rollout of a reader may overlap such a change, because of a known fault: its reload loads the new version, which
-  /// fails. Undoing the value then forgets that failure, and the rollout succeeds although the old version still runs.
-  bool is_reloading_invalid_value = false;
 
  private:
   const BootClock boot_clock_{history.clock};
