@@ -68,7 +68,8 @@ class Etcd:
 
 class StandIn(Etcd):
     def __init__(self):
-        self.process = subprocess.Popen([os.environ["P2P_ETCD_STAND_IN"]], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        program = os.environ["P2P_ETCD_STAND_IN"]
+        self.process = subprocess.Popen([program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def send(self, path, request):
         print(json.dumps({"path": path, "request": request}), file=self.process.stdin, flush=True)
@@ -82,9 +83,9 @@ class Real(Etcd):
         self.folder = tempfile.TemporaryDirectory()
         self.url, peer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
         self.process = subprocess.Popen(
-            ["etcd", f"--data-dir={self.folder.name}/data", f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}",
-             f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}",
-             "--logger=zap", "--log-level=error"])
+            ["etcd", f"--data-dir={self.folder.name}/data", f"--listen-client-urls={self.url}",
+             f"--advertise-client-urls={self.url}", f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
+             f"--initial-cluster=default={peer}", "--logger=zap", "--log-level=error"])
 
     def send(self, path, request):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -21,6 +21,7 @@ struct FeatureWiring {
   explicit FeatureWiring(const NodeContext& common) : node(common) {}
 
   const NodeContext& node;
+  const ClusterContext& cluster = node;  ///< the part with which the smaller contexts begin
 
   Provided<MachineInventory> inventory;
   Provided<Variables> vars;
@@ -34,18 +35,18 @@ struct FeatureWiring {
 
   AccessContext for_access{node, vars, placements, maintenance, jobs};
   ControlContext for_control{node, inventory, maintenance, drain};
-  DeployContext for_deploy{node,          node.config, node.view,
+  DeployContext for_deploy{cluster,       node.config, node.view,
                            node.services, node.health, node.services_folder,
                            node.actions,  vars,        notifications};
   EndpointsContext for_endpoints{node, placements};
   HubsContext for_hubs{node, vars, maintenance};
   JobsContext for_jobs{node, inventory, vars, fact_source, placements, maintenance, drain, notifications};
-  LeasesContext for_leases{node, node.view, node.services, node.services_folder, placements};
+  LeasesContext for_leases{cluster, node.view, node.services, node.services_folder, placements};
   NotifyContext for_notify{node, inventory, placements, jobs};
-  ServiceStoreContext for_service_store{node, std::bind_front(&FeatureWiring::folder_of, this),
+  ServiceStoreContext for_service_store{cluster, std::bind_front(&FeatureWiring::folder_of, this),
                                         std::bind_front(&FeatureWiring::has_folder, this), placements,
                                         store_problems};
-  VarsContext for_vars{node, node.services, node.health, node.services_folder, notifications};
+  VarsContext for_vars{cluster, node.services, node.health, node.services_folder, notifications};
 
  private:
   [[nodiscard]] std::optional<std::string> folder_of(std::string_view service) const {
