@@ -1,9 +1,8 @@
 """Compiled services that tests share, kept beside the program from one test to the next.
 
 A node looks in `build/` of its state directory before it compiles (src/runtime/hosting/compiling/build_store.hpp).
-It gets what an earlier
-node made of the same files, and judges by itself whether that still holds: a newer header or compiler, and it compiles. What is
-there to be compiled is put into the folder without this.
+It gets what an earlier node made of the same files, and judges by itself whether that still holds: a newer header or compiler,
+and it compiles. What is there to be compiled is put into the folder without this.
 """
 
 import contextlib
