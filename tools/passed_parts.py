@@ -55,8 +55,10 @@ def hash_of(part: str) -> str:
 
 
 def read_record() -> dict[str, Pass]:
-    """A line that cannot be read, as after a conflict in git, leaves its part due."""
+    """A line that cannot be read leaves its part due. A conflict of git leaves all due, since one side may have failed."""
     text = RECORD.read_text(encoding="utf-8-sig", errors="replace") if RECORD.exists() else ""
+    if re.search(r"(?m)^<{7}", text):
+        return {}
     return {part: Pass(inputs, date) for part, inputs, date in re.findall(r"(?m)^(\w+) +([0-9a-f]{16}) +(\S+)$", text)}
 
 

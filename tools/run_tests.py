@@ -102,11 +102,17 @@ def sanitizer_settings() -> dict[str, str]:
     return {name: f"external_symbolizer_path={path}:{value}:{os.environ.get(name, '')}" for name, value in settings.items()}
 
 
+def environment_of_tests() -> dict[str, str]:
+    """Without the variables that would make tests select fewer cases, or overwrite what they compare with."""
+    kept = {name: value for name, value in os.environ.items() if not name.startswith(("GTEST_", "P2P_GOLDEN_WRITE"))}
+    return kept | sanitizer_settings()
+
+
 def run_ctest(tree: str, report: pathlib.Path, arguments: list[str]) -> tuple[int, dict[str, Failure]]:
     command = ["ctest", "--test-dir", tree, "--output-on-failure", "--no-tests=error", "--output-junit", str(report),
                "--test-output-size-failed", str(LONGEST_OUTPUT), "--test-output-size-passed", str(LONGEST_OUTPUT), *arguments]
     # Tests see no terminal, wherever this is started: the demo would go on until Ctrl-C.
-    code = subprocess.run(command, env=os.environ | sanitizer_settings(), stdin=subprocess.DEVNULL, check=False).returncode
+    code = subprocess.run(command, env=environment_of_tests(), stdin=subprocess.DEVNULL, check=False).returncode
     return code, failed_tests(report) if code != 0 and report.exists() else {}
 
 

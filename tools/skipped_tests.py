@@ -15,6 +15,10 @@ EXPECTED = pathlib.Path("tests/schedule/expected_skips.txt")
 REASONS = [re.compile(pattern, re.MULTILINE) for pattern in
            (r"""(?:^|[.]{3} )skipped ['"](.*)['"]$""", r"^\S+:\d+: Skipped\n(.*)", r"^ *ok \d+ .*# SKIP ?(.*)")]
 
+# Cases that were left out without a reason: by unittest or GoogleTest, which found none or had disabled some, and by pytest.
+UNEXPLAINED = re.compile(r"^Ran 0 tests|^\[  PASSED  \] 0 tests|YOU HAVE \d+ DISABLED TEST|\d+ skipped.* in [\d.]+s",
+                         re.MULTILINE)
+
 Skips = dict[str, list[str]]   # the names of tests, by reason
 
 
@@ -25,6 +29,8 @@ def reasons_in(output: str, has_run: bool) -> list[str]:
         reasons = [output.strip().rpartition("\n")[2].removeprefix("skipped: ")]
     if not reasons and "\nOK (skipped=" in output:
         reasons = [""]
+    if not reasons:
+        reasons = UNEXPLAINED.findall(output)
     return sorted({reason or "no reason was given" for reason in reasons})
 
 

@@ -31,6 +31,11 @@ class Resuming(Repository):
         self.append("a/new", "")
         self.assertEqual(self.runs("--all"), {"quick"})
 
+    def test_a_conflict_in_the_record_leaves_its_parts_due(self):
+        self.runs("--part=program")
+        self.append("tests/schedule/passed.txt", "<<<<<<< ours\n=======\n>>>>>>> theirs\n")
+        self.assertRegex(self.output("bash", "run", "0", "--status", code=1), "program +due")
+
     def test_a_skip_a_later_failure_or_an_edit_during_the_run_leaves_a_part_due(self):
         def assert_due():
             self.assertRegex(self.output("bash", "run", "0", "--status", code=1), "program +due +no pass")

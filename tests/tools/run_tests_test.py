@@ -4,6 +4,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 from testbed import RUN
 
@@ -49,6 +50,14 @@ class RunTests(unittest.TestCase):
                       arguments=("--skips", "list"), more="set_tests_properties(script silent PROPERTIES SKIP_RETURN_CODE 77)")
         self.assertCountEqual((self.tree / "list").read_text().splitlines(),
                               ["python\tno nginx", "script\tno curl", "google\tneeds root", "silent\tno reason was given"])
+
+    def test_a_program_that_runs_no_case_counts_as_skipped(self):
+        self.run_tool(("empty", "echo '[  PASSED  ] 0 tests.'"), arguments=("--skips", "skips"))
+        self.assertEqual((self.tree / "skips").read_text(), "empty\t[  PASSED  ] 0 tests\n")
+
+    def test_a_filter_in_the_environment_does_not_reach_the_tests(self):
+        with unittest.mock.patch.dict("os.environ", GTEST_FILTER="nothing"):
+            self.assertEqual(self.run_tool(("all", 'test -z "$GTEST_FILTER"'), arguments=()).returncode, 0)
 
     def test_many_failures_are_not_repeated(self):
         run = self.run_tool(*(self.fails_once(f"t{i}", "ValueError") for i in range(11)))
