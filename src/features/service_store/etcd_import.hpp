@@ -4,6 +4,8 @@
 // Threads: the main loop. Lifetime: a pass keeps it alive. Limits: it holds all keys and versions in memory.
 #pragma once
 
+#include <deque>
+
 #include "database/store_databases.hpp"
 #include "service_store/etcd_keys.hpp"
 
