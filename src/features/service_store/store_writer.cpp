@@ -87,8 +87,9 @@ void StoreWriter::schedule() {
 }
 
 StoreBatch StoreWriter::take_round(Instant now) {
-  if (pauses_.is_in_round()) return {};
+  // This comes first, because `begin_round` would otherwise keep setting its timer to a time that has passed.
   std::erase_if(next_commit_, [now](const auto& each) { return each.second <= now; });
+  if (pauses_.is_in_round()) return {};
   std::string name;
   std::size_t count = 0, bytes = 0;
   return queue_.take([&](const QueuedStoreRequest& each) {

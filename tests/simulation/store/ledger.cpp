@@ -23,6 +23,7 @@ void Ledger::confirm(const StoreKey& key, Write write) {
   write.confirmed_after = last_number_;
   entry.confirmed = write;
   entry.promise = Promise::survives;
+  entry.lost.clear();
   std::erase_if(entry.unknown,
                 [&](const Write& each) { return each.sent_at + longest_unknown_write < write.sent_at; });
 }
@@ -45,6 +46,7 @@ bool Ledger::has_write(const SavedStores& saved, const StoreKey& key, const Writ
 
 void Ledger::go_back(const SavedStores& writers, const SavedStores& standbys) {
   for (auto& [key, entry] : entries_) {
+    entry.unknown.insert(entry.unknown.end(), entry.lost.begin(), entry.lost.end());
     if (has_write(writers, key, entry.confirmed)) continue;
     entry.promise =
         has_write(standbys, key, entry.confirmed) ? Promise::survives_or_is_reported : Promise::none;
@@ -63,7 +65,10 @@ void Ledger::settle(const StoreKey& key, const Content& found,
     else
       fail_at(key, found, ", which the standby had, and which is not reported as superseded");
   }
-  entry = {.confirmed = {found, history_.clock.now(), last_number_}, .unknown = {}};
+  if (found != entry.confirmed.content) entry.lost.push_back(entry.confirmed);
+  entry.confirmed = {found, history_.clock.now(), last_number_};
+  entry.unknown.clear();
+  entry.promise = Promise::survives;
 }
 
 void Ledger::fail_at(const StoreKey& key, const Content& found, std::string_view remark) {

@@ -40,6 +40,7 @@ class Ledger {
     Write confirmed;
     std::vector<Write> unknown;
     Promise promise = Promise::survives;
+    std::vector<Write> lost{};  ///< confirmed after the write that counts now; a backup may still have them
 
     [[nodiscard]] bool allows(const Content& found) const;
   };
