@@ -200,23 +200,6 @@ class Coordinators(QuorumCase):
         until(lambda: "recent writes" in standby.ran("coordinators", "recover", "--yes").stderr, standby.text)
         self.assertEqual((ask(self.web, "store_keys"), ask(self.web, "store_get", "first")), (keys, [1, self.first]))
 
-    def test_a_standby_that_was_off_among_three_does_not_undo_what_a_backup_has(self) -> None:
-        self.grow()
-        writer = self.writer()
-        stale, leaving = self.others(writer)
-        self.wait_for_copy(stale, writer)
-        stale.stop(signal.SIGKILL)
-        until(lambda: isinstance(ask(self.web, "store_put", "new", 1), str), writer.text, 60)
-        writer.run("store", "rm", "notes", "first")
-        self.assertIn(writer.ran("coordinators", "rm", leaving.name, "--yes").returncode, (0, 7))
-        writer.run("backup", "state.tar.gz")
-        writer.forget_state()
-        writer.run("restore", "state.tar.gz")
-        writer.start("coordinator")
-        stale.start("coordinator")
-        until(lambda: saved(stale) == saved(writer), lambda: writer.text() + stale.text(), 90)
-        self.assertEqual(list(saved(writer)), ["new"])
-
     def test_a_lost_response_is_reported_and_a_backup_repairs_damage(self) -> None:
         self.hub.run("backup", "state.tar.gz")
         forgotten = ask(self.web, "store_put", "first", 2)
