@@ -55,6 +55,8 @@ void Process::finish_start(const Value& config) {
   world_.history.note(title() + " works");
   state_ = State::working;
   working_since_ = world_.now();
+  if (is_ready() && world_.serving(launch.service).size() + 1 >= world_.workload(launch.service).wanted())
+    world_.complete_at[launch.service] = world_.now();
 }
 
 void Process::configure(const Value& config) {
@@ -80,7 +82,6 @@ Instant Process::begin_stop() {
   world_.history.note(title() + " stops");
   check_stop(world_, *this);
   state_ = State::stopping;
-  stopping_since_ = world_.now();
   return world_.now() + world_.runtime.stop_time;
 }
 

@@ -56,8 +56,6 @@ class Process {
   /// From the beginning of its start to the end of its stop.
   [[nodiscard]] bool is_active() const { return state_ != State::spawned && state_ != State::ended; }
   [[nodiscard]] bool is_ready() const;
-  /// Once it has begun to stop.
-  [[nodiscard]] Instant::duration time_at_work() const { return stopping_since_ - working_since_; }
   [[nodiscard]] const Value& config() const { return config_; }
   /// "shop 3 good on w1"
   [[nodiscard]] std::string title() const;
@@ -71,7 +69,7 @@ class Process {
 
   World& world_;
   State state_ = State::spawned;
-  Instant working_since_{}, stopping_since_{};
+  Instant working_since_{};
   bool is_fenced_ = false;  // its lease has expired
   Value config_ = Value::object();
   std::string exit_reason_;

@@ -169,11 +169,19 @@ void RestartJobs::finish_turn(Run& run, std::size_t index, const CommandEnd& end
 
 void RestartJobs::check_return(const Machine& machine, const Turn& turn) {
   const Host* const host = world_.host(machine);
-  for (const std::string& service : turn.ready_services)
-    if (host != nullptr && world_.is_calm(service) && host->ready_process(service) == nullptr &&
-        host->deploy().placements.selects(service, machine.id))
+  if (host == nullptr) return;
+  for (const std::string& service : turn.ready_services) {
+    const auto is_holder = [&](const Machine* each) {
+      return host->deploy().placements.selects(service, each->id);
+    };
+    // A copy that has been replaced stays placed until it has stopped, and the job does not wait for it.
+    const bool has_replacement = std::cmp_greater(std::ranges::count_if(world_.cluster.members(), is_holder),
+                                                  world_.workload(service).wanted());
+    if (world_.is_calm(service) && host->ready_process(service) == nullptr && is_holder(&machine) &&
+        !has_replacement)
       world_.history.fail(
           fmt::format("the restart of {} is ok, but {} is not ready again", machine.id, service));
+  }
 }
 
 }  // namespace p2p::sim

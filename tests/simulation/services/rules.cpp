@@ -85,9 +85,6 @@ void check_stop(World& world, const Process& process) {
 void check_lost_lease(World& world, const Process& process) {
   constexpr std::chrono::seconds longest_lease{40};
   world.history.count("a lease expired");
-  // A known gap: the writer does not wait for a copy that it takes for starting. If that is a program which has just become
-  // ready, it has only the rest of its lease to stop.
-  if (process.state() == Process::State::stopping && process.time_at_work() < 10s) return;
   const Instant risk_at = std::max(world.leases_at_risk_at, world.site(*process.launch.machine).cut_off_at);
   if (world.now() - risk_at > longest_lease && !world.cluster.has_random_faults())
     world.history.fail(process.title() + " has lost its lease, although it had a path to the writer");
@@ -126,7 +123,8 @@ void ShortfallWatch::check(const Workload& workload, bool is_deployed) {
     unlisted_since_.erase(workload.name);
     return;
   }
-  const Instant since = unlisted_since_.try_emplace(workload.name, world_.now()).first->second;
+  const Instant since = std::max(unlisted_since_.try_emplace(workload.name, world_.now()).first->second,
+                                 world_.complete_at[workload.name]);
   if (world_.now() - since < longest_unlisted / 2) return;
   if (is_listed(*writer, workload.name)) {
     world_.history.count("missing copies were listed as a problem");

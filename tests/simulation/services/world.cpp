@@ -9,6 +9,8 @@ namespace {
 
 /// Longer than gossip needs to notice a death, and than two health checks and a report take.
 constexpr std::chrono::seconds time_until_calm{20};
+/// A program stops this long after its node has decided so.
+constexpr std::chrono::seconds linger_of_programs{5};
 
 /// Every fourth seed has programs. Some of them take longer to stop than a lease lasts, and than the writer waits for other services.
 Runtime runtime_of(std::uint64_t seed) {
@@ -81,7 +83,8 @@ std::vector<const Process*> World::serving(const std::string& service) {
 }
 
 bool World::is_calm(const std::string& service) {
-  return now() - std::max(disturbed_at, changed_at[service]) > time_until_calm;
+  return now() - std::max(disturbed_at, changed_at[service]) >
+         time_until_calm + (runtime.are_programs ? linger_of_programs : 0s);
 }
 
 bool World::had_trouble_since(Instant time) const {

@@ -72,6 +72,8 @@ class World {
   Instant moved_at{};      ///< when a process last began to start or to stop
   std::map<std::string, Instant> changed_at;  ///< by service: when a deployment or a variable last changed it
   std::map<std::string, int> updating_to;     ///< by service: the version that a rollout is bringing
+  /// By service: when a start last gave it all of its copies, perhaps only between two steps.
+  std::map<std::string, Instant> complete_at;
   std::string last_lease_holder;
 
  private:

@@ -54,6 +54,11 @@ bool is_being_stopped(const Deployment& deployment, const std::string& id) {
   return deployment.move_of(id) == CopyMove::stopping;
 }
 
+bool is_starting_under_lease(const Deployment& deployment, const ServiceReport& report) {
+  return deployment.is_exclusive() && !deployment.live_programs().empty() &&
+         report.state == ServiceState::starting && report.readiness() == Readiness::starting;
+}
+
 /// Whether the other nodes get their leases and reach their stores, as far as they need to. If none of them does, the fault lies
 /// with the writer, and moving a copy would not help.
 bool serves_others(const FleetNodes& fleet, const FleetNode& except) {
@@ -196,14 +201,16 @@ CopySite::State CopyWatch::judge_start(const Deployment& deployment, const Fleet
 ///  2. web-1 stays a holder and keeps its epoch, but is marked as `stopping`. Its node stops the copy.
 ///  3. web-1 reports that the copy has stopped, or `longest_stop` passes. Now it is dropped.
 ///
-/// An exclusive service has no other holder until step 3.
+/// An exclusive service has no other holder until step 3. The same holds for an exclusive program that is still starting: it may be
+/// at work by the time that it learns of step 1, and the end of its lease would cut its time to stop short.
 void CopyWatch::wait_for_stop(const Deployment& deployment, const FleetNode& node, PlacedCopies& placed,
                               Instant now) {
   std::optional<Instant>& since = held_.at(node.id).stopping_since;
   const ServiceReport* const report = node.report(deployment.service);
-  if (std::ranges::count(placed.holders, node.id) > 0 || report == nullptr || !report->is_up ||
-      !node.responds())
+  if (std::ranges::count(placed.holders, node.id) > 0 || report == nullptr || !node.responds())
     return since.reset();
+  const bool is_about_to_work = is_starting_under_lease(deployment, *report) && !failures_.contains(node.id);
+  if (!report->is_up && !is_about_to_work) return since.reset();
   if (!since) since = now;
   if (now - *since >= longest_stop + deployment.extra_time()) return;
   if (deployment.is_exclusive()) {

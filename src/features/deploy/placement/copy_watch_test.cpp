@@ -247,6 +247,18 @@ TEST_F(KeptCopies, an_exclusive_copy_returns_if_no_successor_works_and_the_next_
   EXPECT_TRUE(web().moves.empty());
 }
 
+TEST_F(KeptCopies, an_exclusive_program_that_is_still_starting_stays_placed_until_it_has_stopped) {
+  start(1, "exclusive=true");
+  web().programs[std::string(64, '1')] = {};
+  for (FleetNode& each : fleet_) each.row.metadata.protocol_level = programs_level;
+  slow_ = "a";
+  node('a').drain = DrainStage::leaving;
+  EXPECT_EQ(after(10), "1---");
+  EXPECT_EQ(web().move_of("a"), CopyMove::stopping);
+  unleased_ = "a";
+  EXPECT_EQ(after(10), "-1--");
+}
+
 TEST_F(KeptCopies, a_disabled_copy_is_not_replaced_even_during_a_reboot) {
   start(1);
   disabled_ = "a";
