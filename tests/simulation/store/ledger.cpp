@@ -23,7 +23,7 @@ void Ledger::confirm(const StoreKey& key, Write write) {
   write.confirmed_after = last_number_;
   entry.confirmed = write;
   entry.promise = Promise::survives;
-  entry.lost.clear();
+  entry.is_left_over = false;
   std::erase_if(entry.unknown,
                 [&](const Write& each) { return each.sent_at + longest_unknown_write < write.sent_at; });
 }
@@ -46,10 +46,9 @@ bool Ledger::has_write(const SavedStores& saved, const StoreKey& key, const Writ
 
 void Ledger::go_back(const SavedStores& writers, const SavedStores& standbys) {
   for (auto& [key, entry] : entries_) {
-    entry.unknown.insert(entry.unknown.end(), entry.lost.begin(), entry.lost.end());
     if (has_write(writers, key, entry.confirmed)) continue;
-    entry.promise =
-        has_write(standbys, key, entry.confirmed) ? Promise::survives_or_is_reported : Promise::none;
+    const bool is_on_standby = !entry.is_left_over && has_write(standbys, key, entry.confirmed);
+    entry.promise = is_on_standby ? Promise::survives_or_is_reported : Promise::none;
   }
 }
 
@@ -65,7 +64,7 @@ void Ledger::settle(const StoreKey& key, const Content& found,
     else
       fail_at(key, found, ", which the standby had, and which is not reported as superseded");
   }
-  if (found != entry.confirmed.content) entry.lost.push_back(entry.confirmed);
+  if (found != entry.confirmed.content) entry.is_left_over = true;
   entry.confirmed = {found, history_.clock.now(), last_number_};
   entry.unknown.clear();
   entry.promise = Promise::survives;

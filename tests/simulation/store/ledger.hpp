@@ -40,7 +40,8 @@ class Ledger {
     Write confirmed;
     std::vector<Write> unknown;
     Promise promise = Promise::survives;
-    std::vector<Write> lost{};  ///< confirmed after the write that counts now; a backup may still have them
+    /// The last write was lost, so `confirmed` is only what was left. A backup may bring another content of the key back.
+    bool is_left_over = false;
 
     [[nodiscard]] bool allows(const Content& found) const;
   };
