@@ -96,6 +96,21 @@ class Checks(RunnerCase):
         node.start(SERVER, port=self.port, check_path="/health", **more).expect("ready")
         return node
 
+    def test_a_watch_reports_new_connections_but_neither_checks_nor_earlier_connections(self):
+        for is_used in False, True:
+            node = self.serve()
+            for client in range(1 + is_used):
+                with socket.create_connection((LOOP, self.port), source_address=(f"127.0.0.{5 + client}", 0)) as connection:
+                    connection.sendall(b"GET /health HTTP/1.0\r\n\r\n")
+                    connection.makefile().read()
+                if client == 0:
+                    node.send(method="watch_traffic", params={"for_ms": 60_000})
+                self.assertEqual(node.health()["status"], "healthy")
+            node.send(id=9, method="shutdown")
+            if is_used:
+                self.assertEqual(node.expect("traffic_seen"), {"message": "new connections from 127.0.0.6"})
+            self.assertEqual(node.receive().get("id"), 9)
+
     def test_http_follows_redirects_only_within_the_program(self):
         node = self.serve()
         (node.folder / "bad").write_text("503 No")
@@ -208,6 +223,18 @@ class Signals(RunnerCase):
         self.assertEqual(node.wait_file("got"), "x\n")
         node.send(method="endpoints_changed")
         until(lambda: node.wait_file("got") == "x\nx\n", "the second signal")
+
+    def test_a_change_is_confirmed_only_when_the_program_has_taken_its_signal(self):
+        node = self.played()
+        pid = node.start_script("trap 'echo x >> got' USR2;" + LOOPING, endpoints_signal=signal.SIGUSR2)
+        os.kill(pid, signal.SIGSTOP)
+        until(lambda: "stopped" in Path(f"/proc/{pid}/status").read_text(), "the program to hang")
+        node.send(method="endpoints_changed", params={"change": 5})
+        for _ in range(10):   # a confirmation would arrive in place of a response
+            node.health()
+        os.kill(pid, signal.SIGCONT)
+        self.assertEqual(node.expect("endpoints_loaded"), {"change": 5})
+        node.wait_file("got")
 
 
 class WithoutTheNode(RunnerCase):

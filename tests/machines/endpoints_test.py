@@ -1,6 +1,7 @@
 """The packaged parts of docs/guide/endpoints.md: the folder, the units that reload nginx, and the relay under its own account."""
 
 import re
+import subprocess
 import unittest
 
 from testbed.systemd import images
@@ -11,6 +12,19 @@ BLOCKS = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", GUIDE))
 FILES = "/var/lib/p2p_admin-endpoints"
 FAILED = "systemctl is-failed p2p-admin-nginx.service"
 REPORTED = "p2p_admin status -o json | grep 'nginx could not be reloaded'"
+# Sends its body four seconds after the new version is listed, which is long after the old one's `linger`.
+UPLOAD = """import http.client, pathlib, time
+upstreams = pathlib.Path("/etc/nginx/conf.d/p2p-admin.conf")
+before, nginx = upstreams.read_text(), http.client.HTTPConnection("127.0.0.1:8080", timeout=30)
+nginx.request("POST", "/", headers={"Content-Length": "1"})
+print("begun", flush=True)
+deadline = time.monotonic() + 50
+while upstreams.read_text() == before and time.monotonic() < deadline:
+    time.sleep(0.1)
+time.sleep(4)
+nginx.send(b"x")
+print(nginx.getresponse().status)
+"""
 
 
 class Endpoints(MachinesTest):
@@ -46,6 +60,8 @@ class Endpoints(MachinesTest):
         ctl.run("touch /root/shop/new; p2p_admin deploy /root/shop --healthy-for 0s")
         wait_for("the new version", lambda: ctl.succeeds(both.format("new")))
         self.assertFalse(ctl.succeeds(FAILED))
+        self.survive_a_slow_upload(ctl)
+        self.report_a_refused_reload(ctl)
 
         # Testing the configuration would open the ports of a stopped nginx, and here it would fail.
         ctl.run("systemctl start p2p-admin-nginx && systemctl kill --kill-who=main --signal=KILL nginx")
@@ -59,6 +75,24 @@ class Endpoints(MachinesTest):
         ctl.run(f"echo 'access_log /root/log;' >>{FILES}/nginx.conf; touch {FILES}/.reload-nginx")
         wait_for("a refusal of other directives", lambda: ctl.succeeds(FAILED))
         self.assertNotIn("access_log", ctl.read("/etc/nginx/conf.d/p2p-admin.conf"))
+
+    def survive_a_slow_upload(self, ctl):
+        """nginx passes a request on when it has the whole body. The guide's program responds to any POST with 501."""
+        with ctl.start(f"python3 -c '{UPLOAD}'", stdout=subprocess.PIPE, text=True) as upload:
+            self.assertEqual(upload.stdout.readline(), "begun\n")
+            ran = ctl.run("touch /root/shop/newer; p2p_admin deploy /root/shop --healthy-for 0s 2>&1")
+            self.assertEqual(upload.stdout.readline(), "501\n")
+        self.assertNotIn("warning", ran.out)
+
+    def report_a_refused_reload(self, ctl):
+        """`nginx -t` passes, but the running nginx holds the port on all addresses, and so cannot bind one of them."""
+        ctl.run("sed -i 's/listen 8080/listen 127.0.0.1:8080/' /etc/nginx/conf.d/shop.conf && nginx -t")
+        ran = ctl.run("touch /root/shop/newest; p2p_admin deploy /root/shop --healthy-for 0s 2>&1", code=7, seconds=120)
+        self.assertIn("nginx could not be reloaded", ran.out)
+        self.assertTrue(ctl.succeeds(REPORTED))
+        ctl.run("journalctl -u p2p-admin-nginx | grep 'no new workers' && systemctl restart nginx")
+        wait_for("the end of the problem", lambda: not ctl.succeeds(REPORTED))
+        ctl.run("curl -f 127.0.0.1:8080/newest")
 
 
 if __name__ == "__main__":

@@ -303,6 +303,7 @@ export interface components {
                 unready_reason: string | null;
                 unresponsive: boolean;
                 why_shared?: string;
+                late_traffic?: string;
                 epoch?: number;
                 step?: number;
                 before?: string | null;

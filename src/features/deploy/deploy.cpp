@@ -59,6 +59,9 @@ ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& nam
 
 void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeeper::Loaded& loaded) {
   loaded.is_program = true;
+  const ProgramListings::LateTraffic late = node.services.program_listings().late_traffic(slot.folder);
+  loaded.late_traffic = late.warning;
+  loaded.late_traffic_at = late.at;
   loaded.is_stopping =
       slot.ending_versions > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
   if (const auto& reason = slot.running != nullptr ? slot.update_reason : slot.reason)

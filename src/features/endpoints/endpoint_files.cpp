@@ -1,7 +1,6 @@
 #include "endpoints/endpoint_files.hpp"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
@@ -9,22 +8,12 @@
 #include "base/json/json.hpp"
 #include "base/threads/pool_job.hpp"
 #include "endpoints/endpoint_formats.hpp"
+#include "endpoints/nginx_unit.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr const char* saved_list_file = ".list";
-constexpr const char* nginx_flag_file = ".reload-nginx";  // packaging/p2p-admin-nginx.path waits for it
-constexpr std::chrono::seconds reload_retry_pause{5};
-
-/// packaging/reload-nginx leaves this file.
-bool has_reload_failed(const std::filesystem::path& folder) {
-  return ::access((folder / ".nginx-failed").c_str(), F_OK) == 0;
-}
-
-Result<void> request_nginx_reload(const std::filesystem::path& folder) {
-  return write_atomically(folder / nginx_flag_file, "", {.is_durable = false});
-}
 
 Result<void> make_public_folder(const std::filesystem::path& folder) {
   if (::mkdir(folder.c_str(), 0755) == 0 ? ::chmod(folder.c_str(), 0755) == 0 : errno == EEXIST) return {};
@@ -33,14 +22,14 @@ Result<void> make_public_folder(const std::filesystem::path& folder) {
 
 /// Returns whether a file for proxies was replaced.
 Result<bool> replace_endpoint_files(const std::filesystem::path& folder, const EndpointList& list,
-                                    const std::optional<EndpointList>& before) {
+                                    const std::optional<EndpointList>& before, Instant now) {
   if (auto made = make_public_folder(folder); !made) return fail(made.error());
   bool has_changed = false;
   for (const EndpointFormat& format : endpoint_formats) {
     const std::string text = format.text(list);
     if (before && text == format.text(*before) && text == read_text(folder / format.file)) continue;
     Result<void> written = write_atomically(folder / format.file, text, {.mode = 0644});
-    if (written && format.name == "nginx") written = request_nginx_reload(folder);
+    if (written && format.name == "nginx") written = NginxUnit::request_reload(folder, now);
     if (!written) return fail(written.error());
     has_changed = true;
   }
@@ -75,18 +64,6 @@ void EndpointFiles::write(const EndpointList& list, Done done) {
   write_next();
 }
 
-void EndpointFiles::retry_reload() {
-  const Instant now = loop_.clock().now();
-  if (now < next_retry_ || is_writing_ || !has_reload_failed(folder_)) return;
-  next_retry_ = now + reload_retry_pause;
-  (void)request_nginx_reload(folder_);  // the problem stays until a reload has worked
-}
-
-std::string EndpointFiles::problem() const {
-  if (!problem_.empty() || !has_reload_failed(folder_)) return problem_;
-  return "nginx could not be reloaded; see `journalctl -u p2p-admin-nginx`";
-}
-
 void EndpointFiles::write_next() {
   if (is_writing_) return;
   std::vector<Done> waiting = std::exchange(waiting_, {});
@@ -97,8 +74,8 @@ void EndpointFiles::write_next() {
   is_writing_ = true;
   run_on_pool(
       loop_, alive_,
-      [folder = folder_, list = wanted_, before = written_] {
-        return replace_endpoint_files(folder, list, before);
+      [folder = folder_, list = wanted_, before = written_, now = loop_.clock().now()] {
+        return replace_endpoint_files(folder, list, before, now);
       },
       [this, list = wanted_, waiting = std::move(waiting)](const Result<bool>& has_changed) mutable {
         is_writing_ = false;

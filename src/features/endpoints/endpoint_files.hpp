@@ -23,10 +23,8 @@ class EndpointFiles {
   void create_missing(const EndpointList& list);
   /// `done` runs when this list or a later one has been written. After a failure, the next call tries again.
   void write(const EndpointList& list, Done done = {});
-  /// Asks for another reload of nginx if the last one has failed. Call it once a second.
-  void retry_reload();
-  /// Why proxies lack the latest list; empty if nothing has failed.
-  [[nodiscard]] std::string problem() const;
+  /// Why the last write has failed; empty if it has not.
+  [[nodiscard]] const std::string& problem() const { return problem_; }
 
  private:
   void write_next();
@@ -38,7 +36,6 @@ class EndpointFiles {
   std::optional<EndpointList> written_;
   std::vector<Done> waiting_;
   std::string problem_;
-  Instant next_retry_{};
   bool is_writing_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

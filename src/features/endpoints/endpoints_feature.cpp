@@ -2,13 +2,19 @@
 
 #include "endpoints/endpoint_files.hpp"
 #include "endpoints/endpoint_routes.hpp"
+#include "endpoints/nginx_unit.hpp"
+#include "endpoints/old_workers.hpp"
 #include "endpoints/report_exchange.hpp"
 #include "framework/health_checker.hpp"
+#include "framework/poll_until.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/services_folder.hpp"
 
 namespace p2p {
 namespace {
+
+/// Shorter than the timeout of `program_report_route`. The sender then asks again.
+constexpr std::chrono::seconds longest_reload_wait{4};
 
 class EndpointsFeature final : public Feature {
  public:
@@ -17,6 +23,9 @@ class EndpointsFeature final : public Feature {
         announce_(std::move(announce)),
         files_(node.loop, endpoints_folder(node.config, node.state),
                [&node] { node.services.program_listings().signal_endpoints_changed(); }),
+        nginx_(node.loop.clock(), endpoints_folder(node.config, node.state),
+               NginxUnit::enabling_link(endpoints_folder(node.config, node.state))),
+        old_workers_(node.loop),
         exchange_(node, std::bind_front(&EndpointsFeature::apply, this)) {
     if (Result<EndpointList> saved = files_.saved())
       list_ = *std::move(saved);
@@ -27,6 +36,8 @@ class EndpointsFeature final : public Feature {
       report();
       exchange_.confirm(std::move(done));
     };
+    node.services.program_listings().await_old_workers =
+        std::bind_front(&ReportExchange::await_old_workers, &exchange_);
     node.services.program_listings().prepare_endpoints = [this] { files_.create_missing(next_list(false)); };
   }
 
@@ -36,14 +47,14 @@ class EndpointsFeature final : public Feature {
       node_.services.program_listings().stale_proxies = [this] { return stale_proxies(); };
     }
     update();
-    if (writes()) files_.retry_reload();
+    if (writes()) nginx_.retry();
   }
   void cluster_changed(const ClusterViewPtr&, std::span<const std::string_view>) override {
     if (writes()) schedule_update();
   }
   void config_changed() override { schedule_update(); }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
-    const std::string problem = writes() ? files_.problem() : "";
+    const std::string problem = own_problem();
     if (problem.empty()) return {};
     return {make_problem(ProblemCode::endpoints_not_saved, {problem})};
   }
@@ -61,14 +72,21 @@ class EndpointsFeature final : public Feature {
     return node_.config.endpoints.write || node_.services.versions().needs_endpoints();
   }
 
+  /// Why this machine's proxies lack the latest list; empty if nothing has failed.
+  [[nodiscard]] std::string own_problem() const {
+    if (!writes()) return {};
+    if (!files_.problem().empty()) return files_.problem();
+    if (std::string problem = nginx_.problem(); !problem.empty()) return problem;
+    return node_.services.program_listings().signal_problem();
+  }
+
   [[nodiscard]] ProgramListings::StaleProxies stale_proxies() {
     ProgramListings::StaleProxies all;
     for (const std::string& id : exchange_.overdue_writers())
       all[id] = "the node has not confirmed a change within 30 s; see the log of " + node_.peers.self();
     for (const std::string& id : exchange_.stopped_writers())
       all[id] = "the node is stopped; start it, or ignore this if its machine is off";
-    if (std::string problem = writes() ? files_.problem() : ""; !problem.empty())
-      all[node_.peers.self()] = std::move(problem);
+    if (std::string problem = own_problem(); !problem.empty()) all[node_.peers.self()] = std::move(problem);
     return all;
   }
 
@@ -83,8 +101,30 @@ class EndpointsFeature final : public Feature {
     list_ = next_list(false);
     if (!writes()) return done(Value::object());
     files_.write(list_, [this, done = std::move(done)](const Result<void>&) mutable {
-      const std::string problem = files_.problem();
-      done(problem.empty() ? Result<Value>(Value::object()) : fail(Errc::unavailable, problem));
+      await_reloads(std::move(done));
+    });
+  }
+
+  /// A written file is not enough: the response is a promise that the proxies use it.
+  void await_reloads(NodeDone done) {
+    const Instant written = node_.loop.clock().now();
+    const auto have_loaded = [this, written,
+                              change = node_.services.program_listings().last_endpoints_change()] {
+      return nginx_.has_finished(written, node_.is_stopping) &&
+             node_.services.program_listings().have_programs_loaded(change);
+    };
+    const auto is_decided = [this, written, have_loaded] {
+      return have_loaded() || !own_problem().empty() ||
+             node_.loop.clock().now() - written > longest_reload_wait;
+    };
+    poll_until(node_.loop, is_decided, [this, have_loaded, done = std::move(done)]() mutable {
+      const bool is_loaded = have_loaded();  // first, since a reload also finishes by failing
+      if (const std::string problem = own_problem(); !problem.empty())
+        return done(fail(Errc::unavailable, problem));
+      if (!is_loaded) return done(fail(Errc::unavailable, "its proxies have not loaded the list yet"));
+      old_workers_.find([done = std::move(done)](std::optional<std::chrono::milliseconds> age) mutable {
+        done(ReportExchange::confirmation(age));
+      });
     });
   }
 
@@ -146,6 +186,8 @@ class EndpointsFeature final : public Feature {
   EndpointsContext& node_;
   const std::function<void(Value)> announce_;
   EndpointFiles files_;
+  NginxUnit nginx_;
+  OldWorkers old_workers_;
   ReportExchange exchange_;
   EndpointList list_;
   bool has_ticked_ = false, has_settled_ = false, is_scheduled_ = false, is_drained_ = false;

@@ -8,6 +8,15 @@ namespace {
 constexpr std::size_t max_reported_copies = 10'000;  // as many services as a catalogue has
 constexpr std::size_t max_running_reports = 16;      // each needs a connection
 constexpr std::chrono::milliseconds report_retry_pause{500};
+constexpr const char* old_workers_member = "old_workers_age_ms";
+
+std::optional<Instant> workers_replaced_at(const Value& confirmation, Instant now) {
+  constexpr std::int64_t max_age_ms = std::int64_t{1} << 40;  // fits into nanoseconds
+  if (!confirmation.is_object()) return std::nullopt;
+  const Value& age = confirmation[old_workers_member];
+  if (age.kind() != Value::Kind::integer) return std::nullopt;
+  return now - std::chrono::milliseconds(std::clamp<std::int64_t>(age.as_int(), 0, max_age_ms));
+}
 
 }  // namespace
 
@@ -16,6 +25,12 @@ ReportExchange::ReportExchange(NodeContext& node, Apply apply) : node_(node), ap
     if (auto accepted = accept(call.from.subject, call.body); !accepted) return reply(fail(accepted.error()));
     apply_(std::move(reply));
   });
+}
+
+Value ReportExchange::confirmation(std::optional<std::chrono::milliseconds> old_workers_age) {
+  Value response = Value::object();
+  if (old_workers_age) response.set(old_workers_member, old_workers_age->count());
+  return response;
 }
 
 bool ReportExchange::set_own(ProgramReport report) {
@@ -94,6 +109,12 @@ void ReportExchange::confirm(Job done) {
   deliver();
 }
 
+void ReportExchange::await_old_workers(const std::string& service, std::chrono::milliseconds limit,
+                                       Job done) {
+  workers_waiters_.push_back({service, node_.clock.now(), limit, std::move(done)});
+  deliver();
+}
+
 std::vector<std::string> ReportExchange::overdue_writers() {
   if (std::ranges::none_of(deliveries_, [](const auto& each) { return each.second.is_overdue; })) return {};
   std::vector<std::string> ids = writers();
@@ -113,35 +134,49 @@ std::vector<std::string> ReportExchange::stopped_writers() {
 }
 
 void ReportExchange::deliver() {
-  if (last_change_ == 0 && waiters_.empty()) return;
+  if (last_change_ == 0 && waiters_.empty() && workers_waiters_.empty()) return;
   const std::vector<std::string> ids = writers();
-  for (const std::string& id : ids) send(id);
+  for (const std::string& id : ids) send_change(id);
   // Coordinators answer `endpoints`, and the catalogue can be 30 s late. Nothing waits for them.
   const ClusterViewPtr members = node_.peers.members();
   for (const ClusterMember& member : members->members())
     if (member.role() == "coordinator" && member.is_living() && member.level() >= programs_level)
-      send(member.id);
+      send_change(member.id);
   for (Waiter& waiter : std::exchange(waiters_, {})) {
     if (is_over(waiter, ids))
       node_.loop.post(std::move(waiter.done));
     else
       waiters_.push_back(std::move(waiter));
   }
+  for (WorkersWaiter& waiter : std::exchange(workers_waiters_, {})) {
+    if (follow_workers(waiter, ids))
+      node_.loop.post(std::move(waiter.done));
+    else
+      workers_waiters_.push_back(std::move(waiter));
+  }
+}
+
+void ReportExchange::send_change(const std::string& id) {
+  if (deliveries_[id].confirmed < last_change_) send(id);
 }
 
 void ReportExchange::send(const std::string& id) {
   Delivery& delivery = deliveries_[id];
-  if (delivery.is_running || delivery.confirmed >= last_change_ || node_.clock.now() < delivery.next) return;
-  if (running_ == max_running_reports) return;
+  if (delivery.is_running || node_.clock.now() < delivery.next || running_ == max_running_reports) return;
   delivery.is_running = true;
   ++running_;
-  NodeDone done = [this, &delivery, sequence = own_.sequence](const Result<Value>& response) {
+  NodeDone done = [this, &delivery, sequence = own_.sequence,
+                   asked_at = node_.clock.now()](const Result<Value>& response) {
     --running_;
-    if (response)
-      delivery = {.confirmed = sequence};
-    else
-      delivery = {delivery.confirmed, node_.clock.now() + report_retry_pause, false,
-                  response.error().message(), delivery.is_overdue};
+    if (response) {
+      delivery = {.confirmed = sequence,
+                  .asked_at = asked_at,
+                  .workers_replaced_at = workers_replaced_at(*response, node_.clock.now())};
+    } else {
+      delivery.is_running = false;
+      delivery.next = node_.clock.now() + report_retry_pause;
+      delivery.error = response.error().message();
+    }
     node_.loop.post([this] { deliver(); });
   };
   if (id == node_.peers.self()) return apply_(std::move(done));
@@ -161,6 +196,44 @@ bool ReportExchange::is_over(const Waiter& waiter, const std::vector<std::string
           "requests to a stopped copy",
           id, error.empty() ? "no response" : error);
   }
+  return true;
+}
+
+/// Returns whether the wait is over. The limit counts from the reload, so that one long connection delays only one update:
+///   1. A reload replaces a worker that has a WebSocket. The version that was unlisted waits for its whole limit.
+///   2. An hour later, that worker still runs, and the next version is unlisted.
+///   3. No upload of that worker can still be within the limit, so this version does not wait for it.
+bool ReportExchange::follow_workers(WorkersWaiter& waiter, const std::vector<std::string>& ids) {
+  const Instant now = node_.clock.now();
+  bool is_waiting = false;
+  std::string silent;
+  for (const std::string& id : ids) {
+    const Delivery& delivery = deliveries_[id];
+    if (delivery.is_overdue) continue;  // that has been reported
+    const bool is_known = delivery.asked_at >= waiter.began;
+    const bool has_workers =
+        delivery.workers_replaced_at && now - *delivery.workers_replaced_at < waiter.limit;
+    if (is_known && !has_workers) continue;
+    is_waiting = true;
+    if (!is_known) silent = id;
+    if (is_known && waiter.awaited.insert(id).second)
+      node_.log.info("Endpoints",
+                     "{}: the old version stays until nginx on {} has finished its earlier requests",
+                     waiter.service, id);
+    if (!is_known || now - delivery.asked_at >= report_retry_pause) send(id);
+  }
+  if (is_waiting && now - waiter.began < waiter.limit) return false;
+  if (!silent.empty())
+    node_.log.warn("Endpoints", "{}: {} has not said whether its proxies still need the old version: {}",
+                   waiter.service, silent,
+                   deliveries_[silent].error.empty() ? "no response" : deliveries_[silent].error);
+  for (const std::string& id : waiter.awaited)
+    if (deliveries_[id].workers_replaced_at)
+      node_.log.warn(
+          "Endpoints",
+          "{}: nginx on {} has not finished its earlier requests within timeouts.stop, so an upload "
+          "may fail; raise timeouts.stop if uploads take longer",
+          waiter.service, id);
   return true;
 }
 

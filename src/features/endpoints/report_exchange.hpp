@@ -1,10 +1,13 @@
 // ReportExchange: holds the latest ProgramReport of each node, and brings this node's to those that write files.
 //
 // Catalogues reach every node, but are announced with pauses. So a node also sends each change directly to those writers,
-// which respond once their files have it. That response is the confirmation after which an old version lingers.
+// which respond once their proxies have it. That response is the confirmation after which an old version lingers. It also
+// says whether nginx has old workers there, and the report is repeated to learn when they have ended.
 //
 // Threads: the main loop.
 #pragma once
+
+#include <set>
 
 #include "endpoints/program_report.hpp"
 #include "feature/feature.hpp"
@@ -17,8 +20,10 @@ inline constexpr PeerRoute program_report_route{.verb = "POST", .pattern = "/pee
 class ReportExchange {
  public:
   static constexpr std::chrono::seconds longest_confirmation = longest_listing_confirmation;
-  /// Runs `done` when this node's files, if it writes any, follow `reports`.
+  /// Runs `done` when this node's files, if it writes any, and its proxies follow `reports`.
   using Apply = std::function<void(NodeDone done)>;
+  /// The response for `done`, with the result of OldWorkers::find.
+  [[nodiscard]] static Value confirmation(std::optional<std::chrono::milliseconds> old_workers_age);
 
   ReportExchange(NodeContext& node, Apply apply);
 
@@ -30,6 +35,8 @@ class ReportExchange {
   void deliver();
   /// `done` runs later: when the live writers have confirmed `own`, or after `longest_confirmation`.
   void confirm(Job done);
+  /// As in ProgramListings.
+  void await_old_workers(const std::string& service, std::chrono::milliseconds limit, Job done);
   /// The writers for which `confirm` has given up, and which have not confirmed since.
   [[nodiscard]] std::vector<std::string> overdue_writers();
   /// The writers that were stopped before they had this node's last change. Their proxies may still be serving.
@@ -42,6 +49,8 @@ class ReportExchange {
     bool is_running = false;
     std::string error{};
     bool is_overdue = false;
+    Instant asked_at = Instant::min();             // when the last confirmed request was sent
+    std::optional<Instant> workers_replaced_at{};  // none: it has no old workers
   };
   struct Waiter {
     std::uint64_t sequence;
@@ -49,10 +58,20 @@ class ReportExchange {
     Job done;
   };
 
+  struct WorkersWaiter {
+    std::string service;
+    Instant began;
+    std::chrono::milliseconds limit;
+    Job done;
+    std::set<std::string> awaited{};  // the writers whose old workers it has waited for
+  };
+
   Result<void> accept(const std::string& id, const Value& document);
   [[nodiscard]] std::vector<std::string> writers();
   [[nodiscard]] bool may_be_restarting(const ClusterMember& member) const;
+  void send_change(const std::string& id);
   void send(const std::string& id);
+  [[nodiscard]] bool follow_workers(WorkersWaiter& waiter, const std::vector<std::string>& ids);
   [[nodiscard]] bool is_over(const Waiter& waiter, const std::vector<std::string>& ids);
 
   NodeContext& node_;
@@ -63,6 +82,7 @@ class ReportExchange {
   std::uint64_t last_change_ = 0;  // the sequence at which the own copies last changed
   std::map<std::string, Delivery> deliveries_;
   std::vector<Waiter> waiters_;
+  std::vector<WorkersWaiter> workers_waiters_;
   std::size_t running_ = 0;
 };
 

@@ -151,11 +151,9 @@ void LiveService::precheck(std::uint16_t own_port, std::function<void(std::optio
                });
 }
 
-Job LiveService::unlist() {
+std::weak_ptr<Instant> LiveService::unlist() {
   linger_end_ = std::make_shared<Instant>(Instant::max());
-  return [end = linger_end_, &clock = executor_.clock(), linger = program()->linger] {
-    *end = clock.now() + linger;
-  };
+  return linger_end_;
 }
 
 void LiveService::cancel_initialize() {

@@ -64,8 +64,9 @@ class LiveService {
   [[nodiscard]] const ProgramSettings* program() const {
     return settings_.process.program ? &*settings_.process.program : nullptr;
   }
-  /// The program gets no new requests. Run the result when proxies know that; `retire` waits for `linger` from then.
-  [[nodiscard]] Job unlist();
+  /// The program gets no new requests. `retire` waits until the returned time, which is infinite until the caller sets it.
+  /// The pointer expires with this object.
+  [[nodiscard]] std::weak_ptr<Instant> unlist();
   [[nodiscard]] bool is_unlisted() const noexcept { return linger_end_ != nullptr; }
   [[nodiscard]] bool is_lingering() const { return is_unlisted() && executor_.clock().now() < *linger_end_; }
   /// As in ServiceInstance.

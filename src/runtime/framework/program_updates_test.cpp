@@ -210,6 +210,28 @@ TEST(ProgramUpdates, neither_a_missing_program_nor_the_return_to_the_old_files_s
   EXPECT_EQ(play.world.ever_listed.size(), 1U);
 }
 
+TEST(ProgramUpdates, the_old_version_stays_for_the_old_workers_of_nginx_unless_its_successor_waits) {
+  ProgramPlay play;
+  Job workers_have_ended;
+  play.node.services.program_listings().await_old_workers = [&](const std::string&, milliseconds limit,
+                                                                Job done) {
+    EXPECT_EQ(limit, std::chrono::seconds(30));
+    workers_have_ended = std::move(done);
+  };
+  for (const char* files : {"good", "good 2"}) {
+    play.offer(files, false);
+    play.wait();
+    EXPECT_EQ(play.files(), files);
+  }
+  play.offer("good 3", true);
+  play.wait();
+  EXPECT_EQ(play.world.serving.size(), 2U);
+  play.node.services.program_listings().await_old_workers = nullptr;
+  workers_have_ended();
+  play.wait();
+  EXPECT_EQ(play.world.alive.size(), 1U);
+}
+
 TEST(ProgramUpdates, the_last_good_version_is_tried_every_30_seconds_until_its_database_returns) {
   ProgramPlay play;
   for (const char* files : {"good", "bad"}) {

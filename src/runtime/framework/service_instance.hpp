@@ -45,6 +45,13 @@ struct ProgramProcess {
   std::string host{};
 };
 
+/// How far a program with an `endpoints_signal` has followed the changes of the endpoint files, which are numbered.
+struct EndpointsReload {
+  static constexpr std::int64_t first_change = 1;  ///< stands for all changes before this node started
+  std::int64_t wanted = 0, loaded = 0;
+  std::string problem{};  ///< why the last signal had no effect
+};
+
 class ServiceInstance {
  public:
   ServiceInstance() = default;
@@ -99,7 +106,11 @@ class ServiceInstance {
   virtual void configure_program(const ServiceSettings& /*settings*/) {}
   /// Throws if it cannot start even after the running version has ended, which has `own_port`.
   [[nodiscard]] virtual Task<> precheck(std::uint16_t /*own_port*/) { co_return; }
-  virtual void signal_endpoints_changed() {}
+  virtual void signal_endpoints_changed(std::int64_t /*change*/) {}
+  [[nodiscard]] virtual EndpointsReload endpoints_reload() const { return {}; }
+  /// `seen` gets "new connections from 10.0.0.5" if it gets new work in that time, other than its checks.
+  using TrafficSeen = std::move_only_function<void(const std::string& traffic)>;
+  virtual void watch_traffic(std::chrono::milliseconds /*time*/, TrafficSeen seen) { (void)seen; }
   /// Whether no other version may run while this one starts, whatever its port.
   [[nodiscard]] virtual bool starts_alone() const { return false; }
   /// If so, a stopping node calls `detach` instead of cleanup(), and `unload` then leaves the process running.

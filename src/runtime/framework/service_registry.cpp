@@ -31,7 +31,7 @@ ServiceRegistry::ServiceRegistry(MethodRegistry& methods, ServiceDependencies& d
                  {.loaded = std::move(hooks.loaded),
                   .folder_changed = std::move(hooks.folder_changed),
                   .any_changed = std::move(hooks.any_changed)}),
-      listings_(slots_, publisher_),
+      listings_(slots_, publisher_, executor_, log_),
       versions_(slots_, listings_, dependencies, times, quiesce,
                 [this] {
                   if (is_stopping_) stop_next();

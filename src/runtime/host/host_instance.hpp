@@ -69,7 +69,15 @@ class HostInstance final : public ServiceInstance {
   }
   void configure_program(const ServiceSettings& settings) override;
   [[nodiscard]] Task<> precheck(std::uint16_t own_port) override { return program_->precheck(own_port); }
-  void signal_endpoints_changed() override { host_->notify("endpoints_changed"); }
+  void signal_endpoints_changed(std::int64_t change) override {
+    if (program_ != nullptr) program_->signal_endpoints_changed(change);
+  }
+  [[nodiscard]] EndpointsReload endpoints_reload() const override {
+    return program_ ? program_->endpoints_reload() : EndpointsReload();
+  }
+  void watch_traffic(std::chrono::milliseconds time, TrafficSeen seen) override {
+    if (program_ != nullptr) program_->watch_traffic(time, std::move(seen));
+  }
   /// Its data may be copied to its new account.
   [[nodiscard]] bool starts_alone() const override { return object_->around_initialize != nullptr; }
   [[nodiscard]] Factory factory() const override;

@@ -8,6 +8,13 @@
 
 namespace p2p {
 
+ProgramService::ProgramService(const DeclaredService& declared, ServiceHost& its_host)
+    : HostedService(declared, its_host) {
+  host().on_runner_notification = std::bind_front(&ProgramService::on_runner_notification, this);
+}
+
+ProgramService::~ProgramService() { host().on_runner_notification = nullptr; }
+
 void ProgramService::configure(const ServiceSettings& settings, const std::string& content) {
   order_ = {.settings = settings.process.program.value_or(ProgramSettings()),
             .host = host().launch().ports->host(),
@@ -30,6 +37,30 @@ Task<> ProgramService::precheck(std::uint16_t own_port) {
   Value params{{"data_dir", host().own_data_dir().value_or(data_dir())},
                {"program", to_value(std::as_const(order))}};
   (void)co_await request("precheck", std::move(params));
+}
+
+void ProgramService::signal_endpoints_changed(std::int64_t change) {
+  if (!host().has_answered_hello()) return;  // it will start with the new files
+  reload_.wanted = change;
+  host().notify("endpoints_changed", Value{{"change", change}});
+}
+
+EndpointsReload ProgramService::endpoints_reload() const {
+  return confirms_endpoints_ ? reload_ : EndpointsReload();
+}
+
+void ProgramService::watch_traffic(std::chrono::milliseconds time, ServiceInstance::TrafficSeen seen) {
+  traffic_seen_ = std::move(seen);
+  host().notify("watch_traffic", Value{{"for_ms", time.count()}});
+}
+
+void ProgramService::on_runner_notification(std::string_view method, const Value& params) {
+  if (method == "endpoints_loaded" && params["change"].kind() == Value::Kind::integer)
+    reload_ = {.wanted = reload_.wanted, .loaded = std::min(params["change"].as_int(), reload_.wanted)};
+  if (method == "endpoints_failed")
+    reload_.problem = program_failure_text(Value{{"message", params["message"]}});
+  if (method == "traffic_seen" && traffic_seen_)
+    std::exchange(traffic_seen_, {})(program_failure_text(Value{{"message", params["message"]}}));
 }
 
 std::string ProgramService::digest_of(const Value& variables) const {
@@ -75,6 +106,10 @@ Task<> ProgramService::initialize_process() {
     order_.trial = new_version_trial;
   const Value ready = co_await greet(Value{{"program", to_value(std::as_const(order_))}});
   if (ready["pid"].kind() == Value::Kind::integer) pid_ = ready["pid"].as_int();
+  confirms_endpoints_ = ready["confirms_endpoints"] == Value(true);
+  // It may have missed a change, or have failed to load one under the previous node.
+  if (launch.adopted && order_.settings.endpoints_signal != 0 && reload_.wanted == 0)
+    signal_endpoints_changed(EndpointsReload::first_change);
   if (port_) launch.ports->note_serving(launch.folder, version_, *port_);
 }
 

@@ -13,12 +13,16 @@ namespace p2p {
 
 class ProgramService final : public HostedService {
  public:
-  using HostedService::HostedService;
+  ProgramService(const DeclaredService& declared, ServiceHost& its_host);
+  ~ProgramService() override;
 
   /// Call it first. `content` is the digest of the program's files.
   void configure(const ServiceSettings& settings, const std::string& content);
   /// As in ServiceInstance.
   [[nodiscard]] Task<> precheck(std::uint16_t own_port);
+  void signal_endpoints_changed(std::int64_t change);
+  [[nodiscard]] EndpointsReload endpoints_reload() const;
+  void watch_traffic(std::chrono::milliseconds time, ServiceInstance::TrafficSeen seen);
   [[nodiscard]] ProgramProcess process() const { return {pid_, order_.port, order_.host}; }
   /// The program has ended.
   void release_port() { port_.reset(); }
@@ -30,11 +34,15 @@ class ProgramService final : public HostedService {
   [[nodiscard]] std::string digest_of(const Value& variables) const;
   [[nodiscard]] Task<> initialize_process() override;
   void choose_port();
+  void on_runner_notification(std::string_view method, const Value& params);
 
   ProgramOrder order_;
   std::string version_;
   ProgramPorts::Claim port_;
   std::int64_t pid_ = 0;
+  EndpointsReload reload_;
+  bool confirms_endpoints_ = false;  // a runner of an earlier release does not
+  ServiceInstance::TrafficSeen traffic_seen_;
 };
 
 }  // namespace p2p

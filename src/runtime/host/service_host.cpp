@@ -252,9 +252,9 @@ Result<std::int64_t> ServiceHost::send_request(HostCall& call, std::string_view 
   return id;
 }
 
-void ServiceHost::notify(std::string_view method) {
+void ServiceHost::notify(std::string_view method, const Value& params) {
   if (hello_response_sent_ && !has_ended() && !connection_closed_)
-    channel_->send_notification(method, Value::object());
+    channel_->send_notification(method, params);
 }
 
 void ServiceHost::hold_timers(bool held) {
@@ -431,6 +431,7 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
   if (method == "invalidate") return invalidate(params);
   if (method == "ready") return hello_response_sent_ ? on_response(start_call_id, std::move(params)) : void();
   if (method == "failed" && launch_.program) return on_program_failed(params);
+  if (on_runner_notification) on_runner_notification(method, params);
   if (method == "failed") {
     const Value &message = params["message"], &file = params["file"];
     if (file.is_string()) params.set("file", launch_.folder + '/' + file.as_string());

@@ -131,7 +131,9 @@ class ServiceHost final : private HostListener {
   [[nodiscard]] std::optional<std::string> own_data_dir() const;
   [[nodiscard]] bool has_answered_hello() const noexcept { return hello_response_sent_; }
   /// Does nothing before the response to `hello`, or after the end.
-  void notify(std::string_view method);
+  void notify(std::string_view method, const Value& params);
+  /// Gets the notifications of a runner that are not part of the host protocol.
+  std::function<void(std::string_view method, const Value& params)> on_runner_notification;
 
   // Called by HostCall.
   [[nodiscard]] std::int64_t respond_to_hello(HostCall& call, Value response);

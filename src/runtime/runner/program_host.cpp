@@ -14,6 +14,12 @@ namespace {
 
 /// A program that cannot be checked has started when it has run for so long.
 constexpr std::chrono::seconds unchecked_start_time{1};
+constexpr std::int64_t max_watch_ms = 60'000;
+
+/// 0 if it is missing or negative.
+std::int64_t whole_number(const Value& params, std::string_view name) {
+  return params[name].kind() == Value::Kind::integer ? std::max<std::int64_t>(params[name].as_int(), 0) : 0;
+}
 
 /// A refused connection costs the program nothing, unlike a request or a command.
 std::chrono::nanoseconds probe_pause(std::chrono::nanoseconds since_start, const Error& last) {
@@ -82,8 +88,11 @@ void ProgramHost::on_request(std::int64_t id, std::string_view method, Value par
   channel_->send_response(id, fail(Errc::method_not_found, "unknown request " + std::string(method)));
 }
 
-void ProgramHost::on_notification(std::string_view method, Value, std::size_t) {
-  if (method == "endpoints_changed") reload_.request();
+void ProgramHost::on_notification(std::string_view method, Value params, std::size_t) {
+  if (method == "endpoints_changed") reload_.request(whole_number(params, "change"));
+  if (method == "watch_traffic" && phase_ == Phase::ready)
+    traffic_.start(order_.port, !order_.settings.check_path.empty(),
+                   std::chrono::milliseconds(std::min(whole_number(params, "for_ms"), max_watch_ms)));
 }
 
 void ProgramHost::on_closed(const std::string&, bool) { channel_.reset(); }
@@ -149,7 +158,7 @@ void ProgramHost::become_ready() {
   phase_ = Phase::ready;
   reload_.set_target(pid_, order_.settings.endpoints_signal);
   report_dropped_output();
-  if (channel_) channel_->send_notification("ready", Value{{"pid", pid_}});
+  if (channel_) channel_->send_notification("ready", Value{{"pid", pid_}, {"confirms_endpoints", true}});
 }
 
 /// A program that fails its check may still be writing to its data.
@@ -165,13 +174,18 @@ void ProgramHost::check_health(std::int64_t id) {
     if (const auto channel = asker.lock()) channel->send_response(id, health);
   };
   if (phase_ != Phase::ready) return respond(fail(Errc::unavailable, "the program is starting or stopping"));
-  check_->run(respond);
+  traffic_.begin_check();
+  check_->run([this, respond](const Result<void>& result) {
+    traffic_.end_check();
+    respond(result);
+  });
 }
 
 void ProgramHost::stop() {
   if (phase_ == Phase::waiting) return kill();
   if (phase_ >= Phase::stopping) return;
   phase_ = Phase::stopping;
+  traffic_.finish();
   reload_.set_target(0, 0);
   signal_once(pid_);
   after(order_.stop_timeout, [this] {
@@ -236,6 +250,18 @@ void ProgramHost::end(const Error& why) {
 void ProgramHost::report_dropped_output() {
   if (const std::size_t bytes = channel_ ? output_.take_dropped() : 0; bytes > 0)
     channel_->send_notification("log", Value{{"lost_bytes", bytes}});
+}
+
+void ProgramHost::report_reload(const Result<std::int64_t>& change) {
+  if (!channel_) return;
+  if (change)
+    channel_->send_notification("endpoints_loaded", Value{{"change", *change}});
+  else
+    channel_->send_notification("endpoints_failed", Value{{"message", change.error().message()}});
+}
+
+void ProgramHost::report_traffic(const std::string& traffic) {
+  if (channel_) channel_->send_notification("traffic_seen", Value{{"message", traffic}});
 }
 
 void ProgramHost::after(std::chrono::nanoseconds time, Job step) {

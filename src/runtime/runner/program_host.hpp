@@ -10,6 +10,7 @@
 #include "host/host_channel.hpp"
 #include "runner/program_check.hpp"
 #include "runner/reload_signal.hpp"
+#include "runner/traffic_watch.hpp"
 
 namespace p2p {
 
@@ -48,6 +49,8 @@ class ProgramHost final : private HostListener {
   void on_exit(int status);
   void end(const Error& why);
   void report_dropped_output();
+  void report_reload(const Result<std::int64_t>& change);
+  void report_traffic(const std::string& traffic);
   /// `step` runs only if the phase is still the same.
   void after(std::chrono::nanoseconds time, Job step);
   [[nodiscard]] std::string name() const;
@@ -62,7 +65,8 @@ class ProgramHost final : private HostListener {
   Endpoint address_;
   ProgramOutput output_{loop_};
   std::optional<ProgramOutput::Pipes> held_pipes_;  // until the node responds to `hello`
-  ReloadSignal reload_{loop_, output_};
+  ReloadSignal reload_{loop_, output_, std::bind_front(&ProgramHost::report_reload, this)};
+  TrafficWatch traffic_{loop_, output_, std::bind_front(&ProgramHost::report_traffic, this)};
   std::unique_ptr<ProgramCheck> check_;
   std::string last_check_ = "it has not responded";
   Instant started_at_{};

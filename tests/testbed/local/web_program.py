@@ -21,6 +21,7 @@ parser.add_argument("--start-seconds", type=float, default=0, help="how long it 
 parser.add_argument("--stop-seconds", type=float, default=0, help="how long it works after it has closed its port")
 parser.add_argument("--status", type=int, default=200)
 parser.add_argument("--children", type=int, default=0, help="detached processes that ignore SIGTERM")
+parser.add_argument("--keep-alive", type=int, default=0, help="1: a connection takes several requests")
 parser.add_argument("arguments", nargs="*")
 options = parser.parse_args()
 STOP_SIGNALS = {signal.SIGTERM, signal.SIGINT, signal.SIGQUIT}
@@ -38,6 +39,7 @@ def record(event):
 
 class Handler(BaseHTTPRequestHandler):
     timeout = 10
+    protocol_version = "HTTP/1.1" if options.keep_alive else "HTTP/1.0"
 
     def do_GET(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -58,6 +60,7 @@ class Handler(BaseHTTPRequestHandler):
 
 class Server(socketserver.ThreadingTCPServer):
     allow_reuse_address, request_queue_size = True, 128
+    daemon_threads = bool(options.keep_alive)   # or open connections would keep it from stopping
 
 
 def main():

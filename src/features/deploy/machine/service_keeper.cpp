@@ -275,6 +275,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
     report.healthy_for = std::chrono::duration_cast<std::chrono::milliseconds>(now - service.healthy_since);
   report.name = loaded.name;
   report.why_shared = loaded.why_shared;
+  if (loaded.late_traffic_at > service.wanted_since) report.late_traffic = loaded.late_traffic;
   add_readiness(service, loaded, report);
   return report;
 }

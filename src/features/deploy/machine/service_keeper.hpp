@@ -60,6 +60,8 @@ class ServiceKeeper final : public StoreProblems {
     Instant crashed_at{}, healthy_since{};  ///< by its periodic checks
     std::string crash{};                    ///< its cause, followed by the last lines
     std::string program_digest{};           ///< of the files that it was started with
+    std::string late_traffic{};             ///< as in ServiceReport, but of any time
+    Instant late_traffic_at{};
   };
   using Done = std::move_only_function<void(Result<void>)>;
   struct Hooks {

@@ -55,6 +55,7 @@ struct ServiceReport {
   bool is_stopping = false;     ///< some version still lingers or stops
   bool ends_with_node = false;  ///< it runs, and would not survive a restart of its node
   bool is_program = false;
+  std::string late_traffic{};  ///< a warning about a version that was replaced since this deployment began
 
   /// For an earlier release, as far as its other members tell.
   [[nodiscard]] Readiness readiness() const;

@@ -108,6 +108,7 @@ DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
   if (const ServiceReport* const report = node.report(deployment.service); report != nullptr && row.running) {
     row.edits = text_or_null(report->edits);
     row.why_shared = text_or_null(report->why_shared);
+    row.late_traffic = text_or_null(report->late_traffic);
     if (!node.is_off)
       row.unready_reason =
           node.is_silent ? "the node does not respond" : text_or_null(report->unready_reason());

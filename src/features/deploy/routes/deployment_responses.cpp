@@ -37,6 +37,10 @@ constexpr std::array deployed_node_fields{
                                     "The node does not respond, but does not count as off yet"),
     field<&DeployedNode::why_shared>("why_shared", "Why a service that asks for an account has none")
         .omit_empty(),
+    field<&DeployedNode::late_traffic>(
+        "late_traffic",
+        "A warning that the program's old version still got requests at the end of its `linger`")
+        .omit_empty(),
     field<&DeployedNode::epoch>("epoch", "Of this copy; later placements have higher ones").omit_empty(),
     field<&DeployedNode::step>("step").omit_empty(),
     field<&DeployedNode::before>("before").when<&DeployedNode::step>(),

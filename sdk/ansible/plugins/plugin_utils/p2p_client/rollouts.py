@@ -158,6 +158,8 @@ def report_gaps(state: Deployment, require_all: bool) -> Deployment:
     for row in rows(state.raw, "nodes"):
         if row.get("why_shared") and state.status != "planned":
             warn(f"{state.service} shares the node's account on {row.get('node_id')}: {row['why_shared']}")
+        if row.get("late_traffic") and state.status != "planned":
+            warn(f"{state.service} on {row.get('node_id')}: {row['late_traffic']}")
     is_canary = _rollout(state).get("canary")
     off = [node for node in state.nodes
            if node.pending and (node.step or node.node in state.removes or (not is_canary and node.running != node.wanted))]
