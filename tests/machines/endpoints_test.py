@@ -82,7 +82,7 @@ class Endpoints(MachinesTest):
             self.assertEqual(upload.stdout.readline(), "begun\n")
             ran = ctl.run("touch /root/shop/newer; p2p_admin deploy /root/shop --healthy-for 0s 2>&1")
             self.assertEqual(upload.stdout.readline(), "501\n")
-        self.assertNotIn("warning", ran.out)
+        self.assertNotIn("old version", ran.out)
 
     def report_a_refused_reload(self, ctl):
         """`nginx -t` passes, but the running nginx holds the port on all addresses, and so cannot bind one of them."""

@@ -109,7 +109,7 @@ class Proxies(NetworkCase):
                 for each in uploads:
                     each.drip()
             self.assertEqual([each.finish() for each in uploads], ["1"] * 3)
-            self.assertNotIn("warning", update.result(30))
+            self.assertNotIn(LATE, update.result(30))
         self.assertEqual([each.failures for each in requesters], [[], [], []])
 
     def an_endless_upload_delays_only_one_update(self):
@@ -125,7 +125,7 @@ class Proxies(NetworkCase):
         with serving(self.net.folder, 18081, "haproxy", "-db", "-f", config), Requester(f"http://{LOOP}:18081"):
             self.assertIn(f"{LATE}new connections from {self.ctl.address} ", self.update())
         self.assertIn("the old version still got new connections", self.web.text())
-        self.assertNotIn("warning", self.update(keep_alive=1))
+        self.assertNotIn(LATE, self.update(keep_alive=1))
 
     def a_traefik_with_a_broken_file_is_named(self):
         self.wait_until_served()
