@@ -19,11 +19,18 @@ Deployer::Deployer(World& world, const Workload& its_workload)
 // ---------------------------------------------------------------- making changes
 
 bool Deployer::is_deployment_due() const {
+  if (trial_ == Trial::must_fail) return false;
   return !deployed_ || (is_winding_down_ && (deployed_->is_bad() || is_partial_));
 }
 
-void Deployer::update() {
-  deploy(*world_.writer(), {static_cast<int>(versions_.size()) + 1, Behaviour::good});
+void Deployer::update(Behaviour behaviour) {
+  deploy(*world_.writer(), {static_cast<int>(versions_.size()) + 1, behaviour});
+}
+
+void Deployer::roll_back() {
+  const Host& writer = *world_.writer();
+  begin(Kind::roll_back, writer, change_ ? "undo the rollout" : "roll back");
+  writer.changes().roll_back(workload.name, false, administrator(), response_.from(writer.node.machine));
 }
 
 void Deployer::remove() {
@@ -35,11 +42,9 @@ void Deployer::remove() {
 void Deployer::change_something() {
   const Host* const writer = world_.writer();
   if (writer == nullptr || response_.is_awaited() || !deployed_) return;
-  const Machine& machine = writer->node.machine;
   if (change_) {
-    if (change_->kind != Kind::deploy || !change_->confirmed_at) return;
-    begin(Kind::roll_back, *writer, "undo the rollout");
-    return writer->changes().roll_back(workload.name, false, administrator(), response_.from(machine));
+    if (change_->kind == Kind::deploy && change_->confirmed_at) roll_back();
+    return;
   }
   // Administrators often try the same version again when a copy is broken.
   if (world_.serving(workload.name).size() < workload.wanted() && dice_.one_in(2))
@@ -48,19 +53,19 @@ void Deployer::change_something() {
   if (choice < 2) {
     remove();
   } else if (choice < 4) {
-    begin(Kind::roll_back, *writer, "roll back");
-    writer->changes().roll_back(workload.name, false, administrator(), response_.from(machine));
+    roll_back();
   } else if (choice < 6) {
     deploy(*writer, *deployed_);
   } else {
-    deploy(*writer, {static_cast<int>(versions_.size()) + 1, static_cast<Behaviour>(choice - 6)});
+    update(static_cast<Behaviour>(choice - 6));
   }
 }
 
 Deployer::Change& Deployer::begin(Kind kind, const Host& writer, const std::string& what) {
   world_.history.note(fmt::format("> {}: {}", workload.name, what));
   world_.changed_at[workload.name] = world_.now();
-  world_.updating_to.erase(workload.name);
+  if (kind != Kind::remove && deployed_ && !deployed_->is_bad() && !is_partial_)
+    world_.changing.insert(workload.name);
   page_ = {};
   // Undoing a rollout that has just ended is an ordinary rollback, so both count from the beginning of that rollout.
   const Instant began = change_ ? change_->began : world_.now();
@@ -73,7 +78,6 @@ void Deployer::deploy(const Host& writer, Version version) {
   const PackageStore packages(writer.node.context.state.directory("packages").value());
   if (!packages.has(packed.hash)) packages.add(packed.hash, 0, packed.archive, packed.archive.size()).value();
   begin(Kind::deploy, writer, "deploy " + version.script()).version = version;
-  if (deployed_ && !deployed_->is_bad() && !is_partial_) world_.updating_to[workload.name] = version.number;
   writer.changes().deploy(request_for(packed), {}, administrator(), response_.from(writer.node.machine));
 }
 
@@ -97,6 +101,7 @@ DeploymentRequest Deployer::request_for(const PackedVersion& packed) {
 // ---------------------------------------------------------------- following them
 
 void Deployer::tick() {
+  if (!change_ && trial_ != Trial::none) watch_trial();
   if (is_idle() && looked_at_ >= world_.restored_at) return;
   const Host* const writer = world_.writer();
   if (change_) {
@@ -125,7 +130,6 @@ void Deployer::follow(Change& change) {
   if (const auto page = page_.take()) {
     if (!*page && page->error().code() != Errc::not_found) return;
     const DeploymentPage& known = page->value_or(DeploymentPage{.rollout = {{RolloutStatus::done}}});
-    if (known.rollout.rollout.is_rolling_back) world_.updating_to.erase(workload.name);
     if (known.rollout.rollout.status == RolloutStatus::running) return;
     conclude(change, known);
     return change_.reset();
@@ -138,14 +142,36 @@ void Deployer::follow(Change& change) {
   writer->reader().read(workload.name, page_.from(writer->node.machine));
 }
 
+/// A version that has run nowhere may be rolled back long after its deployment has ended.
+void Deployer::watch_trial() {
+  if (trial_ == Trial::must_fail) world_.changed_at[workload.name] = world_.now();
+  if (const auto page = page_.take();
+      page && *page && (*page)->rollout.rollout.status != RolloutStatus::done) {
+    world_.history.count("a version on trial was rolled back");
+    change_ = Change{.began = world_.now()};
+    return;
+  }
+  const Host* const writer = world_.writer();
+  if (writer == nullptr || page_.is_awaited() || world_.now() < next_trial_look_) return;
+  next_trial_look_ = world_.now() + 2s;
+  writer->reader().read(workload.name, page_.from(writer->node.machine));
+}
+
 void Deployer::conclude(const Change& change, const DeploymentPage& page) {
   const Rollout& rollout = page.rollout.rollout;
   const std::string package = page.package.value_or("");
-  deployed_ = package.empty() ? std::nullopt : std::optional(versions_.at(package));
+  const std::optional<Version> earlier =
+      std::exchange(deployed_, package.empty() ? std::nullopt : std::optional(versions_.at(package)));
   is_partial_ = rollout.status == RolloutStatus::failed;
+  if (!deployed_ || rollout.status != RolloutStatus::done || rollout.count(RolloutNode::Outcome::good) > 0)
+    trial_ = Trial::none;
+  else if (change.kind == Kind::deploy && deployed_ != earlier && deployed_->is_bad())
+    trial_ = Trial::must_fail;
+  else
+    trial_ = Trial::may_fail;
   looked_at_ = world_.now();
   deploy_at_ = world_.now() + dice_.between(0s, world_.runtime.stop_time + 12s);
-  world_.updating_to.erase(workload.name);
+  world_.changing.erase(workload.name);
   world_.history.note(fmt::format("> {}: {}; deployed: {}", workload.name,
                                   rollout_status_name(rollout.status),
                                   deployed_ ? deployed_->script() : "nothing"));
@@ -187,6 +213,9 @@ void Deployer::check_failure(const Change& change, const DeploymentPage& page) {
 }
 
 std::string Deployer::difference() const {
+  if (trial_ == Trial::must_fail)
+    return fmt::format("{} {} has passed nowhere, but is not rolled back", workload.name,
+                       deployed_->script());
   const auto is_active = [this](const Process* each) {
     return each->launch.service == workload.name && each->is_active();
   };

@@ -14,8 +14,9 @@ class Deployer {
 
   /// Makes a random change, unless one is in progress. A rollout that is in progress is sometimes undone.
   void change_something();
-  /// These two need a writer, and that no change is in progress. `update` deploys a new, good version.
-  void update();
+  /// These three need a writer, and that no change is in progress. `update` deploys a new version.
+  void update(Behaviour behaviour = Behaviour::good);
+  void roll_back();
   void remove();
   /// From now on, it only deploys a good version where a bad one or none is deployed.
   void wind_down() { is_winding_down_ = true; }
@@ -30,6 +31,8 @@ class Deployer {
 
  private:
   enum class Kind { deploy, roll_back, remove, look };
+  /// Of a version that was deployed while its machines were off.
+  enum class Trial { none, may_fail, must_fail };
   struct Change {
     Kind kind = Kind::look;
     Instant began{}, next_look{};
@@ -44,6 +47,7 @@ class Deployer {
   [[nodiscard]] DeploymentRequest request_for(const PackedVersion& packed);
   void take_response(Change& change, const Result<DeploymentPage>& response);
   void follow(Change& change);
+  void watch_trial();
   void conclude(const Change& change, const DeploymentPage& page);
   void check_success(const Change& change, const DeploymentPage& page);
   void check_failure(const Change& change, const DeploymentPage& page);
@@ -54,7 +58,8 @@ class Deployer {
   std::map<std::string, Version> versions_;  // by package
   std::optional<Version> deployed_;
   bool is_partial_ = false;  // a rollout has stopped halfway
-  Instant deploy_at_{}, looked_at_{};
+  Trial trial_ = Trial::none;
+  Instant deploy_at_{}, looked_at_{}, next_trial_look_{};
   std::optional<Change> change_;
   Reply<DeploymentPage> response_, page_;
   bool is_winding_down_ = false;

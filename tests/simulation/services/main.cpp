@@ -7,10 +7,11 @@
 // 2. Exclusive copies never overlap, and one broken path costs no lease. Deployments change the failover time amid the faults.
 // 3. When the faults end, every service soon has its copies, with the deployed version and the stored values. Then nothing moves.
 // 4. Any shortfall of over a minute is listed as a problem.
-// 5. Programs, which every fourth seed has, get their time to stop, and a rollout stops one copy at a time.
+// 5. Programs, which every fourth seed has, get their time to stop. Rollouts and rollbacks stop one copy at a time.
 // 6. No copy is stopped, no rollout fails and no deployment is refused as a manual copy without a reason.
 // 7. A confirmed change is not lost. If it is reported as successful, the version has passed a health check on each machine, and
 //    the copies have the value. No secret is logged.
+// 8. A bad version that was deployed while its machines were off is rolled back when they return.
 //
 // Rule 6 accepts any restart while a service is being changed or its machine has just returned. Rollouts still load some
 // versions twice, and a machine that returns starts the version in its folder even if that was rolled back meanwhile.
@@ -63,16 +64,45 @@ class Story {
     settle("the first deployments do not settle");
     faults_.take_backup();
     if (world_.runtime.are_programs && !has_failed()) stop_programs();
+    if (seed_ % 4 == 1 && !has_failed()) roll_back_update();
+    if (seed_ % 4 == 2 && !has_failed()) deploy_to_absent_machines();
     cluster.set_random_faults(cluster.dice.one_in(3));
   }
 
   /// Rule 5 is strict only while there is no trouble, which is rare later on.
   void stop_programs() {
     for (Deployer& deployer : deployers_) {
-      if (deployer.workload.has_fixed_port) deployer.update();
+      if (deployer.workload.stops_first) deployer.update();
       if (deployer.workload.is_exclusive) deployer.remove();
     }
     pass(std::min<std::chrono::seconds>(world_.runtime.stop_time + 10s, 50s));
+  }
+
+  /// The administrator of the service that is deployed to w1 and w2 by name.
+  Deployer& agent() { return deployers_.back(); }
+
+  void await_change(const Deployer& deployer) {
+    for (const Instant end = world_.now() + 2min; !deployer.is_idle() && world_.now() < end && !has_failed();)
+      step();
+  }
+
+  void roll_back_update() {
+    agent().update();
+    await_change(agent());
+    agent().roll_back();
+    await_change(agent());
+  }
+
+  void deploy_to_absent_machines() {
+    for (const char* id : {"w1", "w2"}) {
+      Machine& machine = world_.cluster.machine(id);
+      world_.disturb(machine);
+      world_.restart(machine, 20s);
+    }
+    pass(10s);
+    agent().update(world_.cluster.dice.pick<Behaviour>(
+        {Behaviour::fails_to_start, Behaviour::unhealthy, Behaviour::crashes}));
+    settle("the cluster does not settle after its machines have returned");
   }
 
   void step() {
@@ -192,14 +222,16 @@ std::vector<std::string> situations(bool with_rare_ones) {
                                "a rollout succeeded",
                                "a rollout was rolled back",
                                "a service was removed",
+                               "a stop-first service was stopped for an update",
+                               "a version on trial was rolled back",
+                               "an earlier version was restored",
                                "missing copies were listed as a problem"};
   if (with_rare_ones)
-    all.insert(all.end(),
-               {"a copy was stopped after another one had replaced it",
-                "a drain left a copy that could not move", "a drain was refused", "a planned restart failed",
-                "an earlier version was restored", "another coordinator was elected",
-                "planned work announced an outage", "the coordinator was restored from a backup",
-                "the holder of a lease needed a relay", "the writer changed during a rollout"});
+    all.insert(all.end(), {"a copy was stopped after another one had replaced it",
+                           "a drain left a copy that could not move", "a drain was refused",
+                           "a planned restart failed", "another coordinator was elected",
+                           "planned work announced an outage", "the coordinator was restored from a backup",
+                           "the holder of a lease needed a relay", "the writer changed during a rollout"});
   return all;
 }
 

@@ -36,21 +36,18 @@ bool has_reason_to_stop(World& world, const Process& process) {
   return std::cmp_greater_equal(others, world.workload(service).wanted());  // it is one too many
 }
 
-/// Rollbacks are left out, because some still stop all such copies together.
 void check_one_stop_at_a_time(World& world, const Process& process) {
   const std::string& service = process.launch.service;
-  const auto update = world.updating_to.find(service);
-  if (!world.runtime.are_programs || !world.workload(service).has_fixed_port ||
-      update == world.updating_to.end() || update->second == process.launch.version.number)
-    return;
+  if (!world.workload(service).stops_first || !world.changing.contains(service)) return;
   // A machine that has missed its step catches up whenever it returns.
   for (const char* id : {"w1", "w2"})
     if (world.site(world.cluster.machine(id)).troubled_at > world.now() - 20s - world.runtime.stop_time)
       return;
-  world.history.count("a program was stopped for an update");
+  world.history.count(world.runtime.are_programs ? "a program was stopped for an update"
+                                                 : "a stop-first service was stopped for an update");
   for (const Process* other : other_active_copies(world, process))
     if (other->launch.machine != process.launch.machine && other->state() != Process::State::working)
-      world.history.fail("a rollout has stopped two copies of " + service + " at once");
+      world.history.fail("a rollout or rollback has stopped two copies of " + service + " at once");
 }
 
 }  // namespace

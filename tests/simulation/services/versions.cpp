@@ -16,15 +16,16 @@ constexpr std::array<std::string_view, 6> behaviour_names{"good",           "sta
                                                           "fails_to_start", "unhealthy",     "crashes"};
 
 std::string service_toml_of(const Workload& workload, const Runtime& runtime, const Version& version) {
-  std::string text = fmt::format("exclusive = {}\n[timeouts]\nstart = \"90s\"\nstop = \"{}s\"\n",
-                                 workload.is_exclusive, runtime.stop_time.count() + 5);
+  std::string text = workload.stops_first && !runtime.are_programs ? "reload = \"stop-first\"\n" : "";
+  text += fmt::format("exclusive = {}\n[timeouts]\nstart = \"90s\"\nstop = \"{}s\"\n", workload.is_exclusive,
+                      runtime.stop_time.count() + 5);
   text += "[health]\ninterval = \"4s\"\n";
   if (version.behaviour == Behaviour::warms_up)
     text += fmt::format("warm_up = \"{}s\"\n", 2 * warm_up_time.count());
   if (workload.reads_variables) text += "[vars]\nGREETING = \"GREETING\"\nTOKEN = \"TOKEN\"\n";
   if (runtime.are_programs)
     text += fmt::format("[program]\nrun = [\"./script\"]\nport = {}\n",
-                        workload.has_fixed_port ? "8080" : "\"auto\"");
+                        workload.stops_first ? "8080" : "\"auto\"");
   return text;
 }
 

@@ -13,7 +13,7 @@ struct Workload {
   std::size_t copies = 0;  ///< 0: it is deployed to w1 and w2 by name
   bool is_exclusive = false;
   bool reads_variables = false;
-  bool has_fixed_port = false;  ///< as a program
+  bool stops_first = false;  ///< as a program, it has a fixed port
 
   [[nodiscard]] std::size_t wanted() const { return copies > 0 ? copies : 2; }
 };

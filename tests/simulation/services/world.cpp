@@ -26,7 +26,7 @@ World::World(std::uint64_t seed, History& its_history)
       workloads{{.name = "shop", .copies = 2, .reads_variables = true},
                 {.name = "mail", .copies = 1},
                 {.name = "cron", .copies = 1, .is_exclusive = true},
-                {.name = "agent", .has_fixed_port = true}},
+                {.name = "agent", .stops_first = true}},
       cluster(seed, history, {.workers = 3}, [this](Node& node) {
         node.keep<Host>(*this, node).install();
         // Its start takes a moment, so that the nodes do not all tick at the same time.
