@@ -89,7 +89,8 @@ class Downgrade:
         found = list(self._refused_services(running=False))
         # Early builds of 1.4.0 read state format 5, but know nothing of teams.
         for is_lacking, uses in ((self._is_before((1, 3)), self._uses_of_1_3), (self._is_before((1, 4)), self._uses_of_1_4),
-                                 ("# knows teams" not in self.state_check, self._uses_of_teams)):
+                                 ("# knows teams" not in self.state_check, self._uses_of_teams),
+                                 (self._is_before((1, 5)), self._uses_of_1_5)):
             try:
                 if is_lacking:
                     found += [f"{self.version} {effect}: {_listed(names)}" for effect, names in uses().items() if names]
@@ -185,6 +186,13 @@ class Downgrade:
             "may find the patterns of these runbooks too large, because of a count such as \\pL{1,64}":
                 [runbook["name"] for runbook in self._runbooks()
                  if any(re.search(r"(?s)\\[pP].*\{\d", param["pattern"]) for param in runbook.get("params", []))],
+        }
+
+    def _uses_of_1_5(self) -> dict[str, list[str]]:
+        return {
+            "does not roll back the versions on trial of these services":
+                [row["service"] for row in self._rows("deployments.json", "deployments")
+                 if row.get("rollout", {}).get("on_trial")],
         }
 
     def _uses_of_teams(self) -> dict[str, list[str]]:

@@ -224,6 +224,34 @@ class Deploy(ClusterCase):
         self.program("deploy", "rollback", "greeter")
         self.wait_versions("one", "one", "one")
 
+    def test_a_rollback_to_a_version_that_no_longer_starts_stops_after_one_batch(self):
+        obstacle = self.folders.path / "migrated"
+        source = SOURCE.format(word="one") + f"\nimport os\nassert not os.path.exists({str(obstacle)!r})\n"
+        (self.folder(source) / "service.toml").write_text('reload = "stop-first"\n')
+        self.program("deploy", self.folder(source), "--batch", "100%", "--healthy-for", "100ms")
+        self.deploy("two")
+        obstacle.touch()
+        at_once = self.start_program("deploy", "rollback", "greeter", "--batch", "100%", "--dry-run")
+        self.assertIn("all copies at once leaves a gap", at_once.communicate(timeout=60)[1])
+        self.program("deploy", "rollback", "greeter", "--batch", "some", code=2)
+        self.assertIn("to resume it", self.program("deploy", "rollback", "greeter", code=7))
+        self.assertEqual([node.call("greeter/version") for node in self.nodes[1:]], ["two", "two"])
+        self.assertIn('"two"', (self.installed("w1") / "main.py").read_text())
+        obstacle.unlink()
+        self.program("deploy", "rollback", "greeter", "--max-failures", 1, "--batch", 2)
+        self.assertEqual([node.call("greeter/version") for node in self.nodes], ["one"] * 3)
+
+    def test_a_version_that_fails_when_its_machine_returns_is_rolled_back(self):
+        self.deploy("one", "--node", "w2")
+        self.nodes[2].stop()
+        self.wait_status(self.first, self.nodes[2], "left")
+        self.assertIn("is on trial", self.program("deploy", self.folder(BROKEN), "--node", "w2"))
+        self.assertIn("is on trial", self.program("deploy", "ls"))
+        self.nodes[2] = self.node("worker", "w2", "--coord", f"{LOOP}:{self.first.port}")
+        until(lambda: self.deployment()["rollout"]["status"] == "rolled_back", self.deployment, 60)
+        self.wait_versions(None, None, "one")
+        self.assertRegex(self.program("deploy", "ls"), "greeter on w2: rolled_back: .*nothing_of_this_name")
+
     def test_a_machine_that_was_shut_down_is_pending(self):
         self.nodes[2].stop()
         self.wait_status(self.first, self.nodes[2], "left")

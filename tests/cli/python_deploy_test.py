@@ -60,7 +60,9 @@ class Deployments(unittest.TestCase):
                 await cluster.deploy(second, node="web-1", canary=True, **AT_ONCE)
                 self.assertEqual((await cluster.roll_back_deployment("shop", dry_run=True)).status, "planned")
                 self.assertEqual(self.versions("shop"), ["one", "two"])
-                await cluster.roll_back_deployment("shop", timeout=120)
+                with self.assertRaisesRegex(p2p.P2PError, "max_failures"):
+                    await cluster.roll_back_deployment("shop", max_failures="some")
+                await cluster.roll_back_deployment("shop", batch=1, timeout=120)
                 self.assertEqual(self.versions("shop"), ["one", "one"])
                 await cluster.remove_deployment("shop")
                 self.assertEqual(self.versions("shop"), [None, None])

@@ -73,6 +73,10 @@ class Downgrades(unittest.TestCase):
         files = {"runbooks.json": '{"runbooks": [{"definition": {"name": "heal", "job": {}, "for": ["watcher"]}}]}'}
         self.assertRegex(self.machine("1.3.0", files).losses()[0], "--for.*heal")
 
+    def test_a_version_on_trial_is_named(self):
+        files = {"deployments.json": '{"deployments": [{"service": "shop", "rollout": {"on_trial": true}}]}'}
+        self.assertRegex(self.machine("1.4.0", files).losses()[0], "on trial.*shop")
+
     def test_a_schedule_or_pattern_that_release_1_3_cannot_read_is_named(self):
         def losses(version="1.3.0", **members):
             table = {"runbooks": [{"definition": {"name": "nightly", "job": {}} | members}]}

@@ -19,6 +19,7 @@ const t = texts({
     partly: 'It succeeded on {n} of {total}', unlisted: 'the node is not available',
     backEffect: 'These nodes will return from version {version} to version {before}.', stopEffect: 'The rollout will stop, and these nodes will return to their previous state.',
     loses: 'This rollout removes the service from {nodes}.', backDone: 'The rollback of {service} has started.',
+    backBatch: 'Nodes per batch, such as 1 or 25%', backSteps: { one: 'now {n} batch', other: 'now {n} batches' },
     resumeEffect: 'These nodes will accept calls again.', resumeDone: 'Resumed {nodes}.',
     retryEffect: 'The runbook will run where this run has not succeeded. The problem stays until you dismiss it, or the next scheduled run succeeds.',
     nothing: 'There is nothing to retry', unknown: 'The outcome is unknown on {nodes}; open the job to retry it there.',
@@ -34,6 +35,7 @@ const t = texts({
     partly: 'Выполнено на {n} из {total}', unlisted: 'узел недоступен',
     backEffect: 'На этих узлах снова заработает {before} вместо {version}.', stopEffect: 'Раскатка остановится, и эти узлы вернутся к тому, что у них было.',
     loses: 'Сервис будет удалён с узлов: {nodes}.', backDone: 'Возврат {service} к прежней версии начался.',
+    backBatch: 'Узлов за шаг, например 1 или 25%', backSteps: { one: 'сейчас {n} шаг', few: 'сейчас {n} шага', many: 'сейчас {n} шагов', other: 'сейчас {n} шага' },
     resumeEffect: 'Эти узлы снова будут принимать вызовы.', resumeDone: 'Возвращены в работу: {nodes}.',
     retryEffect: 'Сценарий выполнится там, где этот запуск не удался. Проблема останется, пока вы её не снимете или не пройдёт следующий запуск по расписанию.',
     nothing: 'Повторять нечего', unknown: 'Результат неизвестен на {nodes}; чтобы повторить там, откройте задание.',
@@ -69,19 +71,31 @@ export function commandService(what: ServiceCommand, service: string, nodes: str
   else ask({ ...act, run: () => post<Schemas['NodeResults']>(target).then(conclude) });
 }
 
-export async function rollBack(deployment: Deployment, done: Done): Promise<void> {
+export async function rollBack(deployment: Deployment, done: Done, batch = ''): Promise<void> {
   const { service, rollout } = deployment;
   const target = path`/deployments/${service}/rollback`;
-  const plan = await post<Deployment>(target, { dry_run: true });
+  const body = batch === '' ? {} : { batch };
+  const plan = await post<Deployment>(target, { ...body, dry_run: true });
   const removed = plan.rollout.removes ?? [];
   const version = shortHash(rollout.canary ? rollout.package : deployment.package);
   const effect = isUnfinished(deployment) ? t('stopEffect') : t('backEffect', { before: shortHash(plan.package), version });
+  const lastStep = plan.rollout.rolling_back ? plan.rollout.step : plan.rollout.steps;
+  const nodes = plan.nodes.filter((node) => node.step !== undefined && node.step <= lastStep).map((node) => node.node_id);
+  const run = async (form: FormData) => {
+    const chosen = String(form.get('batch') ?? batch).trim();
+    // Another batch size may leave a gap, so its plan is shown first.
+    if (chosen !== batch) return rollBack(deployment, done, chosen);
+    await post(target, body);
+    done(t('backDone', { service }));
+  };
   ask({
     title: t('rollback'),
     effect: removed.length > 0 ? `${effect} ${t('loses', { nodes: removed.join(', ') })}` : effect,
-    nodes: plan.nodes.filter((node) => node.step !== undefined && node.step <= plan.rollout.step).map((node) => node.node_id),
-    command: `p2p_admin deploy rollback ${service}`,
-    run: () => post(target).then(() => done(t('backDone', { service }))),
+    warnings: plan.warnings ?? [],
+    nodes,
+    details: nodes.length > 1 && <label>{t('backBatch')} <input name="batch" defaultValue={batch} pattern="\d+%?" placeholder={t('backSteps', { n: lastStep })} /></label>,
+    command: `p2p_admin deploy rollback ${service}${batch === '' ? '' : ` --batch ${batch}`}`,
+    run,
   });
 }
 

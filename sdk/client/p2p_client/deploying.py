@@ -134,7 +134,8 @@ async def watch_deployment(session: Session, /, name: str, *, require_all: bool 
     return report_gaps(await follow(session, await deployment(session, name), timeout, on_progress), require_all)
 
 
-async def roll_back_deployment(session: Session, /, name: str, *, dry_run: bool = False, detach: bool = False,
+async def roll_back_deployment(session: Session, /, name: str, *, batch: int | str | None = None,
+                               max_failures: int | str | None = None, dry_run: bool = False, detach: bool = False,
                                require_all: bool = False, timeout: float | None = None,
                                on_progress: OnProgress | None = None) -> Deployment:
     """Undoes an unfinished rollout, or else the canaries, or else the last deployment. Waits and raises as `deploy` does."""
@@ -142,9 +143,10 @@ async def roll_back_deployment(session: Session, /, name: str, *, dry_run: bool 
         session.check_unprotected("roll_back_deployment")
     milliseconds(timeout)
     path = path_of("deployments", name, "rollback")
-    state = await _plan(session, path, {})
+    body = without_none(batch=amount("batch", batch), max_failures=max_failures)
+    state = await _plan(session, path, body)
     if not dry_run:
-        state = deployment_of(await session.post(path, {}))
+        state = deployment_of(await session.post(path, body))
     if not dry_run and not detach:
         is_undo = member(member(state.raw, "rollout", dict), "rolling_back", bool)
         state = await follow(session, state, timeout, on_progress, is_undo)

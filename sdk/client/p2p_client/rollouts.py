@@ -133,6 +133,8 @@ def _failure(state: Deployment, problems: list[str], nodes: list[DeployedNode]) 
 def _is_not_rolled_back(state: Deployment, node: DeployedNode) -> bool:
     if state.status != "rolled_back" or node.pending or node.running is None:
         return False
+    if node.node in member(_rollout(state), "kept_nodes", list):
+        return True
     if node.running != node.wanted:
         return node.running == state.version
     return node.state == "failed" and 0 < node.step <= member(_rollout(state), "step", int)

@@ -30,7 +30,7 @@ void Deployer::update(Behaviour behaviour) {
 void Deployer::roll_back() {
   const Host& writer = *world_.writer();
   begin(Kind::roll_back, writer, change_ ? "undo the rollout" : "roll back");
-  writer.changes().roll_back(workload.name, false, administrator(), response_.from(writer.node.machine));
+  writer.changes().roll_back(workload.name, {}, administrator(), response_.from(writer.node.machine));
 }
 
 void Deployer::remove() {

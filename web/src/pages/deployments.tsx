@@ -26,7 +26,7 @@ const t = texts({
     noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
     unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after', failover: 'Failover time',
-    edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}',
+    edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}', trial: 'This version is on trial until one copy has passed.',
   },
   ru: {
     title: 'Развёртывания', role: 'Для развёртываний нужна роль operator.', none: 'Пока ничего не развёрнуто. Так папка сервиса попадёт на все узлы:', service: 'Сервис', version: 'Версия', runs: 'Работает', of: '{n} из {total}',
@@ -35,7 +35,7 @@ const t = texts({
     noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
     unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через', failover: 'Время переключения',
-    edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}',
+    edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}', trial: 'Версия на испытании, пока одна копия не пройдёт проверку.',
   },
 });
 
@@ -56,6 +56,7 @@ function Differences({ deployment }: { deployment: Deployment }) {
   return (
     <>
       {deployment.copies?.shortfall && <div class="warn">▲ <Sentence text={deployment.copies.shortfall} /></div>}
+      {deployment.rollout.on_trial && <div>{t('trial')}</div>}
       {deployment.proxy_problems?.map((text) => <div key={text} class="warn"><span class="wrap">▲ <Sentence text={text} /></span></div>)}
       {unready(deployment).map((node) => (
         <div key={node.node_id} class="warn"><span class="wrap">▲ <Sentence text={t('unready', { node: node.node_id, why: node.unready_reason ?? '' })} /></span></div>

@@ -11,6 +11,7 @@
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/plans/rollback_plan.hpp"
+#include "deploy/plans/update_gap.hpp"
 #include "deploy/routes/deployment_page.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "hosting/settings/vars_toml.hpp"
@@ -108,15 +109,17 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const s
   });
 }
 
-void DeploymentChanges::roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done) {
+void DeploymentChanges::roll_back(const std::string& service, const DeploymentRollback& request,
+                                  const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
-  fleet_.ask_all({}, [this, service, is_dry_run, by, done = std::move(done)]() mutable {
+  fleet_.ask_all({}, [this, service, request, by, done = std::move(done)]() mutable {
     if (auto readable = table_.snapshot().check_readable(service); !readable)
       return done(fail(readable.error()));
     const FleetNodes nodes = fleet_.nodes();
-    done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+    done(change(service, nodes, request.is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
       if (current == nullptr) return fail(no_deployment(service));
-      Result<Deployment> next = plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())});
+      Result<Deployment> next =
+          plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())}, request);
       if (next && by.role != Role::admin && selector_value(next->select) != selector_value(current->select))
         pin_to_selected_nodes(*next, nodes);
       return next;
@@ -207,7 +210,7 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
       !checked)
     return fail(checked.error());
   if (auto checked = check_program(node_, table, planned, nodes); !checked) return fail(checked.error());
-  std::vector<std::string> warnings = warn_of_program(planned, nodes);
+  std::vector<std::string> warnings = warn_of_copies(planned, nodes);
   add_format_warnings(node_, table, planned, warnings);
   if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
     return fail(permitted.error());
@@ -218,12 +221,14 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
   return warnings;
 }
 
-std::vector<std::string> DeploymentChanges::warn_of_program(const Deployment& next,
-                                                            const FleetNodes& nodes) const {
-  if (next.programs.empty()) return {};
+std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& next,
+                                                           const FleetNodes& nodes) const {
   FleetNodes claimed = nodes;
   reservations_.mark(claimed, node_.clock.now());
-  std::vector<std::string> all = program_warnings(table_.snapshot().find(next.service), next, claimed);
+  const Deployment* const current = table_.snapshot().find(next.service);
+  std::vector<std::string> all;
+  if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));
+  std::ranges::move(program_warnings(current, next, claimed), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));
   std::ranges::move(proxy_problems(next, nodes), std::back_inserter(all));
   return all;

@@ -33,7 +33,7 @@ class DeploymentChanges {
   /// On a node that may not make changes, these fail with the address of the coordinator. A dry run returns the
   /// deployment as it would be.
   void deploy(const DeploymentRequest& wanted, const std::string& if_match, const Caller& by, Done done);
-  void roll_back(const std::string& service, bool is_dry_run, const Caller& by, Done done);
+  void roll_back(const std::string& service, const DeploymentRollback& request, const Caller& by, Done done);
   void remove(const std::string& service, bool is_dry_run, const std::string& if_match, const Caller& by,
               Done done);
 
@@ -49,8 +49,8 @@ class DeploymentChanges {
   /// Checks that the cluster can run the deployment, and returns the warnings for the user.
   [[nodiscard]] Result<std::vector<std::string>> review(const Deployment& planned, const FleetNodes& nodes,
                                                         bool is_dry_run);
-  [[nodiscard]] std::vector<std::string> warn_of_program(const Deployment& next,
-                                                         const FleetNodes& nodes) const;
+  [[nodiscard]] std::vector<std::string> warn_of_copies(const Deployment& next,
+                                                        const FleetNodes& nodes) const;
 
   DeployContext& node_;
   DeploymentStore& table_;

@@ -17,9 +17,10 @@ void LocalServices::keep() {
     orders.push_back({.service = deployment.service,
                       .wanted = wanted_on(deployment, row, neighbours),
                       .may_replace = deployment.may_replace(node_.facts.node_id),
-                      .is_watched = deployment.is_rolling(),
-                      .is_deploying = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
-                                      deployment.rollout.has_reached(node_.facts.node_id),
+                      .is_watched = deployment.is_rolling() || deployment.rollout.is_on_trial,
+                      .is_deploying = deployment.rollout.is_on_trial ||
+                                      (deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
+                                       deployment.rollout.has_reached(node_.facts.node_id)),
                       .attempt = deployment.at,
                       .epoch = !deployment.is_exclusive() && deployment.epochs.contains(self->id)
                                    ? deployment.epochs.at(self->id)

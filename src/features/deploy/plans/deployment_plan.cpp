@@ -222,6 +222,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .replace = request.replace,
                   .copies = *std::move(copies)};
   if (request.program) next.programs[request.package] = *request.program;
+  if (std::ranges::count(request.settings, stop_first_setting) > 0)
+    next.stop_first_packages = {request.package};
   const std::vector<std::string> matching = ids_of(*chosen, [](const FleetNode&) { return true; });
   if (next.copies && !is_canary) chosen = choose_holders(current, next, fleet);
   if (!chosen) return fail(chosen.error());
@@ -260,7 +262,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .healthy_for = request.healthy_for,
                   .may_roll_back = request.may_roll_back,
                   .nodes = steps_for(*chosen, next, request.batch),
-                  .is_canary = is_canary};
+                  .is_canary = is_canary,
+                  .batch = request.batch};
   if (current != nullptr && !is_canary) next.rollout.removes = nodes_losing_service(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());

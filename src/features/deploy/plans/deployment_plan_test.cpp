@@ -1,13 +1,16 @@
 #include "deploy/plans/deployment_plan.hpp"
 
 #include <random>
+#include <set>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "deploy/plans/deployment_rights.hpp"
 #include "deploy/plans/rollback_plan.hpp"
+#include "deploy/plans/update_gap.hpp"
 #include "deploy/rollouts/rollout.hpp"
+#include "deploy/rollouts/trial_watch.hpp"
 #include "deploy/routes/deployment_page.hpp"
 
 namespace p2p {
@@ -42,8 +45,24 @@ struct PlannedCluster {
   [[nodiscard]] Result<Deployment> canary(char version, std::string_view names) const {
     return plan(version, names, Value{{"canary", true}});
   }
-  [[nodiscard]] Result<Deployment> rollback() const {
-    return plan_rollback(*current, fleet, {"ann", "today"});
+  [[nodiscard]] Result<Deployment> rollback(const DeploymentRollback& request = {}) const {
+    return plan_rollback(*current, fleet, {"ann", "today"}, request);
+  }
+  [[nodiscard]] std::string gap(const Result<Deployment>& planned) const {
+    return gap_warning(current ? &*current : nullptr, planned.value(), fleet).value_or("");
+  }
+  void switch_all(bool is_off) {
+    for (FleetNode& node : fleet) set_off(node, is_off);
+  }
+  /// The nodes follow the table for this long, and then a rollback runs to its end.
+  std::string pass(std::chrono::seconds time) {
+    for (const Instant end = now + time; now < end && current->rollout.is_on_trial;
+         now += std::chrono::seconds(1)) {
+      follow();
+      for (FleetNode& node : fleet) node.heard_at = now;
+      (void)trial.advance(*current, fleet, now);
+    }
+    return run(Deployment(*current));
   }
 
   /// Runs the rollout to its end, from a table that was written and read. Version 'f' does not start.
@@ -54,7 +73,10 @@ struct PlannedCluster {
     const auto look = [&](const std::string& id) {
       const FleetNode& node = *find_node(fleet, id);
       if (node.is_off) return NodeProgress{NodeProgress::Presence::gone};
-      return NodeProgress{NodeProgress::Presence::alive, true, *node.report("web")};
+      return NodeProgress{.presence = NodeProgress::Presence::alive,
+                          .has_report = true,
+                          .report = *node.report("web"),
+                          .is_selected = current->is_placed_on(node.row)};
     };
     for (int turn = 0; follow(), current->is_rolling() && turn < 100; ++turn)
       (void)watch.advance(*current, look, {});
@@ -70,9 +92,10 @@ struct PlannedCluster {
           (wanted.kind == Wanted::Kind::own_before && report.package == wanted.package))
         report = {};
       report.healthy_for = std::chrono::seconds(1);
-      report.state = report.package.empty()            ? ServiceState::absent
-                     : report.package.starts_with('f') ? ServiceState::failed
-                                                       : ServiceState::running;
+      report.state = ServiceState::absent;
+      if (report.package.empty()) continue;
+      const bool fails = report.package.starts_with('f') || broken.contains(node.id + report.package.front());
+      report.state = fails ? ServiceState::failed : ServiceState::running;
     }
   }
   /// "12-": the version on each node.
@@ -84,6 +107,9 @@ struct PlannedCluster {
 
   FleetNodes fleet;
   std::optional<Deployment> current;
+  std::set<std::string> broken;  ///< "a1": version 1 does not start on a
+  TrialWatch trial;
+  Instant now{};
 };
 
 TEST(DeploymentPlan, remembers_machines_that_were_chosen_by_their_own_tags) {
@@ -293,6 +319,142 @@ TEST(DeploymentPlan, replace_applies_only_to_the_nodes_that_it_was_given_for) {
   EXPECT_EQ(cluster.run(cluster.plan('3', "a", Value{{"replace", true}})), "3-");
   EXPECT_EQ(cluster.run(cluster.rollback()), "11");
   EXPECT_FALSE(cluster.current->may_replace("b"));
+}
+
+const Value stop_first{{"settings", Value::array({"reload=stop-first"})}};
+
+TEST(RollbackPlan, has_the_batches_of_the_last_deployment_but_small_ones_if_the_service_stops_first) {
+  PlannedCluster cluster("abcdefgh");
+  const auto steps_after = [&](Value body, const Value& batch) {
+    cluster.run(cluster.plan('1', "", body));
+    cluster.run(cluster.plan('2', "", body.set("batch", batch)));
+    return cluster.rollback().value().rollout.steps;
+  };
+  EXPECT_EQ(steps_after(Value::object(), "100%"), 1U);
+  EXPECT_EQ(steps_after(Value::object(), 1), 8U);
+  EXPECT_EQ(steps_after(stop_first, 1), 8U);
+  EXPECT_EQ(steps_after(stop_first, "100%"), 4U);
+  EXPECT_EQ(cluster.gap(cluster.rollback()), "");
+  EXPECT_EQ(cluster.rollback({.batch = Batch{4}}).value().rollout.steps, 2U);
+  EXPECT_THAT(cluster.gap(cluster.rollback({.batch = Batch{8}})), testing::HasSubstr("all copies at once"));
+}
+
+TEST(RollbackPlan, a_failure_stops_it_until_it_is_resumed_or_undone) {
+  for (const bool is_resumed : {true, false}) {
+    PlannedCluster cluster("abc");
+    for (const char version : {'0', '1', '2'}) cluster.run(cluster.plan(version, ""));
+    cluster.broken = {"b1"};
+    EXPECT_EQ(cluster.run(cluster.rollback()), "112");
+    EXPECT_EQ(cluster.current.value().rollout.status, RolloutStatus::failed);
+    DeploymentRollback request;
+    if (is_resumed) request.max_failures = Batch{1};
+    EXPECT_EQ(cluster.run(cluster.rollback(request)), is_resumed ? "111" : "222");
+    EXPECT_EQ(cluster.current.value().previous().at(0).front(), is_resumed ? '0' : '1');
+  }
+}
+
+TEST(RollbackPlan, it_tries_all_nodes_if_no_copy_is_ready) {
+  PlannedCluster cluster("abc");
+  for (const char version : {'1', '2'}) cluster.run(cluster.plan(version, ""));
+  cluster.broken = {"a1", "a2", "b2", "c2"};
+  cluster.follow();
+  EXPECT_EQ(cluster.run(cluster.rollback()), "111");
+}
+
+TEST(RollbackPlan, an_unfinished_rollout_is_undone_in_the_given_batches_and_its_gap_is_named) {
+  PlannedCluster cluster("abc");
+  cluster.run(cluster.plan('1', "", stop_first));
+  cluster.broken = {"c2"};
+  EXPECT_EQ(cluster.run(cluster.plan('2', "", Value(stop_first).set("batch", 3).set("rollback", false))),
+            "222");
+  EXPECT_THAT(cluster.gap(cluster.rollback()), testing::HasSubstr("a gap"));
+  const Deployment undone = cluster.rollback({.batch = Batch{1}}).value();
+  EXPECT_EQ(cluster.gap(undone), "");
+  cluster.current = undone;
+  cluster.follow();
+  EXPECT_EQ(cluster.versions(), "221");
+  EXPECT_EQ(cluster.run(undone), "111");
+}
+
+TEST(UpdateGap, is_named_only_when_a_running_copy_of_a_service_that_stops_first_gets_another_version) {
+  PlannedCluster cluster("a");
+  EXPECT_EQ(cluster.gap(cluster.plan('1', "", stop_first)), "");
+  cluster.run(cluster.plan('1', "", stop_first));
+  EXPECT_EQ(cluster.gap(cluster.plan('1', "", stop_first)), "");
+  EXPECT_EQ(cluster.gap(cluster.plan('2', "")), "");
+  EXPECT_THAT(cluster.gap(cluster.plan('2', "", stop_first)), testing::HasSubstr("its only copy"));
+}
+
+/// Version 1 runs on a and b, which are off.
+class VersionOnTrial : public testing::Test {
+ protected:
+  VersionOnTrial() {
+    cluster_.run(cluster_.plan('1', "ab"));
+    cluster_.switch_all(true);
+  }
+  const Rollout& rollout() { return cluster_.current.value().rollout; }
+  void deploy(char version, const Value& body = Value::object()) {
+    cluster_.run(cluster_.plan(version, "ab", body).value());
+    EXPECT_EQ(rollout().status, RolloutStatus::done);
+  }
+  std::string after_return() {
+    cluster_.switch_all(false);
+    return cluster_.pass(std::chrono::seconds(30));
+  }
+
+  PlannedCluster cluster_{"ab"};
+};
+
+TEST_F(VersionOnTrial, is_rolled_back_in_batches_when_it_fails) {
+  deploy('f');
+  EXPECT_EQ(cluster_.pass(std::chrono::hours(1)), "11");
+  EXPECT_TRUE(rollout().is_on_trial);
+  EXPECT_EQ(after_return(), "11");
+  EXPECT_EQ(rollout().status, RolloutStatus::rolled_back);
+  EXPECT_EQ(rollout().steps, 2U);
+  EXPECT_THAT(cluster_.current.value().previous(), testing::IsEmpty());
+}
+
+TEST_F(VersionOnTrial, stays_once_a_copy_has_passed) {
+  deploy('2');
+  PlannedCluster::set_off(cluster_.fleet[0], false);
+  EXPECT_EQ(cluster_.pass(std::chrono::seconds(30)), "21");
+  EXPECT_FALSE(rollout().is_on_trial);
+  cluster_.broken = {"b2"};
+  EXPECT_EQ(after_return(), "22");
+}
+
+TEST_F(VersionOnTrial, only_stops_with_no_rollback) {
+  deploy('f', Value{{"rollback", false}});
+  EXPECT_EQ(after_return(), "ff");
+  EXPECT_EQ(rollout().status, RolloutStatus::failed);
+  EXPECT_EQ(cluster_.run(cluster_.rollback()), "11");
+}
+
+TEST_F(VersionOnTrial, blocks_no_later_deployment_and_is_not_returned_to) {
+  deploy('2');
+  deploy('f');
+  deploy('f');
+  EXPECT_EQ(after_return(), "11");
+}
+
+TEST_F(VersionOnTrial, is_not_one_that_has_run_before) {
+  deploy('1');
+  EXPECT_FALSE(rollout().is_on_trial);
+  deploy('2');
+  cluster_.run(cluster_.rollback().value());
+  EXPECT_FALSE(rollout().is_on_trial);
+  EXPECT_EQ(after_return(), "11");
+}
+
+TEST_F(VersionOnTrial, is_not_judged_by_a_disabled_copy_but_by_an_unhealthy_one_of_an_earlier_release) {
+  deploy('2');
+  cluster_.fleet[0].reports["web"].stated_readiness = Readiness::disabled;
+  cluster_.broken = {"a2"};
+  PlannedCluster::set_off(cluster_.fleet[0], false);
+  EXPECT_EQ(cluster_.pass(std::chrono::hours(1)), "21");
+  cluster_.fleet[1].reports["web"].stated_readiness = Readiness::unhealthy;
+  EXPECT_EQ(after_return(), "11");
 }
 
 /// One random change. Checks that exactly the nodes that the plan names get the version or lose the service.

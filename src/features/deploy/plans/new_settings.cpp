@@ -57,6 +57,7 @@ std::vector<std::string> new_settings_of(std::string_view service_toml) {
   if (const TomlNode* const flag = settings ? settings->find("exclusive") : nullptr;
       flag != nullptr && flag->value == Value(true))
     used.emplace_back(exclusive_setting);
+  if (settings && has_setting(*settings, stop_first_setting)) used.emplace_back(stop_first_setting);
   return used;
 }
 

@@ -26,6 +26,7 @@ TEST(NewSettings, keys_count_only_in_their_place_however_they_are_written) {
   EXPECT_THAT(found_in("isolation = 'account'"), testing::ElementsAre("isolation=account"));
   EXPECT_TRUE(found_in("isolation = 'process'\nlimits.processes = 9").empty());
   EXPECT_TRUE(found_in("[health").empty());
+  EXPECT_THAT(found_in("reload = 'stop-first'"), testing::ElementsAre(stop_first_setting));
   EXPECT_THAT(found_in("vars.type = 'TYPE'"), testing::ElementsAre("vars"));
   EXPECT_THAT(found_in("vars.a = { name = 'A', type = 'string' }"),
               testing::ElementsAre("vars", "vars.*.type"));

@@ -50,7 +50,7 @@ Result<NodesInPlan> choose_holders(const Deployment* current, Deployment& next, 
 std::vector<RolloutNode> steps_for(NodesInPlan chosen, const Deployment& next, const Batch& batch) {
   const std::string& service = next.service;
   // The copies that serve go last, so that others can take over from them.
-  if (next.has_program_that_stops_first())
+  if (next.stops_first())
     std::ranges::sort(chosen, {},
                       [&](const FleetNode* node) { return std::pair(node->has_ready(service), node->id); });
   std::vector<NodeToPlan> nodes;

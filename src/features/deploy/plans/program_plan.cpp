@@ -1,45 +1,13 @@
 #include "deploy/plans/program_plan.hpp"
 
-#include <set>
+#include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 
 #include "model/value_text.hpp"
 
 namespace p2p {
-namespace {
-
-std::string gap_warning(const Deployment& next, bool has_port) {
-  if (next.is_exclusive())
-    return next.service + " is unavailable during each update, because it is exclusive";
-  const bool is_single = next.rollout.nodes.size() == 1;
-  return fmt::format(
-      "{} has {}, so its old version stops before the new one starts, and {} leaves a gap; "
-      "to avoid that, use {}{}",
-      next.service, has_port ? "a fixed port" : "no port",
-      is_single ? "updating its only copy" : "updating all copies at once",
-      has_port ? "port = \"auto\" or " : "", is_single ? "a second copy" : "a smaller --batch");
-}
-
-/// The ready copies, if one batch stops them all while no other copy can take over. One that is merely not ready can,
-/// since it is updated first.
-std::vector<std::string> last_ready_copies(const Deployment& next, const FleetNodes& fleet) {
-  const bool must_be_direct = needs_direct_nodes(next, fleet);
-  std::vector<std::string> ready;
-  std::set<std::size_t> steps;
-  for (const FleetNode& node : fleet) {
-    const bool is_leaving = node.row.state == "draining" || node.claim == FleetNode::Claim::down;
-    if (node.is_off || node.is_silent || is_leaving || (must_be_direct && node.row.dials_out)) continue;
-    const RolloutNode* const planned = next.rollout.find(node.id);
-    if (planned != nullptr) steps.insert(planned->step);
-    if (!next.is_placed_on(node.row) || !node.has_ready(next.service)) continue;
-    if (planned == nullptr) return {};
-    ready.push_back(node.id);
-  }
-  return steps.size() == 1 ? ready : std::vector<std::string>();
-}
-
-}  // namespace
 
 void forget_unused_programs(Deployment& next) {
   std::vector<std::string> needed = next.live_packages();
@@ -47,6 +15,8 @@ void forget_unused_programs(Deployment& next) {
   if (next.before)
     for (const Deployment::Release& release : next.before->history) needed.push_back(release.package);
   std::erase_if(next.programs, [&](const auto& each) { return std::ranges::count(needed, each.first) == 0; });
+  std::erase_if(next.stop_first_packages,
+                [&](const std::string& each) { return std::ranges::count(needed, each) == 0; });
 }
 
 bool needs_direct_nodes(const Deployment& deployment, const FleetNodes& fleet) {
@@ -125,15 +95,6 @@ std::vector<std::string> program_warnings(const Deployment* current, const Deplo
     if (node.row.dials_out && program.has_port) unlisted.push_back(node.id);
   }
   const bool is_first = current == nullptr || current->package.empty();
-  if (program.stops_first && next.rollout.steps == 1 && next.rollout.nodes.size() >= holders &&
-      (holders == 1 || !is_first))
-    warnings.push_back(gap_warning(next, program.has_port));
-  else if (const auto last = last_ready_copies(next, fleet); program.stops_first && !last.empty())
-    warnings.push_back(
-        fmt::format("{} can serve only from {} at present, where its old version stops before the new one "
-                    "starts; to avoid a gap, "
-                    "wait until another copy is ready",
-                    next.service, names_text(last)));
   if (!unlisted.empty())
     warnings.push_back(
         fmt::format("{}: copies on machines that dial out ({}) are never listed as endpoints{}", next.service,

@@ -7,6 +7,7 @@
 #include "deploy/placement/copy_survey.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/rollback_plan.hpp"
+#include "deploy/plans/update_gap.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "model/protocol_level.hpp"
 
@@ -149,15 +150,15 @@ TEST_F(DeployedPrograms, an_exclusive_copy_that_was_stopped_for_a_failed_move_is
 TEST_F(DeployedPrograms, stopping_the_last_ready_copy_gets_a_warning_unless_another_can_take_over) {
   run(plan('1', "port = 8080", 2));
   const auto warnings = [this](const char* port = "port = 8080") {
-    return program_warnings(&web(), plan('2', port, 2), fleet_);
+    return gap_warning(&web(), plan('2', port, 2), fleet_).value_or("");
   };
-  const auto warns = testing::ElementsAre(testing::HasSubstr("only from a "));
+  const auto warns = testing::HasSubstr("only from a ");
   EXPECT_TRUE(warnings().empty());
   fleet_[1].is_off = fleet_[1].row.in_inventory = true;
   fleet_[1].row.status = "dead";
   EXPECT_TRUE(warnings().empty());  // c starts first
   fleet_.pop_back();
-  EXPECT_THAT(warnings(), testing::ElementsAre(testing::HasSubstr("a gap")));
+  EXPECT_THAT(warnings(), testing::HasSubstr("a gap"));
   fleet_[1].is_off = false;
   fleet_[1].row.status = "alive";
   fleet_[1].claim = FleetNode::Claim::down;

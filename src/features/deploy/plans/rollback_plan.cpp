@@ -1,17 +1,41 @@
 #include "deploy/plans/rollback_plan.hpp"
 
+#include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "deploy/plans/plan_nodes.hpp"
+#include "deploy/rollouts/rollback_steps.hpp"
 #include "deploy/rollouts/rollout.hpp"
 
 namespace p2p {
 namespace {
 
+/// Lets the nodes of a rollout that is being undone return in other batches. Copies that do not work go first.
+void regroup_return(Deployment& next, const Batch& batch, const FleetNodes& fleet) {
+  Rollout& rollout = next.rollout;
+  NodesInPlan reached;
+  for (const FleetNode& node : fleet)
+    if (rollout.has_reached(node.id) && !node.is_off) reached.push_back(&node);
+  std::ranges::sort(reached, {}, [&](const FleetNode* node) {
+    const bool works =
+        node->has_ready(next.service) && node->report(next.service)->state == ServiceState::running;
+    return std::tuple(works, rollout.step - rollout.find(node->id)->step, node->id);
+  });
+  std::vector<NodeToPlan> nodes;
+  for (const FleetNode* node : reached) nodes.push_back({.id = node->id, .folder = node->folder});
+  set_return_order(rollout, plan_steps(nodes, batch));
+  rollout.kept_steps = rollout.step - 1;
+}
+
 /// Undoes the rollout that is running or has stopped.
-Deployment plan_stop(const Deployment& current, const FleetNodes& fleet, const Author& author) {
+Deployment plan_stop(const Deployment& current, const DeploymentRollback& request, const FleetNodes& fleet,
+                     const Author& author) {
   Deployment next = current;
   roll_back(next, "by " + author.by);
+  if (request.batch) regroup_return(next, *request.batch, fleet);
+  if (request.max_failures)
+    next.rollout.max_failures = request.max_failures->limit(next.rollout.nodes.size());
   for (const FleetNode& node : fleet) {
     const RolloutNode* const planned = current.rollout.find(node.id);
     if (planned != nullptr && planned->step <= current.rollout.step && planned->before.empty() &&
@@ -21,49 +45,83 @@ Deployment plan_stop(const Deployment& current, const FleetNodes& fleet, const A
   return next;
 }
 
-}  // namespace
-
-Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author) {
-  if (current.rollout.is_rolling_back)
-    return fail(Errc::conflict, current.service + " is already being rolled back");
-  if (current.is_rolling() || current.rollout.status == RolloutStatus::failed)
-    return plan_stop(current, fleet, author);
-  const bool has_canaries = !current.canaries.empty();
-  if (!has_canaries && current.history.empty())
+Result<void> restore_previous_release(const Deployment& current, Deployment& next, const FleetNodes& fleet) {
+  if (current.history.empty())
     return fail(Error(Errc::conflict, "no previous version of " + current.service + " is known")
                     .with("hint", "p2p_admin deploy rm " + current.service + " removes it from all nodes"));
+  const Deployment::Release& previous = current.history.front();
+  next.package = previous.package;
+  next.select = previous.select;
+  next.by_labels = previous.by_labels;
+  next.copies = previous.copies;
+  next.asked = previous.asked;
+  if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
+  if (auto held = next.copies ? choose_holders(&current, next, fleet) : NodesInPlan(); !held)
+    return fail(held.error());
+  next.history.erase(next.history.begin());
+  // --replace was given for the nodes of the current selection.
+  next.replace = current.replace && selector_value(next.select) == selector_value(current.select);
+  return {};
+}
+
+/// That of the last deployment. For a service that stops first, it is at most the default of `deploy`.
+Batch default_rollback_batch(const Deployment& current, const Deployment& next, std::size_t live) {
+  const Batch usual = DeploymentRequest().batch, last = current.rollout.batch.value_or(usual);
+  const bool stops_first = current.stops_first() || next.stops_first();
+  return stops_first && usual.resolve(live) < last.resolve(live) ? usual : last;
+}
+
+/// A failure stops a rollback, so that the copies of later batches continue to serve. If there are none to protect, it tries
+/// all nodes. A disabled copy always fails, and does not count.
+std::size_t tolerated_failures(const Deployment& next, const NodesInPlan& chosen, std::size_t requested) {
+  const auto is_later = [](const RolloutNode& node) { return node.step > 1; };
+  const auto is_ready = [&](const FleetNode* node) { return node->has_ready(next.service); };
+  if (std::ranges::none_of(next.rollout.nodes, is_later) || std::ranges::none_of(chosen, is_ready))
+    return chosen.size();
+  const auto is_disabled = [&](const FleetNode* node) {
+    const ServiceReport* const report = node->report(next.service);
+    return !node->is_off && report != nullptr && report->readiness() == Readiness::disabled;
+  };
+  return requested + static_cast<std::size_t>(std::ranges::count_if(chosen, is_disabled));
+}
+
+}  // namespace
+
+Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author,
+                                 const DeploymentRollback& request) {
+  if (current.rollout.is_rolling_back)
+    return fail(Errc::conflict, current.service + " is already being rolled back");
+  const bool has_stopped = current.rollout.status == RolloutStatus::failed;
+  const bool is_resumed = has_stopped && current.rollout.is_rollback && request.max_failures;
+  if (current.is_rolling() || (has_stopped && !is_resumed)) return plan_stop(current, request, fleet, author);
+  const Deployment::Canaries& canaries =
+      is_resumed && current.before ? current.before->canaries : current.canaries;
   Deployment next = current;
   next.canaries.clear();
   next.replace_on.clear();
-  if (!has_canaries) {
-    next.package = current.history.front().package;
-    next.select = current.history.front().select;
-    next.by_labels = current.history.front().by_labels;
-    next.copies = current.history.front().copies;
-    next.asked = current.history.front().asked;
-    if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
-    if (auto held = next.copies ? choose_holders(&current, next, fleet) : NodesInPlan(); !held)
-      return fail(held.error());
-    next.history.erase(next.history.begin());
-    // --replace was given for the nodes of the current selection.
-    next.replace = current.replace && selector_value(next.select) == selector_value(current.select);
-  }
+  if (canaries.empty() && !is_resumed)
+    if (auto restored = restore_previous_release(current, next, fleet); !restored)
+      return fail(restored.error());
   next.by = author.by;
   next.at = author.at;
   NodesInPlan chosen;
   for (const FleetNode& node : fleet)
     if (node.is_expected() && next.select.matches(node.row) &&
-        (!has_canaries || current.canaries.contains(node.id)))
+        (canaries.empty() || canaries.contains(node.id)))
       chosen.push_back(&node);
-  const Batch batch =
-      next.has_program_that_stops_first() ? DeploymentRequest().batch : Batch{.number = 100, .percent = true};
-  next.rollout = {.max_failures = chosen.size(),
-                  .healthy_for = std::chrono::milliseconds(1),  // one passed check
-                  .may_roll_back = false,
-                  .nodes = steps_for(chosen, next, batch),
-                  .removes = nodes_losing_service(current, next, fleet)};
+  const auto live = static_cast<std::size_t>(std::ranges::count(chosen, false, &FleetNode::is_off));
+  next.rollout = {
+      .healthy_for = std::chrono::milliseconds(1),  // one passed check
+      .may_roll_back = false,
+      .nodes = steps_for(chosen, next, request.batch.value_or(default_rollback_batch(current, next, live))),
+      .removes = nodes_losing_service(current, next, fleet),
+      .batch = current.rollout.batch,
+      .is_rollback = true};
+  next.rollout.max_failures =
+      tolerated_failures(next, chosen, request.max_failures.value_or(Batch()).limit(live));
   // Undoing canaries leaves the deployment's own nodes as they are.
-  if (auto checked = has_canaries ? Result<void>() : check_can_be_tried(next, false, chosen, fleet); !checked)
+  if (auto checked = canaries.empty() ? check_can_be_tried(next, false, chosen, fleet) : Result<void>();
+      !checked)
     return fail(checked.error());
   std::vector<Deployment::Release> older = next.history;
   next = begin_rollout(&current, std::move(next));

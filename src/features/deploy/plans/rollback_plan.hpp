@@ -8,8 +8,9 @@
 
 namespace p2p {
 
-/// Undoes an unfinished rollout if there is one, else the canaries, else the last deployment with its selection.
+/// Undoes an unfinished rollout if there is one, else the canaries, else the last deployment with its selection. With
+/// `max_failures`, a rollback that has stopped is resumed instead of being undone.
 [[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
-                                               const Author& author);
+                                               const Author& author, const DeploymentRollback& request = {});
 
 }  // namespace p2p

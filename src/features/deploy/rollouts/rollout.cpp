@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "deploy/rollouts/rollback_steps.hpp"
+
 namespace p2p {
 namespace {
 
@@ -24,12 +26,6 @@ void end_running_node(RolloutNode& node, const Deployment& deployment, const Ser
            "it is a program, but the coordinator could not read its package when it was deployed; upload the "
            "package "
            "first, then deploy again");
-}
-
-/// False if the report is about the previous version, or about an earlier attempt with this one.
-bool is_about_rollout(const ServiceReport& report, const Deployment& deployment) {
-  return report.wanted == deployment.rollout.package &&
-         (report.attempt.empty() || report.attempt == deployment.at);
 }
 
 bool is_partial(const Deployment& deployment) {
@@ -81,7 +77,25 @@ std::vector<Deployment::Release> history_before(const Deployment& next, const De
   return std::move(kept.history);
 }
 
+/// A rollback, and a deployment that only changes the selection, bring a version that has run before.
+bool needs_trial(const Deployment& deployment) {
+  const Rollout& rollout = deployment.rollout;
+  return rollout.count(Outcome::good) == 0 && !rollout.is_canary && !rollout.is_rollback &&
+         (!deployment.before || deployment.before->package != rollout.package);
+}
+
+/// Whether `next` takes the place of a version on trial, which then is none to return to.
+bool replaces_trial(const Deployment& current, const Deployment& next) {
+  return current.rollout.is_on_trial && !next.rollout.is_canary && !next.rollout.is_rollback &&
+         (!current.history.empty() || next.package == current.package);
+}
+
 }  // namespace
+
+bool is_about_rollout(const ServiceReport& report, const Deployment& deployment) {
+  return report.wanted == deployment.rollout.package &&
+         (report.attempt.empty() || report.attempt == deployment.at);
+}
 
 /// A rollout to four nodes in batches of two, with `max_failures` 0:
 ///
@@ -120,10 +134,12 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
     return true;
   }
   if (is_open) return is_changed;
-  if (rollout.step < rollout.steps)
+  if (rollout.step < rollout.steps) {
     ++rollout.step;
-  else
-    end_rollout(deployment, RolloutStatus::done);
+    return true;
+  }
+  rollout.is_on_trial = needs_trial(deployment);
+  end_rollout(deployment, RolloutStatus::done);
   return true;
 }
 
@@ -215,31 +231,24 @@ void RolloutWatch::judge_start_time(RolloutNode& node, const Deployment& deploym
                          service_state_name(report.state), why.empty() ? "" : ", ", why));
 }
 
-/// A rollback has ended when no reachable node has the new version any more, or after `longest_return`.
+/// A step has returned when the previous version has passed or failed on its reachable nodes, or after `longest_return`.
 bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Instant now) {
-  const Rollout& rollout = deployment.rollout;
-  const auto waits_for_calls = [&](const RolloutNode& node) {
+  Rollout& rollout = deployment.rollout;
+  const auto needs_more_time = [&](const RolloutNode& node) {
     const NodeProgress progress = look(node.id);
-    return progress.has_report && progress.report.waits_for_calls;
+    return progress.has_report &&
+           (progress.report.waits_for_calls || progress.report.readiness() == Readiness::warming_up);
   };
-  if (std::ranges::any_of(rollout.nodes, waits_for_calls)) since_ = now;
+  if (std::ranges::any_of(rollout.nodes, needs_more_time)) since_ = now;
   const bool is_late = now - since_ > longest_return + deployment.extra_time();
-  const bool is_waiting = std::ranges::any_of(rollout.nodes, [&](const RolloutNode& node) {
-    if (!rollout.has_reached(node.id) || node.step <= rollout.kept_steps || node.outcome == Outcome::skipped)
-      return false;
-    const NodeProgress progress = look(node.id);
-    const auto canary = deployment.canaries.find(node.id);
-    const bool keeps_it = canary != deployment.canaries.end() && canary->second == rollout.package;
-    if (progress.presence != Presence::alive || !progress.problem.empty() || keeps_it) return false;
-    // If only the selection was changed, only the added nodes have something to undo.
-    if (deployment.package == rollout.package && (progress.is_selected || !node.before.empty())) return false;
-    const ServiceState state = progress.report.state;
-    return !progress.has_report || progress.report.package == rollout.package ||
-           state == ServiceState::fetching || state == ServiceState::starting || progress.report.is_stopping;
-  });
-  if (is_waiting && !is_late) return false;
+  if (!is_late && is_step_returning(deployment, look)) return false;
+  if (rollout.kept_steps == 0) {
+    end_rollout(deployment, RolloutStatus::rolled_back);
+    return true;
+  }
+  keep_working_copies(deployment, look);
   if (rollout.kept_steps > 0)
-    --deployment.rollout.kept_steps;
+    --rollout.kept_steps;
   else
     end_rollout(deployment, RolloutStatus::rolled_back);
   return true;
@@ -288,6 +297,8 @@ std::vector<RolloutNode> plan_steps(const std::vector<NodeToPlan>& chosen, const
 Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr && is_partial(*current))
     next.before = current->before;
+  else if (current != nullptr && replaces_trial(*current, next))
+    next.before = current->before_trial();
   else if (current != nullptr && !current->package.empty())
     next.before = {current->package, current->select,    current->history, current->canaries,
                    current->replace, current->by_labels, current->copies,  current->asked};
@@ -296,6 +307,9 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
     next.claimed_nodes = current->claimed_nodes;
     next.unknown = current->unknown;
     next.programs.insert(current->programs.begin(), current->programs.end());
+    for (const std::string& package : current->stop_first_packages)
+      if (std::ranges::count(next.stop_first_packages, package) == 0)
+        next.stop_first_packages.push_back(package);
   }
   if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;
@@ -313,14 +327,20 @@ void stop_rollout(Deployment& deployment, std::string why) {
   end_rollout(deployment, RolloutStatus::failed);
 }
 
-/// A program that must stop before another version starts returns one step at a time.
+/// The nodes return one step at a time.
 ///
 ///  1. Steps 1 and 2 have the new version, and it fails in step 3.
 ///  2. If all three steps returned at once, their copies would stop together. So `kept_steps` is 2, and only step 3 returns.
 ///  3. `finish_return` lowers `kept_steps` each time that a step has returned.
 void roll_back(Deployment& deployment, std::string why) {
-  if (deployment.before && deployment.has_program_that_stops_first() && deployment.rollout.step > 0)
-    deployment.rollout.kept_steps = deployment.rollout.step - 1;
+  Rollout& rollout = deployment.rollout;
+  if (std::vector<RolloutNode> order = nodes_with_abandoned_version(deployment); !order.empty()) {
+    // They return after the rollout's own nodes.
+    for (const RolloutNode& node : rollout.nodes)
+      if (node.step <= rollout.step) order.push_back({.id = node.id, .step = rollout.step + 1 - node.step});
+    set_return_order(rollout, order);
+  }
+  if (deployment.before && rollout.step > 0) rollout.kept_steps = rollout.step - 1;
   const auto before = std::exchange(deployment.before, std::nullopt).value_or(Deployment::Before{});
   deployment.package = before.package;
   deployment.select = before.select;
@@ -330,10 +350,10 @@ void roll_back(Deployment& deployment, std::string why) {
   deployment.history = before.history;
   deployment.canaries = before.canaries;
   deployment.replace = before.replace;
-  deployment.rollout.removes.clear();
-  deployment.rollout.status = RolloutStatus::running;
-  deployment.rollout.is_rolling_back = true;
-  deployment.rollout.error = std::move(why);
+  rollout.removes.clear();
+  rollout.status = RolloutStatus::running;
+  rollout.is_rolling_back = true;
+  rollout.error = std::move(why);
 }
 
 }  // namespace p2p

@@ -3,7 +3,8 @@
 //   a step    its nodes get the version; each must run it and be healthy for `healthy_for`
 //   good      all nodes of the step are good or could not be reached: the next step begins
 //   failed    more than `max_failures` nodes failed, or all that were tried: the nodes go back to what was wanted before
-//             (`may_roll_back`), and no node loses the service
+//             (`may_roll_back`), step by step, and no node loses the service
+//   done      if no node has tried the version, it stays on trial (trial_watch.hpp)
 //
 // All that must survive a restart is in the Deployment; another node, or the same one after a restart, continues it.
 //
@@ -73,6 +74,9 @@ class RolloutWatch {
   std::map<std::string, std::int64_t> fetch_progress_;  // nor does a download that advances
 };
 
+/// False if the report is about the previous version, or about an earlier attempt with this one.
+[[nodiscard]] bool is_about_rollout(const ServiceReport& report, const Deployment& deployment);
+
 struct NodeToPlan {
   std::string id;
   std::string folder{};  ///< nodes with the same one share a services folder, and get the version together
@@ -90,7 +94,7 @@ struct NodeToPlan {
 [[nodiscard]] Deployment begin_rollout(const Deployment* current, Deployment next);
 /// Ends a running rollout as failed, and rolls it back if it may.
 void stop_rollout(Deployment& deployment, std::string why);
-/// Lets all nodes return to what was wanted before the rollout.
+/// Lets the nodes return to what was wanted before the rollout; see rollback_steps.hpp.
 void roll_back(Deployment& deployment, std::string why);
 
 }  // namespace p2p

@@ -11,21 +11,23 @@ namespace p2p {
 void announce_rollout(const DeployContext& node, const Deployment* old, const Deployment& deployment) {
   const Rollout &now = deployment.rollout, then = old == nullptr ? Rollout() : old->rollout;
   const bool is_same = old != nullptr && old->at == deployment.at && now.status == then.status &&
-                       now.step == then.step && now.is_rolling_back == then.is_rolling_back;
+                       now.step == then.step && now.is_rolling_back == then.is_rolling_back &&
+                       now.is_on_trial == then.is_on_trial;
   const bool is_from_before_the_start = old == nullptr && !deployment.is_rolling();
   if (is_same || is_from_before_the_start) return;
   const std::string_view status = now.is_rolling_back ? "rolling_back" : rollout_status_name(now.status);
-  node.log.info("Deploy", "{} {}: {}, step {} of {}{}{}", deployment.service, short_hash(now.package), status,
-                now.step, now.steps, now.error.empty() ? "" : "; ", now.error);
-  Value event{
-      {"node_id", node.facts.node_id},
-      {"service", deployment.service},
-      {"change", "deployment"},
-      {"reason", fmt::format("{} {}, step {} of {}", short_hash(now.package), status, now.step, now.steps)},
-      {"package", now.package},
-      {"rollout", status},
-      {"step", now.step},
-      {"steps", now.steps}};
+  const std::string_view trial = now.is_on_trial ? ", on trial" : "";
+  node.log.info("Deploy", "{} {}: {}, step {} of {}{}{}{}", deployment.service, short_hash(now.package),
+                status, now.step, now.steps, trial, now.error.empty() ? "" : "; ", now.error);
+  Value event{{"node_id", node.facts.node_id},
+              {"service", deployment.service},
+              {"change", "deployment"},
+              {"reason", fmt::format("{} {}, step {} of {}{}", short_hash(now.package), status, now.step,
+                                     now.steps, trial)},
+              {"package", now.package},
+              {"rollout", status},
+              {"step", now.step},
+              {"steps", now.steps}};
   node.view.events().publish(EventTopic::services, std::move(event), node.view.self(), node.clock.wall());
 }
 

@@ -1,6 +1,7 @@
 #include "deploy/rollouts/rollout_runner.hpp"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "deploy/rollouts/rollout_events.hpp"
@@ -12,7 +13,10 @@ constexpr std::chrono::milliseconds rollout_report_age{700};
 
 }  // namespace
 
-void RolloutRunner::tick() { run_rollouts(rollout_report_age); }
+void RolloutRunner::tick() {
+  advance_trials();
+  run_rollouts(rollout_report_age);
+}
 
 bool RolloutRunner::is_followed_closely(std::string_view service) const {
   constexpr std::size_t max_nodes = 16;  // each check requests a report from every node
@@ -67,7 +71,7 @@ void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
   });
 }
 
-/// Lets each rollout take its next step, and saves those that have changed as one version of the table.
+/// Lets each rollout take its next step.
 void RolloutRunner::advance_rollouts() {
   if (node_.leadership.store().is_shared() && !node_.leadership.is_leader()) return;
   const Instant now = node_.clock.now();
@@ -80,6 +84,29 @@ void RolloutRunner::advance_rollouts() {
     if (is_revoked || watches_[deployment.service].advance(deployment, look, now))
       changed.push_back(std::move(deployment));
   }
+  save(changed);
+}
+
+/// A trial may last for months, so it waits for no report, and judges those that the previous tick has asked for.
+void RolloutRunner::advance_trials() {
+  const auto is_on_trial = [](const Deployment& each) { return each.rollout.is_on_trial; };
+  if (!node_.leadership.is_leader() || std::ranges::none_of(table_.snapshot().deployments, is_on_trial))
+    return trials_.clear();
+  const FleetNodes nodes = fleet_.nodes();
+  std::set<std::string> watched;
+  std::vector<Deployment> changed;
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    if (!is_on_trial(deployment)) continue;
+    for (const FleetNode& node : nodes)
+      if (TrialWatch::is_watched(deployment, node)) watched.insert(node.id);
+    if (Deployment next = deployment; trials_[deployment.service].advance(next, nodes, node_.clock.now()))
+      changed.push_back(std::move(next));
+  }
+  if (!table_.writes().is_busy()) save(changed);
+  fleet_.poll(watched, [] {});
+}
+
+void RolloutRunner::save(const std::vector<Deployment>& changed) {
   if (changed.empty()) return;
   const DeploymentTable before = table_.snapshot();
   // Before the save, so that neither a crash nor a full disk hides it. `notify` retries its own write.
@@ -92,9 +119,10 @@ void RolloutRunner::advance_rollouts() {
       Deployment* const known = table.find(deployment.service);
       // An administrator may have changed it meanwhile.
       if (known == nullptr || known->at != deployment.at) continue;
+      const bool has_passed_trial = known->rollout.is_on_trial && deployment.rollout.error.empty();
       if (known->rollout.is_rolling_back == before.find(deployment.service)->rollout.is_rolling_back)
         *known = deployment;
-      if (!known->is_rolling()) ends->push_back(rollout_end_record(*known));
+      if (!known->is_rolling() && !has_passed_trial) ends->push_back(rollout_end_record(*known));
     }
     return {};
   };

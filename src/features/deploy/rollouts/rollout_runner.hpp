@@ -1,5 +1,6 @@
 // RolloutRunner: drives the running rollouts on the leader. It asks the nodes of the current step for their reports, lets
-// RolloutWatch decide, and saves the result. On every node, it also applies the table more often while a program is rolled out.
+// RolloutWatch decide, and saves the result. It does the same for versions on trial, with TrialWatch.
+// On every node, it also applies the table more often while a program is rolled out.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it.
@@ -10,9 +11,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "deploy/machine/local_services.hpp"
 #include "deploy/rollouts/rollout.hpp"
+#include "deploy/rollouts/trial_watch.hpp"
 #include "feature/placements.hpp"
 
 namespace p2p {
@@ -36,6 +39,9 @@ class RolloutRunner {
   /// A report that is younger than `fresh` is not asked for again.
   void run_rollouts(std::chrono::milliseconds fresh);
   void advance_rollouts();
+  void advance_trials();
+  /// Saves them as one version of the table, and makes failures and ends known.
+  void save(const std::vector<Deployment>& changed);
   [[nodiscard]] NodeProgress progress_of(const std::string& node, const std::string& service) const;
   [[nodiscard]] NodeProgress reported_progress(const std::string& node, const std::string& service) const;
 
@@ -46,6 +52,7 @@ class RolloutRunner {
   const Placements& placements_;
   LocalServices& local_;
   std::map<std::string, RolloutWatch> watches_;  // by service
+  std::map<std::string, TrialWatch> trials_;     // by service
   bool is_asking_ = false;                       // reports have been requested, and have not been judged yet
   bool is_following_ = false;                    // the timer of `follow_closely` is set
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

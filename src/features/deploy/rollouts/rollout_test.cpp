@@ -35,9 +35,17 @@ struct Fleet {
                           .state = ServiceState::running,
                           .healthy_for = healthy};
   }
-  void fails(const std::string& node, const char* why) {
+  void passes(const std::string& node) {
+    runs(node, "new", 10s);
+    EXPECT_TRUE(advance());
+  }
+  /// Empty if the node is to keep what it has.
+  [[nodiscard]] std::string wanted(const std::string& node) const {
+    return wanted_on(deployment, {.id = node}).package;
+  }
+  void fails(const std::string& node, const char* why, const char* package = "new") {
     nodes[node].report = {
-        .service = "web", .package = "new", .wanted = "new", .state = ServiceState::failed, .error = why};
+        .service = "web", .package = package, .wanted = package, .state = ServiceState::failed, .error = why};
   }
   bool advance(std::chrono::seconds after = 1s) {
     now += after;
@@ -143,10 +151,65 @@ TEST(Rollout, returns_to_the_version_before_after_a_failure) {
   EXPECT_EQ(fleet.deployment.package, "old");
   EXPECT_NE(fleet.rollout().error.find("b: main.py:12"), std::string::npos) << fleet.rollout().error;
   fleet.runs("b", "old");
+  EXPECT_FALSE(fleet.advance()) << "b has not passed a health check";
+  EXPECT_EQ(fleet.wanted("a"), "");
+  fleet.runs("b", "old", 1ms);
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_EQ(fleet.wanted("a"), "old");
   EXPECT_FALSE(fleet.advance()) << "a still has the new version";
-  fleet.runs("a", "old");
+  fleet.runs("a", "old", 1ms);
   EXPECT_TRUE(fleet.advance());
   EXPECT_EQ(fleet.rollout().status, RolloutStatus::rolled_back);
+}
+
+TEST(Rollout, a_previous_version_that_breaks_a_working_copy_is_not_restored_on_the_others) {
+  Fleet fleet({"a", "b", "c"});
+  fleet.passes("a");
+  fleet.passes("b");
+  fleet.fails("c", "broken");
+  EXPECT_TRUE(fleet.advance());
+  fleet.fails("c", "broken", "old");
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_EQ(fleet.wanted("b"), "old") << "c may be broken itself";
+  fleet.fails("b", "unknown schema", "old");
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_EQ(fleet.rollout().status, RolloutStatus::rolled_back);
+  EXPECT_EQ(fleet.wanted("a"), "new");
+  EXPECT_EQ(fleet.rollout().kept_nodes, std::vector<std::string>{"a"});
+}
+
+TEST(Rollout, the_last_copy_of_a_service_that_stops_first_stays_while_the_previous_version_works_nowhere) {
+  for (const bool stops_first : {true, false}) {
+    Fleet fleet({"a", "b"});
+    if (stops_first) fleet.deployment.stop_first_packages = {"old"};
+    fleet.passes("a");
+    fleet.fails("b", "broken");
+    EXPECT_TRUE(fleet.advance());
+    fleet.fails("b", "unknown schema", "old");
+    EXPECT_TRUE(fleet.advance());
+    EXPECT_EQ(fleet.wanted("a"), stops_first ? "new" : "old");
+  }
+}
+
+TEST(Rollout, nodes_with_the_version_of_an_earlier_stopped_rollout_also_return_step_by_step) {
+  Fleet fleet({"a", "b", "c"});
+  for (RolloutNode& node : fleet.rollout().nodes) {
+    node.before = "abandoned";
+    fleet.runs(node.id, "abandoned", 1s);
+  }
+  fleet.fails("a", "broken");
+  std::string steps;
+  for (int turn = 0; turn < 3; ++turn) {
+    EXPECT_TRUE(fleet.advance());
+    EXPECT_FALSE(fleet.advance());
+    for (const char* node : {"a", "b", "c"})
+      if (fleet.wanted(node) == "old") {
+        fleet.runs(node, "old", 1s);
+        steps += node;
+      }
+    steps += ' ';
+  }
+  EXPECT_EQ(steps, "a ab abc ");
 }
 
 TEST(Rollout, stays_where_it_is_without_a_rollback_and_the_next_one_knows_what_was_before) {

@@ -78,7 +78,8 @@ NodeCondition condition_of(const Deployment& deployment, const FleetNode& node, 
   const bool is_absent = report == nullptr || report->state == ServiceState::absent;
   if (node.is_off || (deployment.copies && node.is_silent)) return {"waiting", std::string(not_reachable)};
   if (rollout.status == RolloutStatus::rolled_back && rollout.has_reached(node.id) &&
-      (is_running || is_absent) && (running != rollout.package || running == wanted.package))
+      std::ranges::count(rollout.kept_nodes, node.id) == 0 && (is_running || is_absent) &&
+      (running != rollout.package || running == wanted.package))
     return {"rolled_back", has_failed ? planned->error : ""};
   const bool has_recovered = !deployment.is_rolling() && is_running && running == wanted.package;
   if (has_failed && !has_recovered) return {"failed", planned->error};

@@ -96,10 +96,18 @@ constinit const DocumentType DeploymentRequest::document = document_type<Deploym
 constexpr std::array deployment_rollback_fields{
     field<&DeploymentRollback::is_dry_run>("dry_run",
                                            "Return the deployment that would result, and change nothing")
-        .expected("only dry_run, as true or false")};
+        .expected("true or false"),
+    field<&DeploymentRollback::batch>("batch",
+                                      "Nodes per batch: `10` or `\"25%\"`. Default: as in the last "
+                                      "deployment, but at most 25% if the service stops first")
+        .omit_empty(),
+    field<&DeploymentRollback::max_failures>("max_failures",
+                                             "Stop when more than this many nodes have failed; default 0. "
+                                             "With it, a rollback that has stopped is resumed")
+        .omit_empty()};
 constinit const DocumentType DeploymentRollback::document = document_type<DeploymentRollback>(
     deployment_rollback_fields, {.rules = {.invalid_value = Errc::invalid_request,
-                                           .unknown_text = "{0}: expected only dry_run, as true or false"}});
+                                           .unknown_text = "{0}: unknown field; the fields are {1}"}});
 
 Result<WantedCopies> MemberCodec<WantedCopies>::read(const Value& given) {
   if (given == Value("all")) return WantedCopies();

@@ -18,6 +18,15 @@ constexpr std::array rollout_page_fields{
     field<&RolloutPage::rollout, &Rollout::is_canary>("canary"),
     field<&RolloutPage::rollout, &Rollout::removes>("removes",
                                                     "The nodes from which the rollout removes the service"),
+    field<&RolloutPage::rollout, &Rollout::is_rollback>("is_rollback", "It restores an earlier deployment")
+        .omit_empty(),
+    field<&RolloutPage::rollout, &Rollout::is_on_trial>(
+        "on_trial", "No copy has passed yet, so the rollout still fails if the version does")
+        .omit_empty(),
+    field<&RolloutPage::rollout, &Rollout::kept_nodes>(
+        "kept_nodes",
+        "The nodes that were not rolled back, because the previous version has failed on another")
+        .omit_empty(),
     field<&RolloutPage::stalled>("stalled", "Why the coordinator cannot store the rollout's progress")};
 constinit const DocumentType RolloutPage::document = document_type<RolloutPage>(rollout_page_fields);
 

@@ -98,8 +98,7 @@ void deploy(DeploymentChanges& changes, const RouteChange<DeploymentRequest, Dep
 void roll_back_deployment(DeploymentChanges& changes,
                           const RouteChange<DeploymentRollback, DeploymentPage>& change) {
   const Request& request = change.call().request;
-  changes.roll_back(service_in_path(request), change.body().is_dry_run, *request.caller,
-                    record_as_started(change));
+  changes.roll_back(service_in_path(request), change.body(), *request.caller, record_as_started(change));
 }
 
 void remove_deployment(DeploymentChanges& changes, const RouteChange<NoBody, DeploymentPage>& change) {
@@ -161,7 +160,7 @@ void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, Deplo
                    .summary = "Roll back a service's last deployment",
                    .description = "If a rollout is unfinished, it is undone. Otherwise, if there are canary "
                                   "deployments, they are undone. Otherwise, the previous version and node "
-                                  "selection are restored. "
+                                  "selection are restored. The nodes return in batches. "
                                   "With the body `{\"dry_run\": true}` the response shows what would be "
                                   "rolled back, and nothing is changed.",
                    .parameters = {{"service", "deployed_service"}},

@@ -135,8 +135,30 @@ std::vector<const ProgramFacts*> Deployment::live_programs() const {
   return live;
 }
 
-bool Deployment::has_program_that_stops_first() const {
-  return std::ranges::any_of(live_programs(), &ProgramFacts::stops_first);
+bool Deployment::stops_first(std::string_view version) const {
+  if (const auto program = programs.find(version); program != programs.end())
+    return program->second.stops_first;
+  return is_exclusive() || std::ranges::count(stop_first_packages, version) > 0;
+}
+
+bool Deployment::stops_first() const {
+  return std::ranges::any_of(live_packages(), [this](const std::string& each) { return stops_first(each); });
+}
+
+/// It is taken from `history`, because `before` would keep the service on deselected nodes for as long as the trial lasts.
+std::optional<Deployment::Before> Deployment::before_trial() const {
+  if (history.empty()) return std::nullopt;
+  const Release& last = history.front();
+  Before earlier{.package = last.package,
+                 .select = last.select,
+                 .history = {history.begin() + 1, history.end()},
+                 .replace = replace && selector_value(last.select) == selector_value(select),
+                 .by_labels = last.by_labels,
+                 .copies = last.copies,
+                 .asked = last.asked};
+  // The copies may have moved meanwhile.
+  if (copies && last.copies && copies->count == last.copies->count) earlier.select = select;
+  return earlier;
 }
 
 std::chrono::milliseconds Deployment::extra_time() const {

@@ -19,6 +19,7 @@
 #include "bridge/node_selector.hpp"
 #include "deploy/plans/program_facts.hpp"
 #include "fleet/table_document.hpp"
+#include "model/batch.hpp"
 #include "model/failover.hpp"
 #include "model/token_origin.hpp"
 
@@ -59,6 +60,11 @@ struct Rollout {
   bool is_canary = false;              ///< it changes its own nodes and no others
   std::vector<std::string> removes{};  ///< the nodes that lose the service when it is done
   std::size_t kept_steps = 0;          ///< while rolling back: the nodes of so many steps do not return yet
+  std::optional<Batch>
+      batch{};               ///< of the last deployment, for its rollback; release 1.4.0 does not record it
+  bool is_rollback = false;  ///< `deploy rollback` has begun it
+  bool is_on_trial = false;  ///< it is done, but no copy has passed yet; see TrialWatch
+  std::vector<std::string> kept_nodes{};  ///< they have not returned, because the previous version fails
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -156,6 +162,7 @@ struct Deployment {
   std::optional<std::chrono::milliseconds> earlier_failover{};  ///< see FailoverWatch
   /// Sorted ids that are stored as names or canaries, but were chosen by what the machines said about themselves.
   std::vector<std::string> claimed_nodes{};
+  std::vector<std::string> stop_first_packages{};  ///< those with reload = "stop-first"
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -186,7 +193,12 @@ struct Deployment {
   /// The versions that may be running, beginning with the one that has completed its rollout.
   [[nodiscard]] std::vector<std::string> live_packages() const;
   [[nodiscard]] std::vector<const ProgramFacts*> live_programs() const;
-  [[nodiscard]] bool has_program_that_stops_first() const;
+  /// Whether a running copy stops before this version starts.
+  [[nodiscard]] bool stops_first(std::string_view version) const;
+  /// Whether that is so for one of `live_packages`.
+  [[nodiscard]] bool stops_first() const;
+  /// What a version on trial is rolled back to; none if it is the first one.
+  [[nodiscard]] std::optional<Before> before_trial() const;
   /// The time that is added to the limits of rollouts and moves. It is zero unless the service is a program.
   [[nodiscard]] std::chrono::milliseconds extra_time() const;
 };

@@ -107,7 +107,11 @@ constexpr std::array rollout_fields{field<&Rollout::status>("status").required()
                                     field<&Rollout::nodes>("nodes").required(),
                                     field<&Rollout::is_canary>("canary"),
                                     field<&Rollout::removes>("removes"),
-                                    field<&Rollout::kept_steps>("kept_steps").omit_empty()};
+                                    field<&Rollout::kept_steps>("kept_steps").omit_empty(),
+                                    field<&Rollout::batch>("batch").omit_empty(),
+                                    field<&Rollout::is_rollback>("is_rollback").omit_empty(),
+                                    field<&Rollout::is_on_trial>("on_trial").omit_empty(),
+                                    field<&Rollout::kept_nodes>("kept_nodes").omit_empty()};
 constinit const DocumentType Rollout::document = document_type<Rollout>(rollout_fields);
 
 constexpr std::array copies_fields{field<&Copies::count>("count"),
@@ -139,6 +143,7 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::replace_on>("replace_on"), field<&Deployment::by>("by"), field<&Deployment::at>("at"),
     field<&Deployment::earlier_failover>("earlier_failover_ms").omit_empty(),
     field<&Deployment::claimed_nodes>("claimed_nodes").omit_empty(),
+    field<&Deployment::stop_first_packages>("stop_first").omit_empty(),
     field<&Deployment::rollout>("rollout").required(),
     field<&Deployment::credential>("credential")
         .omit_empty()

@@ -23,6 +23,7 @@
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
 #include "deploy/plans/new_settings.hpp"
+#include "deploy/routes/deployment_request.hpp"
 #include "fleet/availability.hpp"
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
@@ -465,7 +466,12 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   P2PClient& client = session.client();
   const std::string service = service_named(args.text("NAME"));
   const std::string target = deployment_path(service) + "/rollback";
-  Result<Value> plan = client.post(target, Value{{"dry_run", true}});
+  Value body = Value::object();
+  if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
+  if (args.has("max-failures")) body.set("max_failures", parse_amount(args.text("max-failures")));
+  Result<Value> plan = client.post(target, Value(body).set("dry_run", true));
+  if (!plan && body.size() > 0 && is_refused_as_unknown(client, plan.error(), rollback_batch_level))
+    return fail(too_old_for(args.has("batch") ? "--batch" : "--max-failures"));
   if (!plan && is_refused_as_unknown(client, plan.error())) {
     if (args.has("dry-run")) return fail(too_old_for("--dry-run"));
     cli.terminal.note(
@@ -478,7 +484,7 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   if (args.has("dry-run")) return 0;
   if (auto agreed = confirm_plan(args, cli, session, "deploy rollback " + service, *plan); !agreed)
     return fail(agreed.error());
-  const Result<Value> begun = client.post(target, Value::object());
+  const Result<Value> begun = client.post(target, body);
   if (!begun) return fail(with_deployment_hint(client, service, begun.error()));
   return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
@@ -561,12 +567,19 @@ Command deploy_command() {
       .purpose = "undo the last deployment of a service",
       .run = &connected<roll_back_deployment, false>,
       .arguments = {deployed_service},
-      .options = {detach_option, plan_only_option, require_all_option},
+      .options = {{"--batch", "N|N%", "roll back this many nodes at a time"},
+                  {"--max-failures", "N|N%",
+                   "stop when more than N nodes have failed; also resumes a rollback that has stopped", "0"},
+                  detach_option,
+                  plan_only_option,
+                  require_all_option},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin deploy rollback web_check"},
+      .examples = {"p2p_admin deploy rollback web_check", "p2p_admin deploy rollback web_check --batch 1"},
       .description =
           "If the service was deployed to some nodes with --canary, only those canary deployments are "
-          "undone. Otherwise, the previous version and the previous selection of nodes are restored."};
+          "undone. Otherwise, the previous version and the previous selection of nodes are restored.\n"
+          "The batches are as large as those of the last deployment, but at most 25% for a service that "
+          "stops before it restarts. Each batch waits for a health check."};
   const Command rm{.name = "rm",
                    .purpose = "remove a deployed service from all nodes",
                    .run = &connected<remove_deployment, false>,

@@ -64,8 +64,10 @@ bool is_silent_copy(const Value& node) {
 /// Live nodes that still have the version that was rolled back, or could not start the previous one.
 std::vector<std::string> not_rolled_back(const Value& deployment) {
   if (deployment["rollout"]["status"] != Value("rolled_back")) return {};
+  const std::vector<std::string> kept = listed_names(deployment["rollout"]["kept_nodes"]);
   return nodes_where(deployment, [&](const Value& node) {
     if (is_pending(node) || node["running"].is_null()) return false;
+    if (std::ranges::count(kept, cell_text(node["node_id"])) > 0) return true;
     if (node["running"] != node["wanted"]) return node["running"] == deployment["rollout"]["package"];
     // `running` names the installed files. If they fail to start, the rejected version may keep running.
     const std::int64_t step = number_at(node, "step");
@@ -95,6 +97,30 @@ std::string batches_text(const Value& deployment) {
   for (const auto& [step, names] : batches)
     text += fmt::format("batch {}  {}\n", step, names_text(names, all_names));
   return text;
+}
+
+/// The steps of a rollout that is undone return in reverse order. Empty if there is only one.
+std::string return_batches_text(const Value& deployment) {
+  std::map<std::int64_t, std::vector<std::string>, std::greater<>> batches;
+  for (const Value& node : nodes_in(deployment))
+    if (const std::int64_t step = number_at(node, "step");
+        step > 0 && step <= number_at(deployment["rollout"], "step") && !is_pending(node))
+      batches[step].push_back(cell_text(node["node_id"]));
+  std::string text;
+  if (batches.size() < 2 || deployment["package"].is_null()) return text;
+  std::size_t number = 0;
+  for (const auto& [step, names] : batches)
+    text += fmt::format("batch {}  {}\n", ++number, names_text(names, all_names));
+  return text;
+}
+
+/// A rollback may put nodes that the rollout has never reached into its first steps.
+bool is_step_of_rollout(const Value& deployment, std::int64_t step) {
+  const Value& rollout = deployment["rollout"];
+  return rollout["rolling_back"] != Value(true) ||
+         std::ranges::any_of(nodes_in(deployment), [&](const Value& node) {
+           return number_at(node, "step") == step && node["running"] == rollout["package"];
+         });
 }
 
 std::string plan_text(const Value& deployment) {
@@ -203,6 +229,12 @@ std::string rolled_back_text(const Value& deployment) {
   if (const auto behind = not_rolled_back(deployment); !behind.empty())
     text += fmt::format("not rolled back on {}; to see which version runs there: p2p_admin deploy ls\n",
                         counted_nodes(behind));
+  if (const auto kept = listed_names(deployment["rollout"]["kept_nodes"]); !kept.empty())
+    text += fmt::format(
+        "the previous version has failed, so the working copies on {} stay, as canaries; to roll them back "
+        "too: "
+        "p2p_admin deploy rollback {}\n",
+        names_text(kept, all_names), cell_text(deployment["service"]));
   return text;
 }
 
@@ -232,7 +264,13 @@ std::string end_text(const Value& deployment) {
   std::string text = status == Value("rolled_back") ? rolled_back_text(deployment)
                      : status == Value("done")      ? done_text(deployment)
                                                     : "";
-  text += pending_line(deployment);
+  if (status == Value("failed") && deployment["rollout"]["is_rollback"] == Value(true))
+    text += fmt::format(
+        "the rollback has stopped; to resume it: p2p_admin deploy rollback {0} --max-failures {1}   to undo "
+        "it: "
+        "p2p_admin deploy rollback {0}\n",
+        cell_text(deployment["service"]), number_at(deployment["rollout"], "failed_count"));
+  text += pending_line(deployment) + trial_line(deployment);
   std::map<std::string, std::vector<std::string>> left_out;  // by the reason
   for (const Value& node : nodes_in(deployment))
     if (is_left_out(node))
@@ -318,6 +356,12 @@ std::string pending_line(const Value& deployment) {
               "the service is removed when the nodes reconnect");
 }
 
+std::string trial_line(const Value& deployment) {
+  if (deployment["rollout"]["on_trial"] != Value(true)) return {};
+  return fmt::format("{} {} is on trial until one copy has passed\n", cell_text(deployment["service"]),
+                     short_hash(deployment["package"]));
+}
+
 std::vector<std::string> pending_removals(const Value& deployment) {
   const std::vector<std::string> removed = removed_nodes(deployment);
   return nodes_where(deployment, [&](const Value& node) {
@@ -347,7 +391,7 @@ std::string DeploymentLines::plan(const Value& deployment) {
   });
   return fmt::format("undo {} {} on {}\n", cell_text(deployment["service"]), short_hash(rollout["package"]),
                      counted_nodes(reached)) +
-         removal_line(deployment) + pending_line(deployment);
+         return_batches_text(deployment) + removal_line(deployment) + pending_line(deployment);
 }
 
 std::string DeploymentLines::update(const Value& deployment) {
@@ -358,7 +402,9 @@ std::string DeploymentLines::update(const Value& deployment) {
   std::string text;
   if (!std::exchange(has_begun_, true) && plan_text(deployment) != plan_) text += plan_text(deployment);
   const std::int64_t complete = has_ended && !is_stopped ? steps : step - 1;
-  for (; shown_steps_ < complete; ++shown_steps_) text += step_text(deployment, shown_steps_ + 1, false);
+  for (; shown_steps_ < complete; ++shown_steps_)
+    if (is_step_of_rollout(deployment, shown_steps_ + 1))
+      text += step_text(deployment, shown_steps_ + 1, false);
   if (!is_stopped && !has_ended && explained_step_ != step) {
     const std::string line = not_ready_line(deployment, step);
     if (!line.empty()) explained_step_ = step;

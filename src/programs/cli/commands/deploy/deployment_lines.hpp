@@ -59,6 +59,8 @@ class DeploymentLines {
 [[nodiscard]] std::vector<std::string> pending_removals(const Value& deployment);
 /// Lines that name the nodes that are off, and what happens when they return; empty when there are none.
 [[nodiscard]] std::string pending_line(const Value& deployment);
+/// A line if the version has not passed on any node yet, because they were off; otherwise empty.
+[[nodiscard]] std::string trial_line(const Value& deployment);
 /// "2 nodes: web-1, web-2"
 [[nodiscard]] std::string counted_nodes(const std::vector<std::string>& names);
 

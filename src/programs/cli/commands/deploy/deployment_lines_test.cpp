@@ -116,6 +116,13 @@ TEST(DeploymentLines, tell_why_it_stopped_and_what_runs_then) {
   EXPECT_EQ(rollout_exit_code(stopped), 7);
 }
 
+TEST(DeploymentLines, a_rollback_that_has_kept_working_copies_names_them_and_is_no_success) {
+  Value ended = deployment("rolled_back", 2, Value::array({deployed_node("a", 1, "running", new_package)}));
+  ended.set("rollout", Value(ended["rollout"]).set("kept_nodes", Value::array({"a"})));
+  EXPECT_FALSE(has_returned(ended));
+  EXPECT_TRUE(DeploymentLines().update(ended).contains("the working copies on a stay"));
+}
+
 TEST(DeploymentLines, tell_why_a_node_was_left_out) {
   const Value last = deployment("done", 2,
                                 Value::array({deployed_node("a", 1, "waiting", old_package, older_program),

@@ -132,7 +132,7 @@ class RolloutView {
     clear_progress();
     if (cli_.output == OutputFormat::json || cli_.output == OutputFormat::yaml)
       print_document(cli_.terminal, cli_.output, last_);
-    if (is_machine_readable(cli_.output)) cli_.terminal.note(pending_line(last_));
+    if (is_machine_readable(cli_.output)) cli_.terminal.note(pending_line(last_) + trial_line(last_));
     cli_.terminal.err(shared_account_warnings(last_) + copy_warnings(last_));
     const std::vector<std::string> problems = listed_names(std::as_const(last_)["proxy_problems"]);
     for (const std::string& problem : problems) cli_.terminal.err("error: " + problem + '\n');
