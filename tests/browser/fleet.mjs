@@ -142,6 +142,9 @@ test('a rollout shows its steps, goes back and is removed', async () => {
   await button(page, 'Roll back').click();
   await dialog(page).getByText(`These nodes will return from version ${second} to version ${first}.`).waitFor();
   await dialog(page).getByText('3 nodes: control, web-1, web-2').waitFor();
+  await dialog(page).getByLabel('Nodes per batch').fill('2');
+  await button(dialog(page), 'Roll back').click();
+  await dialog(page).getByPlaceholder('now 2 batches').waitFor();
   await button(dialog(page), 'Roll back').click();
   for (const name of ['control', 'web-1', 'web-2']) await row(page, name).getByText(first).nth(1).waitFor({ timeout: 60_000 });
   await button(page, 'Remove').click();

@@ -288,6 +288,9 @@ export interface components {
                 failed_count: number;
                 canary: boolean;
                 removes: string[];
+                is_rollback?: boolean;
+                on_trial?: boolean;
+                kept_nodes?: string[];
                 stalled: string | null;
             };
             nodes: {
