@@ -78,6 +78,7 @@ void DependencyWaits::begin_wait(ServiceSlot& at) {
 ///   3. The service keeps waiting, and starts as soon as its dependency runs.
 void DependencyWaits::continue_wait(ServiceSlot& at, const std::vector<std::string>& missing) {
   show_wait(at, missing);
+  publisher_.notify_changed(at);
   executor_.post_at(
       at.waiting_since + long_dependency_wait,
       [this, folder = at.folder, number = at.candidate->number()] { report_long_wait(folder, number); });

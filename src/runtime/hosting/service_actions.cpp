@@ -190,6 +190,11 @@ void ServiceActions::check_finished(const std::string& folder) {
   if (const ServiceSlot* slot = registry_.find_folder(folder);
       waiting->second.until == Until::long_wait && slot != nullptr && slot->waits_for_long_calls())
     return finish(folder, registry_.describe(slot->service));
+  // A dependency may never start, and a rollback must be able to replace the version that waits for it.
+  if (const ServiceSlot* slot = registry_.find_folder(folder);
+      waiting->second.until == Until::long_wait && slot != nullptr &&
+      slot->activity == ServiceSlot::Activity::waiting)
+    return finish(folder, registry_.describe(slot->service));
   if (is_busy(folder)) return;
   if (!waiting->second.has_started) {
     waiting->second.has_started = true;
