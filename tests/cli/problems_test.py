@@ -84,7 +84,7 @@ class Problems(ClusterCase):
         self.assertEqual((row["service"], row["status"], row["nodes"]), ("shop", "running", [self.second.id]))
         self.assertIn("main.py", str(row["update"]["reason"]))
         place = f"service shop on {self.second.id} runs its old version because the update failed: "
-        more = f"p2p_admin services shop --coord {LOOP}:{self.second.port}"
+        more = "p2p_admin services shop"
         for words in ("status",), ("services",), ("doctor",):
             with self.subTest(words):
                 shown = self.cli(self.first, *words).out

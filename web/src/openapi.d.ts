@@ -160,6 +160,7 @@ export interface components {
             service?: string;
             remedy?: string;
             actions?: string[];
+            fixes?: components["schemas"]["ProblemFix"][];
             muted?: {
                 [key: string]: string;
             };
@@ -1050,6 +1051,10 @@ export interface components {
             audience?: string;
         } & {
             [key: string]: unknown;
+        };
+        ProblemFix: {
+            command: string;
+            when: string;
         };
         ProblemScope: {
             machine: boolean;

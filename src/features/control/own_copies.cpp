@@ -15,6 +15,7 @@ Value own_copy(const Value& described, const ServiceSlot& slot, const CallStats:
   for (const char* key :
        {"status", "program", "health", "reason", "update", "problem", "confinement", "process", "kind"})
     if (const Value& value = described[key]; !value.is_null()) copy.set(key, value);
+  if (described["waits_long"] == Value(true)) copy.set("problem", described["step"]);
   if (slot.running != nullptr && slot.running->instance().memory_bytes() > 0)
     copy.set("memory_bytes", slot.running->instance().memory_bytes());
   if (counters.timed > 0)

@@ -76,6 +76,10 @@ class NodeState final : public NodeView {
 
   /// Call it before the loops run.
   void connect(const Connected& connected) { connected_ = connected; }
+  /// `outlines` is DeploymentReader::outlines. Call it before the loops run.
+  void connect_deployments(std::function<Value(const NodeRows&)> outlines) {
+    deployment_outlines_ = std::move(outlines);
+  }
   /// Call it once for each loop, with the main loop first, before the loops run.
   void add_loop(const HttpServer& server, const P2PServiceLayer& layer, const LoopPulse& pulse) {
     loops_.push_back({&server, &layer, &pulse});
@@ -170,6 +174,7 @@ class NodeState final : public NodeView {
 
   const Parts parts_;
   Connected connected_;
+  std::function<Value(const NodeRows&)> deployment_outlines_;
   const NodeFacts& facts_ = parts_.facts;
   const Clock& clock_ = parts_.loop.clock();
   // without the calls with which nodes watch each other

@@ -202,7 +202,9 @@ Value NodeState::problem_context() const {
   for (const auto& feature : parts_.features)
     for (const auto& [id, until] : feature->muted_machines()) mutes.set(id, rfc3339(until));
   const std::vector<std::string>& seeds = parts_.live.current().coordinators;
-  return Value{{"nodes", response_rows(known_nodes())},
+  const NodeRows nodes = known_nodes();
+  return Value{{"nodes", response_rows(nodes)},
+               {"deployments", deployment_outlines_ ? deployment_outlines_(nodes) : Value()},
                {"cluster", cluster_status()},
                {"services", std::move(services)},
                {"ready_checks", response_rows(ready_checks())},

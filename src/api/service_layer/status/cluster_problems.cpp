@@ -90,6 +90,9 @@ ProblemList ClusterProblems::take(const Value& rows) {
   ProblemList list;
   for (auto& [key, row] : problems_) list.problems.push_back(std::move(row));
   for (auto& [key, row] : warnings_) list.warnings.push_back(std::move(row));
+  // Nodes respond in any order, but `status` should name the same first copy each time.
+  for (std::vector<ProblemRow>* listed : {&list.problems, &list.warnings})
+    for (ProblemRow& row : *listed) std::ranges::sort(row.nodes);
   Versions of_nodes;
   for (const Value& row : rows.as_array())
     if (const Value& version = row["metadata"]["version"];

@@ -1,17 +1,18 @@
 #include "service_layer/status/problem_advice.hpp"
 
-#include <algorithm>
-
 #include "model/problems/problem_table.hpp"
+#include "service_layer/status/problem_fixes.hpp"
 
 namespace p2p {
 namespace {
 
-/// A stopped copy has the same code as a failed one, but refuses a reload.
-bool is_about_stopped_copies(const Problem& problem, const ProblemList& list) {
-  return std::ranges::any_of(list.problems, [&](const ProblemRow& row) {
-    return row.state.status == "stopped" && row.id == problem.id && row.nodes == problem.nodes;
-  });
+/// A stopped copy has the same code as a failed one, but refuses a reload. No action starts one that waits for its lease.
+void advise_on_stopped_copies(Problem& problem, const ProblemList& list) {
+  const ProblemRow* const row = row_of_problem(problem, list);
+  if (row == nullptr || row->state.status != "stopped") return;
+  problem.actions.clear();
+  if (const auto& failure = row->state.reason.failure; !failure || failure->step != "standby")
+    problem.actions.emplace_back("enable");
 }
 
 void add_mute_advice(Problem& problem, const Value& mutes) {
@@ -30,7 +31,7 @@ void add_problem_advice(ProblemList& list, const Value& mutes) {
       problem.remedy = type->remedy;
       problem.actions.assign(type->actions.begin(), type->actions.end());
     }
-    if (is_about_stopped_copies(problem, list)) problem.actions = {"enable"};
+    advise_on_stopped_copies(problem, list);
     add_mute_advice(problem, mutes);
   }
 }

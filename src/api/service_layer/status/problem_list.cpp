@@ -72,6 +72,9 @@ std::vector<Problem> worded_problems(const Value& status, const ProblemList& lis
   if (status["services"].is_array())
     for (const Value& service : status["services"].as_array())
       texts.services.push_back(cell_text(service["name"]));
+  for (const ProblemRow& row : list.problems)  // a stopped service of another node is in no catalogue
+    if (!texts.services.empty() && row.id.is(ProblemCode::service_not_running))
+      texts.services.push_back(cell_text(row.service));
   std::vector<Problem> problems =
       texts.of_nodes([&](const Value& node) { return state_reason(status, node); });
   std::ranges::move(texts.of_cluster(list), std::back_inserter(problems));
@@ -90,6 +93,7 @@ std::vector<Problem> problems_of(const Value& status, WallTime now, std::size_t 
     problem.what =
         cell_text(max_names == all_names || problem.short_text.empty() ? problem.what : problem.short_text);
     problem.hint = cell_text(problem.hint);
+    for (ProblemFix& fix : problem.fixes) fix = {cell_text(fix.command), cell_text(fix.when)};
   }
   return std::move(list.summary);
 }

@@ -8,6 +8,7 @@
 #include "service_layer/lists/read_nodes.hpp"
 #include "service_layer/status/cluster_problems.hpp"
 #include "service_layer/status/problem_advice.hpp"
+#include "service_layer/status/problem_fixes.hpp"
 #include "service_layer/status/problem_list.hpp"
 
 namespace p2p {
@@ -49,6 +50,7 @@ void read_problems(NodeView& node, const Clock& clock, BroadcastOrigin origin, c
     list.nodes = std::move(accounts);
     list.summary = problem_summary(status, list, clock.wall());
     add_problem_advice(list, status["mutes"]);
+    add_problem_fixes(list, status["deployments"]);
     if (!is_whole) keep_problems_of(asked, list.summary);
     done(std::move(list));
   };

@@ -101,6 +101,12 @@ constexpr std::array problem_row_fields{
 constinit const DocumentType ProblemRow::document =
     document_type<ProblemRow>(problem_row_fields, {.response_name = "ReportedProblem"});
 
+constexpr std::array problem_fix_fields{
+    field<&ProblemFix::command>("command", "For a shell; FOLDER, NODES and N are placeholders"),
+    field<&ProblemFix::when>("when", "Its condition or purpose")};
+constinit const DocumentType ProblemFix::document =
+    document_type<ProblemFix>(problem_fix_fields, {.response_name = "ProblemFix"});
+
 constexpr std::array problem_summary_fields{
     field<&Problem::severity>("severity").one_of("problem|warning"),
     embedded<&Problem::id>(),
@@ -113,6 +119,7 @@ constexpr std::array problem_summary_fields{
     field<&Problem::actions>("actions",
                              "What may help: reload, enable, rollback, resume, retry, dismiss, mute")
         .omit_empty(),
+    field<&Problem::fixes>("fixes", "The commands that can end it, the most likely first").omit_empty(),
     field<&Problem::muted>("muted", "The end of the mute for each of its machines that is muted")
         .omit_empty()};
 constinit const DocumentType Problem::document =

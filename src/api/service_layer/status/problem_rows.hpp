@@ -73,6 +73,11 @@ struct ProblemRow {
   static const DocumentType document;
 };
 
+struct ProblemFix {
+  std::string command{}, when{};
+  static const DocumentType document;
+};
+
 /// A row of `summary`.
 struct Problem {
   enum class Severity : std::uint8_t { problem, warning };
@@ -85,6 +90,7 @@ struct Problem {
   std::string short_text{}, remedy{};
   std::vector<std::string> actions{};
   std::map<std::string, std::string> muted{};  ///< until when, by node
+  std::vector<ProblemFix> fixes{};
 
   /// It is shown, but fails no check.
   [[nodiscard]] bool is_warning() const { return severity == Severity::warning; }

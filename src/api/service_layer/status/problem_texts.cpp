@@ -54,7 +54,7 @@ std::string_view logger_of(std::string_view kind) {
 
 /// The command that says more about a kind of problem, on whichever node it is; empty for other kinds.
 std::string_view command_of_kind(std::string_view kind) {
-  if (kind == "deployment") return "deploy ls";
+  if (kind == "deployment" || kind == "endpoints") return "deploy ls";
   if (kind == "coordinators") return "coordinators";
   if (kind == "notify") return "notify ls";
   if (kind == "schedule" || kind == "scheduled_run" || kind == "runbook") return "runbook ls";
@@ -182,27 +182,28 @@ Problem ProblemTexts::text_of_versions(const ProblemRow& row) const {
   if (row.service.empty())
     return {"the nodes have different versions of p2p_admin: " + text, "p2p_admin nodes -o wide"};
   const std::string name = cell_text(row.service);
-  const std::vector<std::string>& rarest = row.versions.back().nodes;
   return {
       fmt::format("service {} has different {}: {}", name, only_files_differ ? "files" : "versions", text),
-      "p2p_admin services " + name + coord_option(nodes, Array(rarest.begin(), rarest.end()))};
+      "p2p_admin services " + name};
 }
 
 /// Without the program's name.
 std::string ProblemTexts::hint_of(const ProblemRow& row) const {
   const std::string& kind = row.id.kind;
   if (const std::string_view command = command_of_kind(kind); !command.empty()) return std::string(command);
+  if (row.id.is(ProblemCode::deployed_files_edited) || row.id.is(ProblemCode::deployments_not_saved))
+    return "deploy ls";
   const bool is_raised = row.id.is(ProblemCode::service_raised);
-  if (row.detail && !is_raised) return "services " + cell_text(row.service);
+  if (kind == "service" || (row.detail && !is_raised)) return "services " + cell_text(row.service);
   const std::string first = row.nodes.empty() ? "-" : cell_text(row.nodes.front());
   const std::string logger = is_raised ? "Service." + cell_text(row.service) : std::string(logger_of(kind));
   if (!logger.empty())
     return "logs --logger " + logger + (place(row.nodes).empty() ? "" : " --node " + first);
   if (kind == "boot" || kind == "superseded") return "nodes " + first;
   const std::string coord = coord_option(nodes, Array(row.nodes.begin(), row.nodes.end()));
-  if (kind == "service") return "services " + cell_text(row.service) + coord;
   if (kind == "certificate" || kind == "raised") return "doctor" + coord;
-  return (kind == "recovery" ? "coordinators dismiss" : "services") + coord;
+  // `services` covers all nodes, and with --coord it would need a login on the other machine.
+  return kind == "recovery" ? "coordinators dismiss" + coord : "services";
 }
 
 Problem ProblemTexts::text_of(const ProblemRow& row) const {

@@ -39,10 +39,10 @@ TEST(ProblemTexts, name_the_nodes_and_the_command_that_shows_more) {
   EXPECT_EQ(
       lines(ProblemTexts{.nodes = nodes}.of_cluster(found)),
       (Lines{"the audit log on b cannot be written: No space left -> p2p_admin logs --logger Audit --node b",
-             "on b: main.py belongs into a folder -> p2p_admin services --coord 10.0.0.5:8001",
+             "on b: main.py belongs into a folder -> p2p_admin services",
              "service shop on a, b: failed, load: no main -> p2p_admin services shop",
              "service old on b runs its old version because the update failed: old/main.py:3: no -> "
-             "p2p_admin services old --coord 10.0.0.5:8001"}));
+             "p2p_admin services old"}));
 }
 
 TEST(ProblemTexts, of_a_single_node_do_not_name_it) {
@@ -66,7 +66,7 @@ TEST(ProblemTexts, tell_where_versions_and_files_differ) {
       (Lines{
           "the nodes have different versions of p2p_admin: 1.1.0 on a; 1.0.0 on b -> p2p_admin nodes -o wide",
           "service shop has different files: aaa on a; bbb on b -> "
-          "p2p_admin services shop --coord 10.0.0.5:8001",
+          "p2p_admin services shop",
           "service till has different versions: 2 on b; 3 on a -> p2p_admin services till"}));
 }
 

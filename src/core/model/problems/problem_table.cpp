@@ -122,7 +122,8 @@ constexpr ProblemType all[]{
     // Services
     {.code = service_not_running, .name = "service_not_running", .kind = "service", .names = &ProblemScope::service,
      .meaning = "A service has failed or was stopped.",
-     .remedy = "Fix the reason that `p2p_admin services NAME` shows.", .actions = repair_copy},
+     .remedy = "Fix the reason that `p2p_admin services NAME` shows, and reload it. Enable a stopped copy.",
+     .actions = repair_copy},
     {.code = service_waiting, .name = "service_waiting", .kind = "service", .names = &ProblemScope::service,
      .meaning = "A service has waited for a dependency for over 30 seconds.",
      .remedy = "Start the dependency on the same node, or correct its name.", .actions = undo_deployment},
@@ -202,7 +203,7 @@ constexpr ProblemType all[]{
     // Deployments and stores
     {.code = deployed_files_edited, .name = "deployed_files_edited", .kind = "folder", .names = &ProblemScope::service,
      .subject = "{0}", .text = "{0}: files differ from the deployed version: {1}; deploy it again to restore them",
-     .meaning = "Deployed files were changed on the node.", .remedy = "Deploy the service again."},
+     .meaning = "Deployed files were changed on the node.", .remedy = "Deploy the service again, with `--same-nodes`."},
     {.code = deployments_not_saved, .name = "deployments_not_saved", .kind = "folder", .subject = "{0}", .text = "{0}",
      .meaning = "A change of the deployments cannot be saved.", .remedy = remedy_check_coordinators},
     {.code = service_runs_nowhere, .name = "service_runs_nowhere", .kind = "deployment", .is_of_cluster = true,
@@ -215,7 +216,7 @@ constexpr ProblemType all[]{
      .text = "service {0}: no copy can be added or replaced, because the rules with which {1} deployed it no "
          "longer apply; deploy it again",
      .meaning = "The user who deployed a service may no longer place its copies.",
-     .remedy = "Deploy the service again."},
+     .remedy = "Deploy the service again, as a user who may do so on its machines."},
     {.code = copies_missing, .name = "copies_missing", .kind = "deployment", .is_of_cluster = true,
      .names = &ProblemScope::service, .caused_by = missing_holders, .subject = "{0}", .text = "{0}: {1}",
      .meaning = "A service has fewer ready copies than it should.",

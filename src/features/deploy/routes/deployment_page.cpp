@@ -57,12 +57,6 @@ std::vector<std::string> uncovered_nodes(const Deployment& deployment, const Fle
   return ids;
 }
 
-bool can_roll_back(const Deployment& deployment) {
-  const bool is_unfinished = deployment.is_rolling() || deployment.rollout.status == RolloutStatus::failed;
-  return !deployment.rollout.is_rolling_back &&
-         (is_unfinished || !deployment.canaries.empty() || !deployment.history.empty());
-}
-
 struct NodeCondition {
   std::string_view state;
   std::string error{};
@@ -165,6 +159,12 @@ std::optional<DeployedCopies> copies_page(const Deployment& deployment, const Fl
 }
 
 }  // namespace
+
+bool can_roll_back(const Deployment& deployment) {
+  const bool is_unfinished = deployment.is_rolling() || deployment.rollout.status == RolloutStatus::failed;
+  return !deployment.rollout.is_rolling_back &&
+         (is_unfinished || !deployment.canaries.empty() || !deployment.history.empty());
+}
 
 std::size_t ready_copies(const Deployment& deployment, const FleetNodes& fleet) {
   return static_cast<std::size_t>(std::ranges::count_if(deployment.select.nodes, [&](const std::string& id) {

@@ -4,6 +4,7 @@
 
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
+#include "deploy/table/deployment_definition.hpp"
 
 namespace p2p {
 namespace {
@@ -25,6 +26,26 @@ bool is_listed(const Deployment& deployment, const FleetNodes& fleet) {
 }
 
 }  // namespace
+
+Value DeploymentReader::outlines(const NodeRows& nodes) const {
+  Object all;
+  for (Deployment deployment : table_.snapshot().deployments) {
+    if (deployment.package.empty() && !deployment.is_rolling()) continue;
+    deployment.select = indexed_selector(std::move(deployment.select));
+    Array placed, canaries;
+    for (const NodeRow& node : nodes)
+      if (deployment.is_placed_on(node)) placed.emplace_back(node.id);
+    for (const auto& [id, package] : deployment.canaries) canaries.emplace_back(id);
+    all.emplace_back(deployment.service,
+                     Value{{"is_rolling", deployment.is_rolling()},
+                           {"has_stopped", deployment.rollout.status == RolloutStatus::failed},
+                           {"can_roll_back", can_roll_back(deployment)},
+                           {"has_copies", deployment.copies.has_value()},
+                           {"nodes", std::move(placed)},
+                           {"canaries", std::move(canaries)}});
+  }
+  return all;
+}
 
 void DeploymentReader::read(const std::string& service, Done done) {
   ControlStore& store = node_.leadership.store();

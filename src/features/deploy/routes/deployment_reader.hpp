@@ -25,6 +25,8 @@ class DeploymentReader {
 
   void list(bool is_brief, std::move_only_function<void(DeploymentList)> done);
   void read(const std::string& service, Done done);
+  /// By service, what `status` needs to know to suggest commands. It asks no node; `nodes` are the known ones.
+  [[nodiscard]] Value outlines(const NodeRows& nodes) const;
   /// How often to read the deployment for a client that follows its rollout.
   [[nodiscard]] std::chrono::milliseconds follow_interval(std::string_view service) const;
 

@@ -3,6 +3,7 @@
 #include "base/threads/work_thread.hpp"
 #include "control/control.hpp"
 #include "deploy/deploy.hpp"
+#include "deploy/routes/deployment_reader.hpp"
 #include "endpoints/endpoints_feature.hpp"
 #include "events/events_feature.hpp"
 #include "exec/exec_feature.hpp"
@@ -73,6 +74,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
   const auto provide_deploy = [&]() -> Installed {
     Result<InstalledDeploy> made = install_deploy(wiring->for_deploy, refuse);
     if (!made) return fail(std::move(made.error()));
+    node->connect_deployments(std::bind_front(&DeploymentReader::outlines, &made->reader));
     connections.emplace_back([this, provided = made->provided] {
       wiring->placements.connect(provided.placements);
       wiring->maintenance.connect(provided.maintenance);

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cmath>
 #include <set>
-#include <span>
 
 #include <fmt/format.h>
 
@@ -96,18 +95,20 @@ std::vector<Problem> shown_problems(const Value& status, WallTime now, std::size
 
 /// As many problems as leave room for the rest of the page on a terminal.
 std::string problems_text(const std::vector<Problem>& problems, const Terminal& terminal) {
-  constexpr std::size_t lines_of_rest = 7, lines_of_problem = 2;
-  std::size_t shown = problems.size();
-  if (terminal.info().out_is_terminal)
-    shown = std::min(shown, std::max<std::size_t>(
-                                3, (terminal.info().lines - std::min(terminal.info().lines, lines_of_rest)) /
-                                       lines_of_problem));
+  constexpr std::size_t lines_of_rest = 7, lines_of_problem = 2, always_shown = 3;
+  std::size_t shown = 0, lines = lines_of_rest;
   std::string text;
-  for (const Problem& problem : std::span(problems).first(shown))
+  for (const Problem& problem : problems) {
+    lines += lines_of_problem + problem.fixes.size();
+    if (terminal.info().out_is_terminal && shown >= always_shown && lines > terminal.info().lines) break;
+    ++shown;
     text += fmt::format("{} {}\n         {}\n",
                         problem.is_warning() ? terminal.paint_out(Colour::yellow, "warning:")
                                              : terminal.paint_out(Colour::red, "problem:"),
                         problem.what, hint_with_code(problem));
+    for (const ProblemFix& fix : problem.fixes)
+      text += fmt::format("    fix: {}  # {}\n", fix.command, fix.when);
+  }
   if (shown < problems.size())
     text +=
         fmt::format("and {} more; to see all of them: p2p_admin status | less\n", problems.size() - shown);
@@ -220,12 +221,14 @@ class StatusFetcher {
 /// Adds the list of problems to the document for -o json.
 Value with_problems(Value status, WallTime now) {
   Value problems = Value::array(), warnings = Value::array();
-  for (const Problem& problem : shown_problems(status, now))
-    (problem.is_warning() ? warnings : problems)
-        .push_back(to_response(problem.id)
-                       .set(problem.is_warning() ? "warning" : "problem", problem.what)
-                       .set("hint", problem.hint)
-                       .set("nodes", Array(problem.nodes.begin(), problem.nodes.end())));
+  for (const Problem& problem : shown_problems(status, now)) {
+    Value row = to_response(problem.id);
+    row.set(problem.is_warning() ? "warning" : "problem", problem.what)
+        .set("hint", problem.hint)
+        .set("nodes", Array(problem.nodes.begin(), problem.nodes.end()));
+    if (!problem.fixes.empty()) row.set("fixes", to_response(problem)["fixes"]);
+    (problem.is_warning() ? warnings : problems).push_back(std::move(row));
+  }
   std::erase_if(status.make_object(),
                 [](const Member& member) { return member.first == "cluster_problems"; });
   status.set("problems", std::move(problems)).set("warnings", std::move(warnings));

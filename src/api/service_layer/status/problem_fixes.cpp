@@ -1,0 +1,226 @@
+#include "service_layer/status/problem_fixes.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "model/method_path.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+using ProblemFixes = std::vector<ProblemFix>;
+using FixedNodes = std::set<std::string>;
+
+/// A service's member of DeploymentReader::outlines.
+struct DeploymentOutline {
+  bool exists = false, is_rolling = false, has_stopped = false, can_roll_back = false, has_copies = false;
+  FixedNodes nodes{}, canaries{};
+
+  static DeploymentOutline read(const Value& given) {
+    const auto ids = [&given](const char* member) {
+      FixedNodes all;
+      for (std::size_t i = 0; i < given[member].size(); ++i) all.insert(plain_text(given[member][i]));
+      return all;
+    };
+    return {.exists = given.is_object(),
+            .is_rolling = given["is_rolling"] == Value(true),
+            .has_stopped = given["has_stopped"] == Value(true),
+            .can_roll_back = given["can_roll_back"] == Value(true),
+            .has_copies = given["has_copies"] == Value(true),
+            .nodes = ids("nodes"),
+            .canaries = ids("canaries")};
+  }
+
+  [[nodiscard]] bool is_on_one_of(const std::vector<std::string>& ids) const {
+    return std::ranges::any_of(ids, [this](const std::string& id) { return nodes.contains(id); });
+  }
+};
+
+bool lists_action(const Problem& problem, std::string_view action) {
+  return std::ranges::count(problem.actions, action) > 0;
+}
+
+std::string node_option(const auto& ids) { return fmt::format("--node {}", fmt::join(ids, ",")); }
+
+void append_fixes(ProblemFixes& all, const ProblemFixes& more) {
+  for (const ProblemFix& fix : more)
+    if (std::ranges::count(all, fix.command, &ProblemFix::command) == 0) all.push_back(fix);
+}
+
+/// A deployment is refused while a rollout is running.
+ProblemFix deploy_fix(const std::string& service, const DeploymentOutline& deployment,
+                      const std::string& options, std::string when) {
+  if (deployment.is_rolling) return {"p2p_admin deploy watch " + service, "to wait for its rollout"};
+  return {"p2p_admin deploy FOLDER " + options, std::move(when)};
+}
+
+/// Without a selection, `deploy` would install the service on all machines, and --same-nodes would spread a canary.
+ProblemFix redeploy_fix(const Problem& problem, const DeploymentOutline& deployment, std::string when) {
+  const auto is_canary = [&](const std::string& id) { return deployment.canaries.contains(id); };
+  const bool is_of_canaries = problem.id.scope.machine && std::ranges::all_of(problem.nodes, is_canary);
+  return deploy_fix(problem.id.scope.service, deployment,
+                    is_of_canaries ? "--canary " + node_option(problem.nodes) : "--same-nodes",
+                    std::move(when));
+}
+
+/// Copies that run may be the only ones that serve, so a command that interrupts them names only the first.
+ProblemFix first_copy_fix(const Problem& problem, std::initializer_list<const char*> verbs,
+                          std::string when) {
+  std::vector<std::string> commands;
+  for (const char* verb : verbs)
+    commands.push_back(
+        fmt::format("p2p_admin service {} {} --node {}", verb, problem.id.scope.service, problem.nodes[0]));
+  if (problem.nodes.size() > 1) when += "; then the other copies, one at a time";
+  return {fmt::format("{}", fmt::join(commands, " && ")), std::move(when)};
+}
+
+ProblemFix resume_fix(const std::vector<std::string>& nodes) {
+  return {fmt::format("p2p_admin resume {}", fmt::join(nodes, "; p2p_admin resume ")),
+          "after the maintenance"};
+}
+
+/// For the copies on the problem's own nodes.
+ProblemFixes fixes_of_copies(const Problem& problem, const DeploymentOutline& deployment) {
+  const std::string& service = problem.id.scope.service;
+  const std::string copies = service + ' ' + node_option(problem.nodes);
+  if (lists_action(problem, "enable")) return {{"p2p_admin service enable " + copies, "to start it again"}};
+  if (problem.id.is(ProblemCode::service_raised))
+    return {first_copy_fix(problem, {"disable", "enable"}, "if it stays after you have removed the cause")};
+  if (problem.id.is(ProblemCode::deployed_files_edited))
+    return {redeploy_fix(problem, deployment, "to restore the files")};
+  ProblemFixes fixes;
+  if (lists_action(problem, "reload")) {
+    const std::string when = "after you have removed the cause";
+    fixes.push_back(problem.id.is(ProblemCode::service_not_running)
+                        ? ProblemFix{"p2p_admin service reload " + copies, when}
+                        : first_copy_fix(problem, {"reload"}, when));
+  }
+  if (!lists_action(problem, "rollback") || !deployment.is_on_one_of(problem.nodes)) return fixes;
+  fixes.push_back(
+      deployment.can_roll_back
+          ? ProblemFix{"p2p_admin deploy rollback " + service, "if its last deployment is the cause"}
+          : redeploy_fix(problem, deployment, "with corrected files, if they are the cause"));
+  return fixes;
+}
+
+ProblemFixes fixes_of_versions(const ProblemRow& row, const DeploymentOutline& deployment) {
+  FixedNodes nodes = deployment.nodes;
+  for (const ReportedVersion& version : row.versions)
+    nodes.insert(version.nodes.begin(), version.nodes.end());
+  const bool has_manual_copies = nodes.size() > deployment.nodes.size();
+  ProblemFixes fixes{
+      has_manual_copies
+          ? deploy_fix(row.service, deployment, node_option(nodes) + " --replace",
+                       "to run one version on exactly these machines")
+          : deploy_fix(row.service, deployment, "--same-nodes", "to run one version on all of its machines")};
+  const bool is_partial = deployment.is_rolling || deployment.has_stopped || !deployment.canaries.empty();
+  if (is_partial && deployment.can_roll_back)
+    fixes.push_back({"p2p_admin deploy rollback " + row.service, "to return to the earlier version"});
+  return fixes;
+}
+
+/// From a step that DependencyWaits has worded; empty for other steps.
+std::string awaited_dependency(std::string_view step) {
+  for (const std::string_view begin : {"wait for ", "its dependency "})
+    if (step.starts_with(begin))
+      return std::string(step.substr(begin.size(), step.find(' ', begin.size()) - begin.size()));
+  return {};
+}
+
+/// Finds the fixes of a problem, which may be those of the problems that cause it.
+class FixFinder {
+ public:
+  FixFinder(const ProblemList& list, const Value& deployments) : list_(list), deployments_(deployments) {}
+
+  [[nodiscard]] ProblemFixes find(const Problem& problem) const {
+    if (problem.id.is(ProblemCode::node_draining)) return {resume_fix(problem.nodes)};
+    const std::string& service = problem.id.scope.service;
+    if (!is_service_name(service)) return {};  // another node has reported it, and a shell will read it
+    const DeploymentOutline deployment = outline(service);
+    const ProblemRow* const row = row_of_problem(problem, list_);
+    if (problem.id.is(ProblemCode::service_versions_differ) && row != nullptr)
+      return fixes_of_versions(*row, deployment);
+    if (problem.id.is(ProblemCode::placement_forbidden))
+      return {redeploy_fix(problem, deployment, "as a user who may deploy it on its machines")};
+    if (problem.id.is(ProblemCode::service_runs_nowhere) || problem.id.is(ProblemCode::copies_missing))
+      return of_missing_copies(problem, deployment);
+    if (!problem.id.scope.machine || problem.nodes.empty()) return {};
+    ProblemFixes fixes;
+    if (problem.id.is(ProblemCode::service_waiting) && row != nullptr) fixes = of_dependency(*row);
+    append_fixes(fixes, fixes_of_copies(problem, deployment));
+    return fixes;
+  }
+
+ private:
+  [[nodiscard]] DeploymentOutline outline(const std::string& service) const {
+    return DeploymentOutline::read(deployments_[service]);
+  }
+
+  /// For the copies of the service on these nodes that do not run.
+  [[nodiscard]] ProblemFixes of_stopped_copies(const std::string& service, const FixedNodes& nodes) const {
+    ProblemFixes fixes;
+    const auto is_wanted = [&](const std::string& id) { return nodes.contains(id); };
+    for (const Problem& other : list_.summary)
+      if (other.id.is(ProblemCode::service_not_running) && other.id.scope.service == service &&
+          std::ranges::any_of(other.nodes, is_wanted))
+        append_fixes(fixes, fixes_of_copies(other, outline(service)));
+    return fixes;
+  }
+
+  [[nodiscard]] ProblemFixes of_dependency(const ProblemRow& waiting) const {
+    const std::string name = awaited_dependency(waiting.state.step);
+    if (!is_service_name(name)) return {};
+    FixedNodes nodes(waiting.nodes.begin(), waiting.nodes.end());
+    if (ProblemFixes fixes = of_stopped_copies(name, nodes); !fixes.empty()) return fixes;
+    const DeploymentOutline dependency = outline(name);
+    if (std::ranges::includes(dependency.nodes, nodes)) return {};  // it is starting, or is waiting too
+    // A deployment removes the service from the machines that it does not select.
+    nodes.insert(dependency.nodes.begin(), dependency.nodes.end());
+    return {deploy_fix(name, dependency, node_option(nodes) + (dependency.has_copies ? " --copies all" : ""),
+                       "with the folder of " + name + ", to run it on exactly these machines")};
+  }
+
+  [[nodiscard]] ProblemFixes of_missing_copies(const Problem& problem,
+                                               const DeploymentOutline& deployment) const {
+    const std::string& service = problem.id.scope.service;
+    const bool is_shortfall = problem.id.is(ProblemCode::copies_missing);
+    ProblemFixes fixes = of_stopped_copies(service, deployment.nodes);
+    std::vector<std::string> drained;
+    for (const Problem& other : list_.summary)
+      if (is_shortfall && other.id.is(ProblemCode::node_draining))
+        for (const std::string& id : other.nodes)
+          if (deployment.nodes.contains(id)) drained.push_back(id);
+    if (!drained.empty()) fixes.push_back(resume_fix(drained));
+    if (!fixes.empty()) return fixes;
+    fixes.push_back(deploy_fix(service, deployment, "--node NODES",
+                               "to select other machines, if you cannot start or add matching ones"));
+    if (deployment.is_rolling) return fixes;
+    fixes.push_back(is_shortfall
+                        ? deploy_fix(service, deployment, "--same-nodes --copies N", "to keep fewer copies")
+                        : ProblemFix{"p2p_admin deploy rm " + service, "if you no longer need it"});
+    return fixes;
+  }
+
+  const ProblemList& list_;
+  const Value& deployments_;
+};
+
+}  // namespace
+
+const ProblemRow* row_of_problem(const Problem& problem, const ProblemList& list) {
+  const auto found = std::ranges::find_if(list.problems, [&](const ProblemRow& row) {
+    return row.id == problem.id && row.nodes == problem.nodes;
+  });
+  return found == list.problems.end() ? nullptr : &*found;
+}
+
+void add_problem_fixes(ProblemList& list, const Value& deployments) {
+  const FixFinder finder(list, deployments);
+  for (Problem& problem : list.summary) problem.fixes = finder.find(problem);
+}
+
+}  // namespace p2p
