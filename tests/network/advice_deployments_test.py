@@ -160,10 +160,12 @@ class Deployments(AdviceCase):
     def test_deployments_not_saved_ends_when_the_node_can_write_again(self):
         self.deploy("saved", 1, "--node", "web1")
         with read_only(self.web1.state):
-            self.deploy("saved", 2, "--node", "web1", "--detach")
+            self.deploy("elsewhere", 1, "--node", "web2")
             self.see("deployments_not_saved", "web1", "Permission denied", shows="saved")
             self.assertIn("Check the node's disk", self.remedy("deployments_not_saved"))
         self.assert_ended("unchanged")
+        self.assertIn("elsewhere", (self.web1.state / "deployments.json").read_text())
+        self.deploy("saved", 2, "--node", "web1")
         self.assert_fixed("saved", 2, self.web1)
 
     def test_endpoints_not_saved_ends_when_the_files_can_be_written_or_the_mark_is_deleted(self):
