@@ -111,6 +111,21 @@ class Hosting(AccountCase):
         self.ctl.put(f"{SERVICES}/packages/requirements.txt", "--no-index\nnope\n")
         self.reports("packages", "No matching distribution found for nope")
 
+    def test_an_update_of_python_needs_no_index_even_for_an_environment_of_release_1_4(self):
+        self.ctl.put("/usr/local/share/index/tiny-1-py3-none-any.whl", wheel())
+        self.ctl.put("/etc/pip.conf", "[global]\nno-index = true\nfind-links = /usr/local/share/index\n")
+        self.addCleanup(self.ctl.run, "rm /etc/pip.conf")
+        self.install("updated", ACCOUNT, {"requirements.txt": "tiny\n"})
+        self.runs("updated", 1)
+        made = "stat -c %y ~/venv/*/env/pyvenv.cfg | sort -u"
+        before = self.shell("updated", made)
+        self.ctl.run("rm -r /usr/local/share/index")
+        for preparation in "true", "find ~/venv -maxdepth 2 -type l -delete":
+            self.shell("updated", preparation)
+            self.ctl.run(f"touch /usr/bin/python3 && systemctl restart {NODE}")
+            self.runs("updated", 1)
+            self.assertEqual(self.shell("updated", made), before)
+
 
 if __name__ == "__main__":
     unittest.main()

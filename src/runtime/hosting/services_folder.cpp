@@ -73,12 +73,18 @@ void ServicesFolder::start() {
     hooks.rescan_needed = [this] { rescan_soon(); };
     watch_ = std::make_unique<FolderWatch>(loop_, log_, settings_.services_dir, std::move(hooks));
   }
-  const auto sweep = [store = store_, environments = settings_.hosts.environments] {
+  const auto sweep = [store = store_] {
     store.remove_leftovers();
-    remove_unused_environments(environments, std::filesystem::file_time_type::clock::now());
     return true;
   };
   run_on_pool(loop_, alive_, sweep, [this](bool) { rescan(); });
+  // Only a start marks an environment as used, and a service may have run for over a year before this one.
+  loop_.post_at(loop_.clock().now() + std::chrono::hours(1), [this, alive = std::weak_ptr(alive_)] {
+    if (alive.expired()) return;
+    (void)loop_.run_blocking([environments = settings_.hosts.environments] {  // or after the next start
+      remove_unused_environments(environments, std::filesystem::file_time_type::clock::now());
+    });
+  });
 }
 
 void ServicesFolder::stop() {

@@ -67,7 +67,8 @@ void ServicesFolder::make_environment(Folder& at, ExaminationResult result) {
                     std::back_inserter(task.environment));
   task.urgency = [this, name = at.name] { return urgency_of(name); };
   if (result.account.own) task.account = in_service_folder(result.account.own->spec);
-  auto started = [this, name = at.name, verb = task.account ? "preparing" : "installing"] {
+  auto started = [this, name = at.name,
+                  verb = result.environment->may_be_reused ? "preparing" : "installing"] {
     log_.info("Hosting", "{} the Python packages of {}", verb, name);
   };
   auto done = [this, alive = std::weak_ptr(alive_), name = at.name, job = at.job, store = store_,

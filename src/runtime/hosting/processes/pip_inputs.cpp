@@ -237,6 +237,7 @@ class PipInputReader {
   void add_project(const fs::path& project, bool in_place) {
     if (project.empty()) return;
     note(project);
+    result_.has_local_packages = true;
     more_for_environment_ = true;
     if (in_place) environment_.add(project.native()).add({"\0", 1});
     const bool has_service = is_beneath(service_, project);  // which may write data there all the time
@@ -281,6 +282,7 @@ class PipInputReader {
     const std::uintmax_t size = fs::file_size(path, error);
     if (error || ++files_ > PipInputs::max_files) return;
     note(path);
+    result_.has_local_packages = true;
     add(path.filename().native(), is_installed);
     if (size > bytes_left_) {
       const auto time = fs::last_write_time(path, error).time_since_epoch().count();

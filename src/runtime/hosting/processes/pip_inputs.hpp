@@ -22,6 +22,8 @@ struct PipInputs {
       for_environment;      ///< digest of what is installed, besides requirements.txt; empty: nothing else
   std::string for_service;  ///< the same with the code that is used in place (`-e`); equal on all machines
   bool outside = false;     ///< some of it is not in the service's folder, whose changes are watched
+  bool has_local_packages =
+      false;  ///< it names files or projects, whose content can change without their version
   std::set<std::string> named_outside;  ///< the paths that lead out of it, as written; they need not exist
   std::set<std::string> variables;      ///< environment variables that the files name: ${INDEX_TOKEN}
 };

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/secrets/digest.hpp"
 #include "hosting/processes/python_environment.hpp"
 #include "hosting/temp_folder_kit_test.hpp"
 
@@ -94,6 +95,21 @@ TEST_F(PipInputsTest, services_share_an_environment_only_when_pip_reads_the_same
   folder_.write("b/base.txt", "tinylib==1.0\n");
   EXPECT_EQ(environment("a", "-r base.txt"), environment("b", "-r base.txt"));
   EXPECT_NE(environment("a", "-e ."), environment("b", "-e .")) << "each runs its own code";
+}
+
+TEST_F(PipInputsTest, an_environment_has_the_name_that_release_1_4_gives_it) {
+  folder_.write("python3", "old");
+  const std::string python = std::filesystem::canonical(folder_.path("python3"));
+  const auto environment = [&] {
+    return environment_for("tinylib", read("tinylib"), python, "", folder_.path("a"), "/venv").value();
+  };
+  const PythonEnvironment before = environment();
+  const auto time = std::filesystem::last_write_time(python).time_since_epoch().count();
+  const std::string key = "tinylib" + ('\0' + python) + '\0' + '3' + std::to_string(time) + '\0';
+  EXPECT_EQ(before.folder, "/venv/" + hex(as_text(sha256(key))).substr(0, 32));
+  folder_.write("python3", "newer");
+  EXPECT_NE(environment().folder, before.folder);
+  EXPECT_EQ(environment().latest, before.latest);
 }
 
 TEST(VariablesForPip, the_users_settings_are_passed_on_and_no_others) {

@@ -1,6 +1,9 @@
 // PythonEnvironment: a virtual environment with the packages in a service's requirements.txt. Its folder is
 // named by a digest of all that pip reads, so that services with the same requirements share one.
 //
+// That digest includes the size and time of the interpreter's file. After an update of Python, the new name becomes a link to
+// the previous environment if that still works (docs/adr/0079-restarts-keep-what-still-works.md).
+//
 // Threads: any; used on the pool.
 #pragma once
 
@@ -24,11 +27,14 @@ struct PythonEnvironment {
       365 * 24};  ///< it is removed when no service has used it for this time
 
   std::string folder;
+  std::string
+      latest;  ///< a link to the last environment for these requirements, whatever the interpreter's file was
+  bool may_be_reused = false;       ///< the commands may find that nothing has to be installed
   std::vector<Arguments> commands;  ///< the commands that create it
   std::set<std::string> variables;  ///< of the node's environment, besides those that pip always gets
 
   [[nodiscard]] std::string python() const { return folder + "/bin/python"; }
-  /// Whether it is complete. Also records that it is in use.
+  /// Whether it is complete and has its interpreter. Also records that it is in use.
   [[nodiscard]] bool ready() const;
 };
 
