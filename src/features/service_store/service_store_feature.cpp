@@ -77,6 +77,7 @@ class ServiceStoreFeature final : public Feature {
     const auto epoch = folder ? writer_.epoch(request.store, request.node) : std::nullopt;
     request.epoch = epoch.value_or(0);
     if (auto placed = check_store_epoch(request, epoch); !placed) return fail(placed.error());
+    node_.store_problems->note_epoch_use(request.store);
     return request;
   }
 

@@ -14,6 +14,7 @@ class Faults {
 
   /// Takes the backup from which the only coordinator may be restored later.
   void take_backup();
+  void restore();
   void cause_one();
   void tick();
   void repair_all();
@@ -33,7 +34,6 @@ class Faults {
   void slow_down(Machine& machine);
   void break_service(const std::vector<Machine*>& machines);
   void crash_process();
-  void restore();
   /// The machine can reach no other one.
   void note_cut_off(const Machine& machine);
   void repair_network();

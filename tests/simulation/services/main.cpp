@@ -8,7 +8,8 @@
 // 3. When the faults end, every service soon has its copies, with the deployed version and the stored values. Then nothing moves.
 // 4. Any shortfall of over a minute is listed as a problem.
 // 5. Programs, which every fourth seed has, get their time to stop. Rollouts and rollbacks stop one copy at a time.
-// 6. No copy is stopped, no rollout fails and no deployment is refused as a manual copy without a reason.
+// 6. No copy is stopped, no rollout fails and no deployment is refused as a manual copy without a reason. A restore is
+//    none for a copy that needs no lease.
 // 7. A confirmed change is not lost. If it is reported as successful, the version has passed a health check on each machine, and
 //    the copies have the value. No secret is logged.
 // 8. A bad version that was deployed while its machines were off is rolled back when they return.
@@ -63,10 +64,20 @@ class Story {
     }
     settle("the first deployments do not settle");
     faults_.take_backup();
+    if (seed_ % 6 == 3 && !has_failed()) restore_calm_cluster();
     if (world_.runtime.are_programs && !has_failed()) stop_programs();
     if (seed_ % 4 == 1 && !has_failed()) roll_back_update();
     if (seed_ % 4 == 2 && !has_failed()) deploy_to_absent_machines();
     cluster.set_random_faults(cluster.dice.one_in(3));
+  }
+
+  /// Later on, other events could explain why a copy stops.
+  void restore_calm_cluster() {
+    world_.is_restore_the_only_event = true;
+    faults_.restore();
+    pass(25s);
+    world_.is_restore_the_only_event = false;
+    settle("the restored cluster does not settle");
   }
 
   /// Rule 5 is strict only while there is no trouble, which is rare later on.

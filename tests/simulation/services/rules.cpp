@@ -68,6 +68,8 @@ void check_stop(World& world, const Process& process) {
   const std::string& service = process.launch.service;
   const Host* const host = world.host(*process.launch.machine);
   if (host == nullptr) return;  // its node is stopping
+  if (world.is_restore_the_only_event && !process.launch.fence)
+    return world.history.fail(process.title() + " is stopped by a restore, although it needs no lease");
   if (!has_reason_to_stop(world, process))
     return world.history.fail(process.title() + " is stopped without a reason");
   check_one_stop_at_a_time(world, process);

@@ -69,6 +69,7 @@ class World {
   Instant disturbed_at{};
   Instant leases_at_risk_at{};  ///< when a coordinator was last missing
   Instant restored_at{};
+  bool is_restore_the_only_event = false;
   Instant bad_value_at{};  ///< when a variable may last have had a value that breaks its readers
   Instant moved_at{};      ///< when a process last began to start or to stop
   std::map<std::string, Instant> changed_at;  ///< by service: when a deployment or a variable last changed it

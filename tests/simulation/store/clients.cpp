@@ -35,6 +35,7 @@ class DeployedEverywhere final : public Placements, public StoreProblems {
   [[nodiscard]] bool may_be_stopping(std::string_view, std::string_view) const override { return false; }
   void on_change(const std::function<void()>&) override {}
   void set_store_problem(const std::string&, const std::string&) override {}
+  void note_epoch_use(const std::string&) override {}
 
   Provided<Placements> placements;
   Provided<StoreProblems> store_problems;

@@ -50,13 +50,26 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
     service.attempt = order.attempt;
     service.is_deploying = order.is_deploying;
     service.is_program = order.is_program;
-    // Another copy may have run between two placements, so the memory of this one is stale.
-    if (order.epoch != 0 && service.epoch != 0 && order.epoch != service.epoch) service.loaded.clear();
-    if (order.epoch != 0) service.epoch = order.epoch;
+    follow_epoch(order, service);
     if (service.work == Work::none) keep_one(order, service);
     const bool may_recover = service.unhealthy_since != Instant{};
     if ((order.is_watched || may_recover) && service.work == Work::none) check_health(order.service, service);
   }
+}
+
+/// A new epoch reloads only a copy that has used its store or its epoch.
+///
+///  1. The copy on web-1 reads its store or its epoch, and remembers the result.
+///  2. web-1 is cut off, and a copy on web-2 writes with a higher epoch.
+///  3. web-1 is placed again, or a restore renews all epochs. What it remembers is stale, so it is reloaded.
+///
+/// All other copies keep their process. So does a program that has replaced such a service, since it has no store or epoch.
+void ServiceKeeper::follow_epoch(const Order& order, Service& service) const {
+  if (order.epoch == 0) return;
+  const std::uint64_t before = std::exchange(service.epoch, order.epoch);
+  if (before == 0 || before == order.epoch) return;
+  if (epoch_users_.contains(order.service) && !hooks_.loaded(order.service).is_program)
+    service.loaded.clear();
 }
 
 void ServiceKeeper::keep_one(const Order& order, Service& service) {

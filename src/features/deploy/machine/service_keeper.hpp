@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,7 +40,7 @@ class ServiceKeeper final : public StoreProblems {
     bool is_watched = false;    ///< a rollout waits until it is healthy
     bool is_deploying = false;  ///< a rollout brings `wanted` to this node right now
     std::string attempt{};      ///< changes when the service is deployed again, even in the same version
-    std::uint64_t epoch = 0;    ///< another one reloads the service; 0: none, or its lease has that effect
+    std::uint64_t epoch = 0;    ///< see `follow_epoch`; 0: none, or its lease has the same effect
     bool is_program = false;
   };
   /// How the loader of services sees a folder.
@@ -83,6 +84,7 @@ class ServiceKeeper final : public StoreProblems {
   [[nodiscard]] bool has_installed(const std::string& name) const;
   [[nodiscard]] bool is_removing(const std::string& service) const;
   void set_store_problem(const std::string& service, const std::string& why) override;
+  void note_epoch_use(const std::string& service) override { epoch_users_.insert(service); }
 
  private:
   enum class Work { none, installing, removing, loading };
@@ -111,6 +113,7 @@ class ServiceKeeper final : public StoreProblems {
     std::string store_problem;
   };
 
+  void follow_epoch(const Order& order, Service& service) const;
   void keep_one(const Order& order, Service& service);
   void install(const Order& order, Service& service, const std::string& package);
   void restore(const std::string& name, Service& service);
@@ -126,6 +129,7 @@ class ServiceKeeper final : public StoreProblems {
   ServiceVersions& versions_;
   const Hooks hooks_;
   std::map<std::string, Service, std::less<>> services_;
+  std::set<std::string> epoch_users_;  // since the node's start
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

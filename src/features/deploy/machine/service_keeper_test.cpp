@@ -98,8 +98,17 @@ TEST(ServiceKeeper, edits_are_reported_and_stay_until_the_version_is_deployed_ag
   EXPECT_EQ(node.reloads, 2) << "nothing was edited";
 }
 
-TEST(ServiceKeeper, a_copy_that_is_placed_anew_is_reloaded) {
+TEST(ServiceKeeper, a_new_epoch_leaves_a_copy_alone_that_has_never_used_one) {
   KeeperNode node;
+  node.keeper.note_epoch_use("other");
+  for (const unsigned epoch : {5U, 5U, 7U, 7U})
+    node.keeper.keep({{.service = "web", .wanted = {Kind::package, "one"}, .epoch = epoch}});
+  EXPECT_EQ(node.reloads, 1);
+}
+
+TEST(ServiceKeeper, a_copy_that_has_used_its_epoch_is_reloaded_when_it_is_placed_anew) {
+  KeeperNode node;
+  node.keeper.note_epoch_use("web");
   for (const unsigned epoch : {0U, 5U, 5U, 0U, 7U, 7U}) {
     node.keeper.keep({{.service = "web", .wanted = {Kind::package, "one"}, .epoch = epoch}});
     EXPECT_EQ(node.reloads, epoch == 7 ? 2 : 1);

@@ -244,6 +244,20 @@ Result<void> keep_superseded_files(const fs::path& old, const StateDir& state) {
   return {};
 }
 
+/// Programs with their own accounts run while their node is stopped. Without these records, its next start would replace them.
+Result<void> keep_program_records(const fs::path& old, const StateDir& state) {
+  std::error_code missing;
+  for (const fs::directory_entry& node : fs::directory_iterator(old / "nodes", missing))
+    for (const fs::directory_entry& file : fs::directory_iterator(node.path() / "run", missing)) {
+      if (file.path().extension() != ".program" || file.is_symlink(missing) || !file.is_regular_file(missing))
+        continue;
+      const std::string name = file.path().lexically_relative(old);
+      if (auto written = state.write(name, read_text(file.path(), StateDir::max_file_bytes)); !written)
+        return written;
+    }
+  return {};
+}
+
 /// A node starts no further commands for the jobs of a folder whose `origin` is not the one that it wrote.
 Result<void> mark_jobs_as_restored(const StateDir& state, const Contents& contents) {
   for (const auto& [name, entry] : contents.entries)
@@ -311,6 +325,7 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
       json::parse(read_text(folder / "cluster.json", max_pem_bytes)).value_or(Value())["cluster_id"];
   if (!old_id.is_string() || old_id == Value(restored.cluster_id)) {
     if (auto kept = keep_superseded_files(folder, *state); !kept) return kept;
+    if (auto kept = keep_program_records(folder, *state); !kept) return kept;
     return keep_access_tables(folder, *state, restored);
   }
   restored.warnings.push_back("the replaced state belongs to another cluster, with the id " +
