@@ -48,6 +48,9 @@ slow(60 api.host_packages api.reload_storm api.threads_reload api.watchdog netwo
 slow(60 network.lost_connections)
 slow(40 apply.doubts network.outliving_calls)
 slow(110 network.program_failures)
+slow(130 network.unhealthy_restarts)
+slow(60 api.python_update)
+slow(30 network.recovered_programs)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
 slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotation api.stop api.stream format load.mixed

@@ -9,6 +9,7 @@
 #include "deploy/machine/package_versions.hpp"
 #include "deploy/maintenance/drainer.hpp"
 #include "deploy/maintenance/reservation_server.hpp"
+#include "deploy/maintenance/unhealthy_restarts.hpp"
 #include "deploy/placement/copy_scheduler.hpp"
 #include "deploy/placement/placement_lookup.hpp"
 #include "deploy/rollouts/rollout_events.hpp"
@@ -193,6 +194,7 @@ class DeployFeature final : public Feature {
         scheduler_(node, table_, fleet_),
         reservations_(node, table_, fleet_, scheduler_),
         drainer_(node, table_, keeper_, reservations_, std::move(refuse_calls)),
+        unhealthy_restarts_(node, table_, drainer_, reservations_),
         own_reports_(node, table_, keeper_, drainer_),
         changes_(node, table_, fleet_, own_reports_, replicas_, scheduler_.placer().reservations()),
         reader_(node, table_, fleet_, rollouts_) {
@@ -212,6 +214,7 @@ class DeployFeature final : public Feature {
     table_.tick();
     scheduler_.tick();
     drainer_.continue_drain();
+    unhealthy_restarts_.tick();
     if (!has_changed) {  // otherwise `table_changed` has just applied the table
       local_.keep();
       rollouts_.tick();
@@ -284,6 +287,7 @@ class DeployFeature final : public Feature {
   CopyScheduler scheduler_;
   ReservationServer reservations_;
   Drainer drainer_;
+  UnhealthyRestarts unhealthy_restarts_;
   OwnReports own_reports_;
   DeploymentChanges changes_;
   DeploymentReader reader_;

@@ -9,7 +9,8 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 4> claim_kinds{"drain", "reboot", "unasking_reboot", "restart"};
+constexpr std::array<std::string_view, 5> claim_kinds{"drain", "reboot", "unasking_reboot", "restart",
+                                                      "repair"};
 constexpr std::array<std::string_view, 6> clearance_verdicts{"granted", "pending", "wait",
                                                              "blocked", "queued",  "refused"};
 

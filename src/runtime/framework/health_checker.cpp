@@ -62,7 +62,7 @@ struct HealthChecker::Copy final : CallReceiver {
   HealthState state;
   CheckHistory history;
   bool has_passed = false;
-  std::string last_failure, warning;
+  std::string last_failure, warning, remark;
   std::chrono::milliseconds interval{0};
   Executor::TimerId timer = 0;
   std::vector<Done> waiting;
@@ -244,6 +244,15 @@ void HealthChecker::report_change(const Copy& copy) {
   hooks_.announce(copy.service, announced_reason(copy.service));
 }
 
+void HealthChecker::set_remark(std::string_view service, std::string remark) {
+  if (const auto found = copies_.find(service); found != copies_.end())
+    found->second->remark = std::move(remark);
+}
+
+void HealthChecker::announce(const std::string& service, std::string_view remark) const {
+  hooks_.announce(service, std::string(remark) + ": " + announced_reason(service));
+}
+
 void HealthChecker::cancel(Copy& copy) {
   loop_.cancel(std::exchange(copy.timer, 0));
   if (std::exchange(copy.is_checking, false)) runner_.cancel(*copy.record, Errc::cancelled);
@@ -301,6 +310,8 @@ Value HealthChecker::describe(std::string_view service) const {
   if (copy == nullptr) return {};
   Value health{{"state", health_name(copy->state.health())}};
   if (!copy->state.reason().empty()) health.set("reason", copy->state.reason());
+  if (copy->state.health() == Health::unhealthy && !copy->remark.empty())
+    health.set("reason", copy->state.reason() + "; " + copy->remark);
   if (copy->state.health() != Health::unchecked) health.set("since", rfc3339(copy->state.since()));
   if (copy->state.health() == Health::unchecked && is_warming_up(service)) {
     health.set("warming_up", true).set("since", rfc3339(copy->running_since_wall));

@@ -45,6 +45,10 @@ class HealthChecker {
   void stop();
   /// For a rollout: the result of the running check or of a new one. A warning is an error too.
   void check(const std::string& service, Done done);
+  /// Says what is being done about an unhealthy copy. `describe` appends it to the reason.
+  void set_remark(std::string_view service, std::string remark);
+  /// Announces again that the service is unhealthy, with this remark.
+  void announce(const std::string& service, std::string_view remark) const;
 
   [[nodiscard]] Health health_of(std::string_view service) const;
   /// Whether the running generation has passed its check once, perhaps with a warning. Also true if it has no usable

@@ -124,6 +124,12 @@ void ServiceFailures::give_up(ServiceSlot& at, std::string message) {
   update_slow_retry(at);
 }
 
+void ServiceFailures::forget_rejection(const std::string& folder) {
+  ServiceSlot* const found = slots_.of_folder(folder);
+  if (found != nullptr && std::exchange(found->update_reason, std::nullopt))
+    publisher_.notify_changed(*found);
+}
+
 void ServiceFailures::set_always_retried(const std::string& folder, bool is_so) {
   if (is_so)
     always_retried_.insert(folder);
@@ -138,7 +144,8 @@ void ServiceFailures::set_all_retried(bool is_so) {
 }
 
 bool ServiceFailures::is_always_retried(const ServiceSlot& at) const {
-  return are_all_retried_ || at.is_program || always_retried_.contains(at.folder);
+  return are_all_retried_ || at.is_program || always_retried_.contains(at.folder) ||
+         at.restart_policy.if_unhealthy_for.count() > 0;
 }
 
 std::string ServiceFailures::final_failure_text(const ServiceSlot& at) const {

@@ -36,6 +36,8 @@ class ServiceFailures {
   /// Treats a failed service as if it had used up its quick retries.
   void give_up(ServiceSlot& at, std::string message);
   void cancel_retry(ServiceSlot& at);
+  /// Stops reporting a rejected start as a failed update, because it was only a restart of the same version.
+  void forget_rejection(const std::string& folder);
 
   /// After restart.max_failures the service of this folder is `failed`, but is still tried every 30 s. The folder need
   /// not exist yet, and its service may have failed already.

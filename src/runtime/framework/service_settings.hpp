@@ -76,8 +76,9 @@ struct ServiceSettings {
   /// When failed starts make the service `failed` (see ServiceFailures::set_always_retried).
   struct Restart {
     int max_failures = 5;
-    std::chrono::milliseconds window{60'000};  ///< plus the time that the starts themselves may take
-    bool counts_failures = true;               ///< false in a debugger: each is treated as the first
+    std::chrono::milliseconds window{60'000};       ///< plus the time that the starts themselves may take
+    bool counts_failures = true;                    ///< false in a debugger: each is treated as the first
+    std::chrono::milliseconds if_unhealthy_for{0};  ///< 0: an unhealthy copy is not restarted
     [[nodiscard]] bool operator==(const Restart&) const = default;
   };
   struct Health {

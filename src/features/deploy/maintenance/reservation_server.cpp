@@ -78,8 +78,24 @@ void ReservationServer::survey(std::move_only_function<void(const Availability&)
 
 void ReservationServer::decide_claims(const std::string& from, const ReservationRequest& request,
                                       ReservationLink::Done done) {
+  if (request.claims.size() == 1 && request.claims[0].kind == MachineClaim::Kind::repair)
+    return node_.loop.post([this, claim = request.claims[0], done = std::move(done)] {
+      if (!node_.is_stopping) done({{claim.node, decide_repair(claim)}});
+    });
   open_claims_.push_back({from, request, std::move(done)});
   if (open_claims_.size() == 1) begin_claim_round();
+}
+
+Clearance ReservationServer::decide_repair(const MachineClaim& claim) {
+  const Instant now = node_.clock.now();
+  if (!node_.leadership.is_leader())
+    return {Clearance::Verdict::blocked, "no writer of this release responds"};
+  FleetNodes machine{{.id = claim.node}};
+  scheduler_.placer().reservations().mark(machine, now);
+  return restart_turns_.decide(claim, table_.snapshot(),
+                               {.has_settled = scheduler_.placer().has_settled(now),
+                                .is_machine_reserved = machine[0].claim != FleetNode::Claim::none},
+                               now);
 }
 
 /// Claims that arrive together are decided from one poll of the nodes. A node that is slow to report does not delay them: its

@@ -1,5 +1,6 @@
 // ReservationServer: answers planned work that is about to stop copies. It surveys which copies are ready, and sends claims
 // to the writer. On the writer it collects the claims in rounds, and lets Reservations decide each of them.
+// The restart of an unhealthy copy needs no reports, so RestartTurns decides it at once.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it.
@@ -10,6 +11,7 @@
 #include <string>
 
 #include "deploy/maintenance/reservation_link.hpp"
+#include "deploy/maintenance/restart_turns.hpp"
 #include "deploy/placement/copy_scheduler.hpp"
 #include "feature/maintenance.hpp"
 
@@ -38,6 +40,7 @@ class ReservationServer final : public Maintenance {
   };
 
   void decide_claims(const std::string& from, const ReservationRequest& request, ReservationLink::Done done);
+  [[nodiscard]] Clearance decide_repair(const MachineClaim& claim);
   void begin_claim_round();
   void end_claim_round(std::size_t count);
   [[nodiscard]] Availability reported_copies(Instant fresh_from) const;
@@ -48,6 +51,7 @@ class ReservationServer final : public Maintenance {
   CopyScheduler& scheduler_;
   ReservationLink link_{node_, std::bind_front(&ReservationServer::decide_claims, this)};
   std::list<OpenClaims> open_claims_;  // a round is under way unless it is empty
+  RestartTurns restart_turns_;
 };
 
 }  // namespace p2p

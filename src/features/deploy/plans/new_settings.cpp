@@ -7,6 +7,7 @@
 
 #include "archive/package.hpp"
 #include "base/text/toml.hpp"
+#include "deploy/maintenance/restart_turns.hpp"
 #include "hosting/settings/service_toml.hpp"
 #include "hosting/settings/vars_toml.hpp"
 #include "model/protocol_level.hpp"
@@ -15,20 +16,22 @@ namespace p2p {
 namespace {
 
 /// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key, and * is any key.
-constexpr std::pair<std::string_view, int> new_setting_keys[] = {{"interchangeable", health_level},
-                                                                 {"health", health_level},
-                                                                 {"vars", vars_level},
-                                                                 {"events", placement_level},
-                                                                 {"exclusive", placement_level},
-                                                                 {"health.warm_up", readiness_level},
-                                                                 {"limits.tasks", accounts_level},
-                                                                 {"isolation=account", accounts_level},
-                                                                 {"isolation=auto", accounts_level},
-                                                                 {"program", programs_level},
-                                                                 {"nodejs", nodejs_level},
-                                                                 {"vars.*.type", var_types_level},
-                                                                 {"promote_late_calls", late_calls_level},
-                                                                 {"start=debug", late_calls_level}};
+constexpr std::pair<std::string_view, int> new_setting_keys[] = {
+    {"interchangeable", health_level},
+    {"health", health_level},
+    {"vars", vars_level},
+    {"events", placement_level},
+    {"exclusive", placement_level},
+    {"health.warm_up", readiness_level},
+    {"limits.tasks", accounts_level},
+    {"isolation=account", accounts_level},
+    {"isolation=auto", accounts_level},
+    {"program", programs_level},
+    {"nodejs", nodejs_level},
+    {"vars.*.type", var_types_level},
+    {"promote_late_calls", late_calls_level},
+    {"restart.if_unhealthy_for", unhealthy_restarts_level},
+    {"start=debug", late_calls_level}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
   if (const std::size_t equals = key.find('='); equals != std::string_view::npos) {

@@ -21,6 +21,7 @@ TEST(NewSettings, keys_count_only_in_their_place_however_they_are_written) {
   EXPECT_THAT(found_in("health.timeout = '1s'"), testing::ElementsAre("health"));
   EXPECT_TRUE(found_in("# [health]\n[config]\ninterchangeable = true").empty());
   EXPECT_THAT(found_in("[health]\nwarm_up = '5m'"), testing::ElementsAre("health", "health.warm_up"));
+  EXPECT_THAT(found_in("restart.if_unhealthy_for = '5m'"), testing::ElementsAre("restart.if_unhealthy_for"));
   EXPECT_THAT(found_in("isolation = 'auto'\nlimits.tasks = 9"),
               testing::ElementsAre("limits.tasks", "isolation=auto"));
   EXPECT_THAT(found_in("isolation = 'account'"), testing::ElementsAre("isolation=account"));

@@ -188,6 +188,10 @@ constexpr Key<ServiceSettings::Restart> restart_keys[] = {
      [](auto& r, auto& n, auto& p, auto& t) { t.max_failures = static_cast<int>(r.integer(n, p, 1, 1000)); }},
     {"window", [](auto& r, auto& n, auto& p,
                   auto& t) { t.window = duration_cast<milliseconds>(r.time(n, p, 1s, 24h)); }},
+    {"if_unhealthy_for",
+     [](auto& r, auto& n, auto& p, auto& t) {
+       t.if_unhealthy_for = duration_cast<milliseconds>(r.time(n, p, 1s, 24h));
+     }},
 };
 constexpr Key<ServiceSettings::Health> health_keys[] = {
     {"interval", [](auto& r, auto& n, auto& p,
@@ -349,6 +353,9 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
   if (!reader.reason()) check_nodejs_keys(reader, *parsed);
   if (!reader.reason()) complete_program(reader, *parsed, settings);
   if (!reader.reason()) check_account_keys(reader, *parsed, settings);
+  if (!reader.reason() && settings.restart.if_unhealthy_for > 0s && settings.health.interval == 0s)
+    reader.add_error(parsed->find("restart")->find("if_unhealthy_for")->key_position,
+                     "restart.if_unhealthy_for: needs periodic checks; remove it, or raise health.interval");
   if (reader.reason()) return failed_step(*std::move(reader.reason()));
   if (settings.process.is_debugged) prepare_debugging(settings);
   if (!settings.exclusive) return settings;

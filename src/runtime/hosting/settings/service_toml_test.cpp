@@ -68,7 +68,7 @@ role = "admin"
 domain = "shop"
 timeouts = { start = "90s", stop = 2.5 }
 build = { flags = ["-O2"], include = ["third_party", "/usr/include"], link = ["-lsqlite3"] }
-restart = { max_failures = 3, window = "5m" }
+restart = { max_failures = 3, window = "5m", if_unhealthy_for = "2m" }
 methods.buy = { timeout = 5, role = "admin", public = true, idempotent = true, broadcastable = false }
 config = { interval = 10, hosts = ["10.0.0.1"], deep = { a = 1.5, b = true } }
 [methods.list]
@@ -94,6 +94,7 @@ failed_if = "!sold"
   EXPECT_EQ(settings.build.link, std::vector<std::string>{"-lsqlite3"});
   EXPECT_EQ(settings.restart.max_failures, 3);
   EXPECT_EQ(settings.restart.window, 5min);
+  EXPECT_EQ(settings.restart.if_unhealthy_for, 2min);
   const MethodOverride& buy = settings.methods.at("buy");
   EXPECT_EQ(buy.timeout_ns, 5'000'000'000);
   EXPECT_EQ(buy.role, Role::admin);
@@ -146,6 +147,8 @@ TEST(ServiceToml, an_invalid_value_is_reported_with_what_is_expected) {
             "seconds), got \"soon\"");
   EXPECT_EQ(refused("methods.x = { timeout = 601 }").substr(0, 62),
             "1:25: methods.x.timeout: expected a time from 1ms to 10m (\"250");
+  EXPECT_EQ(refused("health.interval = 0\nrestart.if_unhealthy_for = 60"),
+            "2:9: restart.if_unhealthy_for: needs periodic checks; remove it, or raise health.interval");
   EXPECT_EQ(refused("restart.max_failures = 0"),
             "1:24: restart.max_failures: expected a whole number from 1 to 1000, got 0");
   EXPECT_EQ(refused("entry = \"\"").substr(0, 42), "1:9: entry: expected a string of 1 to 1024");
