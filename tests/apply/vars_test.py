@@ -103,11 +103,11 @@ class Variables(ApplyCase):
         for name, content in SHOP.items():
             self.write(f"shop/{name}", content)
         deployed = '[deployments.shop]\nfolder = "shop"\nselect = { nodes = ["web"] }\nhealthy_for_ms = 0\n'
-        self.apply(host(PROD, "db-1") + deployed)
+        self.assertIn("shop cannot start on web", self.dry_run(deployed))
+        self.assertNotIn("cannot start", self.apply(host(PROD, "db-1") + deployed))
         until(lambda: "db-1" in value(), value, 60)
 
-        self.assertIn('nodes = ["web"]', self.refused(host(TEAM, "db-2"), "equal rank", at="vars.HOST"))
-        self.apply(host(TEAM, "db-2") + host(WEB, "db-2"))
+        self.assertIn("shop reads HOST on web, and loses it", self.dry_run("[vars]", "--prune"))
         self.apply(host(TEAM, "db-2"))
         self.assertEqual(self.entries("HOST"), [("--label team=shop", ["shop"], "db-2")])
         self.assertIn("db-2", value())
@@ -125,6 +125,47 @@ class Variables(ApplyCase):
 
         self.apply("vars.HOST = []\n[deployments]", "--prune")
         self.assertEqual(self.exported()["vars"], {})
+
+
+class Moved(ApplyCase):
+    def job_value(self, name, machine):
+        """Reversed, since a secret is masked."""
+        return self.hub.ran("run", "--node", machine, "--var", name, "--", f'printf %s "${name}" | rev').stdout[::-1]
+
+    def set_secret(self, name, value, *options):
+        code, output = self.hub.tool(self.hub.program, "var", "set", name, "--healthy-for", "0s", *options, text=value)
+        self.assertEqual(code, 0, output)
+
+    def test_a_secret_follows_its_service_to_another_machine_and_then_to_a_label(self):
+        def file(selector, machine):
+            deployed = f'[deployments.shop]\nfolder = "shop"\nselect.nodes = ["{machine}"]\nhealthy_for_ms = 0\n'
+            return host(selector, None) + deployed
+        for name, content in SHOP.items():
+            self.write(f"shop/{name}", content)
+        self.set_secret("HOST", SECRET, "--node", "web1", "--for", "shop")
+        self.apply(file('nodes = ["web1"]', "web1"))
+        with self.audited() as records:
+            printed = self.apply(file('nodes = ["web2"]', "web2"))
+        self.assertIn("extends the secret HOST to web2", printed)
+        self.assertIn("var.move", json.dumps(records))
+        self.assertNotIn(SECRET, printed + json.dumps(records))
+        self.assertNotIn(SECRET, self.job_value("HOST", "web1"))
+        labelled = '[labels]\nweb2 = { env = "prod" }\n' + file(PROD, "web2")
+        self.apply(labelled)
+        self.matches(labelled)
+        self.assertIn(SECRET, self.hub.run("call", "shop.host", "--node", "web2"))
+
+    def test_a_secret_moves_only_if_its_source_is_certain(self):
+        def pins(*machines, services=("blog",)):
+            return "".join(entry("PIN", f"nodes = {json.dumps(names.split())}", None, services) for names in machines)
+        for machine in "web1", "web2":
+            self.set_secret("PIN", f"Pin-of-{machine}", "--node", machine, "--for", "blog")
+        for text in (pins("web1 web2"), pins("hub"), pins("web1", "web2", "hub"),
+                     pins("web2") + pins("hub", services=["wiki"])):
+            self.refused(text, "lacks this secret")
+        self.apply(pins("hub web1", "web2 !hub"))
+        for machine, owner in ("hub", "web1"), ("web1", "web1"), ("web2", "web2"):
+            self.assertIn(f"Pin-of-{owner}", self.job_value("PIN", machine))
 
 
 class Restored(ApplyCase):

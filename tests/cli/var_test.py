@@ -103,7 +103,9 @@ class Variables(CliCase):
                 self.assertEqual(self.config()["host"], "own-database")
                 entry, = (each for each in await cluster.vars(service="shop") if each.nodes == [self.node.id])
                 self.assertEqual((entry.value, entry.uses[0]["version"]), (None, change.version))
-                (await cluster.remove_vars("HOST", node=self.node.id, healthy_for=0)).check()
+                both = [self.node.id, "!other"]
+                (await cluster.move_vars("HOST", from_node=self.node.id, node=both, healthy_for=0)).check()
+                (await cluster.remove_vars("HOST", node=both, healthy_for=0)).check()
         asyncio.run(work())
         self.assertEqual(self.config()["host"], "db-1")
 

@@ -51,6 +51,7 @@ CASES = [
     Case("var import", "values.env --for hello --node {} --yes", 7, 2),
     Case("var ls", "--node {}", 0, 5),
     Case("var rm", "A --node {} --yes", 7, 0),
+    Case("var move", "MOVED --node {} --yes", 7, 7),   # it reaches the unknown name from a machine that is off
     *(Case(f"service {verb}", "hello --node {} --yes", 7, 5) for verb in ("reload", "restart", "enable", "disable")),
     Case("run", "--node {} --yes -- true", 7, 5),
     *(Case(name, "--node {}", 0, 0, IGNORED) for name in ("jobs", "jobs ls")),
@@ -105,6 +106,7 @@ class AbsentMachines(NetworkCase):
             ctl.run("user", "add", "eve", "--role", "viewer")
             ctl.run("new", "service", "hello", "--lang", "python", "--dir", ".")
             ctl.tool("tee", "values.env", text="B=some-long-secret\n")
+            ctl.run("var", "set", "MOVED=a", "--for", "hello", "--node", "ctl")
             until(lambda: ctl.ran("facts", "os.id").returncode == 0, "all machines have reported facts", 60)
             net["db1"].stop()
             net["db2"].stop(signal.SIGKILL)

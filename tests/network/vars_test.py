@@ -70,7 +70,7 @@ class Delivery(HubCase):
         for name in ("edge", "web"):
             ctl.run("forget", name, "--remove", "--yes")
         until(lambda: list(holders(net, "second-password")) == ["ctl"], lambda: holders(net, "second-password"), 60)
-        until(lambda: "var rm TOKEN --node 'web'" in api.problems(), api.problems)
+        until(lambda: "var rm TOKEN --node web`" in api.problems(), api.problems)
 
 
 class Placement(NetworkCase):

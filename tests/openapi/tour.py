@@ -161,6 +161,7 @@ class Tour:
         change = self.set_variable("another secret", healthy_for_ms=600000)["change_id"]
         self.use("cancelVariableChange", change)
         self.wait("getVariableChange", change, "undone")
+        self.use("changeVariables", move=["DB"], nodes=["*"], dry_run=True, **{"from": WEB})
 
     def access(self):
         self.use("createUser", name="eve")

@@ -329,6 +329,10 @@ export interface components {
             digest?: string;
             dry_run?: boolean;
             warnings?: string[];
+            missing_vars?: {
+                name: string;
+                nodes: string[];
+            }[];
             rules?: string[];
             widens_to?: string[];
             lacking?: components["schemas"]["Lacking"];
@@ -1694,6 +1698,7 @@ export interface components {
             }[];
             warnings?: string[];
             stalled?: string;
+            waits_for?: string;
             digest?: string;
             dry_run?: boolean;
             changes?: components["schemas"]["Differences"];
@@ -1705,6 +1710,11 @@ export interface components {
                 secret?: boolean;
             }[];
             keep?: string[];
+            move?: string[];
+            from?: {
+                nodes?: string[];
+                labels?: string[];
+            };
             remove?: string[];
             nodes?: string[];
             labels?: string[];

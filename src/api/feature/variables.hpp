@@ -10,6 +10,7 @@
 
 namespace p2p {
 
+struct NodeRow;
 struct RuleMachine;
 
 struct ResolvedVar {
@@ -26,6 +27,12 @@ class Variables {
   /// How many of the variables that are set for a service have no value on a machine.
   [[nodiscard]] virtual std::size_t count_missing(const std::string& machine,
                                                   const std::string& service) const = 0;
+  /// Whether the service would get a value of this variable on the machine.
+  [[nodiscard]] virtual bool has_value(const RuleMachine& machine, const std::string& service,
+                                       const std::string& name) const = 0;
+  /// Warnings about the services that lose a variable if these machines get the labels of their rows.
+  [[nodiscard]] virtual std::vector<std::string> warn_of_labels(
+      const std::vector<NodeRow>& relabelled) const = 0;
   /// Deletes this machine's own values. Call it when the machine learns that it was removed from the cluster.
   virtual void erase_own() = 0;
 

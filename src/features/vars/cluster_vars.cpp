@@ -4,12 +4,15 @@
 
 #include "fleet/table_preview.hpp"
 #include "model/definition_digest.hpp"
+#include "model/node_row.hpp"
 #include "model/protocol_level.hpp"
 #include "model/selection_arguments.hpp"
 #include "model/value_text.hpp"
 #include "model/var_name.hpp"
 #include "vars/cluster_files.hpp"
+#include "vars/var_commands.hpp"
 #include "vars/var_differences.hpp"
+#include "vars/var_losses.hpp"
 
 namespace p2p {
 namespace {
@@ -46,7 +49,9 @@ std::vector<FeatureProblem> ClusterVars::problems() const {
     for (const std::string& id : entry.selection.nodes)
       if (entry.is_secret && id != "*" && !id.starts_with('!') &&
           (view->find(id) == nullptr || view->find(id)->is_dropped))
-        all.push_back(make_problem(ProblemCode::secret_for_unknown_machine, {id, entry.key()}));
+        all.push_back(make_problem(ProblemCode::secret_for_unknown_machine,
+                                   {id, var_withdrawal_command(table_.snapshot().entries, entry,
+                                                               unknown_secret_names(entry, machines()))}));
   return all;
 }
 
@@ -158,6 +163,28 @@ std::size_t ClusterVars::count_missing(const std::string& machine, const std::st
   return all.size() - present.size();
 }
 
+bool ClusterVars::has_value(const RuleMachine& machine, const std::string& service,
+                            const std::string& name) const {
+  if (is_var_skipped(skipped_var_names(table_.snapshot().entries), name))
+    return true;  // machines keep theirs
+  VarEntries own;
+  for (const VarEntry& entry : table_.snapshot().entries)
+    if (entry.name == name && entry.selection.selects(machine)) own.push_back(entry);
+  return choose_var(own, machine.id, name, service).has_value();
+}
+
+/// It asks no machine, because a label that is being revoked must not wait for one.
+std::vector<std::string> ClusterVars::warn_of_labels(const std::vector<NodeRow>& relabelled) const {
+  const ClusterViewPtr view = node_.peers.machines();
+  const VarTable& table = table_.snapshot();
+  VarLosses losses;
+  for (const NodeRow& row : relabelled)
+    if (const ClusterMember* const member = view->find(row.id))
+      losses.add_services(row.id, table.entries_on({row.id, member->labels}),
+                          table.entries_on({row.id, row.labels}), row.services);
+  return losses.warnings();
+}
+
 /// A coordinator holds all variables. A new machine can take the name of one that has been removed.
 std::vector<std::string> ClusterVars::secrets_of(const RuleMachine& machine) const {
   const ClusterViewPtr view = node_.peers.machines();
@@ -220,12 +247,12 @@ void ClusterVars::list(const std::string& machine, const std::string& service, L
 }
 
 /// An earlier release would report the values as applied without a reload. Any coordinator may become the writer.
-Result<void> ClusterVars::check_reload_known(const Selection& selection) const {
+Result<void> ClusterVars::check_reload_known(const std::vector<Selection>& selections) const {
   const ClusterViewPtr view = node_.peers.machines();
   std::vector<std::string> older;
   for (const ClusterMember& member : view->members())
     if (member.is_node() && !member.is_self && member.is_living() && member.level() < var_reload_level &&
-        (!node_.leadership.is_networked() || selection.selects({member.id, member.labels}) ||
+        (!node_.leadership.is_networked() || any_selects(selections, {member.id, member.labels}) ||
          std::ranges::count(node_.leadership.coordinators(), member.id) > 0))
       older.push_back(member.id);
   if (older.empty()) return {};
@@ -237,11 +264,12 @@ Result<void> ClusterVars::check_reload_known(const Selection& selection) const {
 void ClusterVars::change(const VarRequest& request, const CallerPtr& by,
                          const std::shared_ptr<Differences>& differences, Shown done) {
   if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
-  if (auto known = request.reloads ? check_reload_known(request.selection) : Result<void>(); !known)
+  const std::vector<Selection> selections = request.selections_in(table_.snapshot().entries);
+  if (auto known = request.reloads ? check_reload_known(selections) : Result<void>(); !known)
     return done(fail(known.error()));
   std::vector<std::string> ids;
   for (const RuleMachine& machine : machines())
-    if (!machine.is_older && request.selection.selects(machine)) ids.push_back(machine.id);
+    if (!machine.is_older && any_selects(selections, machine)) ids.push_back(machine.id);
   ask(std::move(ids), Value::object(),
       [this, request, by, differences, done = std::move(done)](VarReports reports) mutable {
         if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
@@ -268,9 +296,11 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
     if (const std::string digests = request.digests_in(after); digests != absent_digest)
       page->digest = digests;
     differences = {};
-    for (const VarEntry& entry : request.entries)
-      add_var_differences(differences, find_var(before, entry), find_var(after.entries, entry),
-                          request.keeps(entry.name));
+    for (const VarEntry& entry : request.entries) {
+      const VarEntry* const source = request.source_of(entry, before).value_or(nullptr);
+      add_var_differences(differences, source != nullptr ? source : find_var(before, entry),
+                          find_var(after.entries, entry), request.keeps(entry.name));
+    }
     return {};
   };
   if (request.is_dry_run) {
@@ -295,7 +325,11 @@ void ClusterVars::show(const std::string& id, Shown done) {
     if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
     const std::string waits = is_current ? stalled_ : "this node reaches no majority of the coordinators";
     for (const VarChange& change : table_.snapshot().changes)
-      if (std::to_string(change.id) == id) return done(VarChangePage{.change = change, .stalled = waits});
+      if (std::to_string(change.id) == id)
+        return done(
+            VarChangePage{.change = change,
+                          .stalled = waits,
+                          .waits_for = &change == table_.snapshot().running() ? rollout_.waits_for() : ""});
     done(fail(Errc::not_found, "the change " + id + " is unknown or no longer kept; see `p2p_admin var ls`"));
   });
 }
@@ -316,7 +350,10 @@ void ClusterVars::cancel(const std::string& id, const std::string& user, const P
     for (const VarEntry& tried : table_.snapshot().changes.back().entries)
       add_var_differences(*preview, &tried, find_var(next->entries, tried));
     next->changes.back().is_only_planned = true;
-    return done(VarChangePage{.change = next->changes.back()});
+    VarLosses losses;
+    for (const RuleMachine& machine : machines())
+      losses.add(machine.id, table_.snapshot().entries_on(machine), next->entries_on(machine), {});
+    return done(VarChangePage{.change = next->changes.back(), .warnings = losses.warnings()});
   }
   const Result<void> saved = table_.commit(edit);
   saved ? show(id, std::move(done)) : done(fail(saved.error()));

@@ -41,6 +41,10 @@ class ClusterVars final : public Variables {
   [[nodiscard]] std::size_t count_missing(const std::string& machine,
                                           const std::string& service) const override;
   [[nodiscard]] std::vector<std::string> secrets_of(const RuleMachine& machine) const override;
+  [[nodiscard]] bool has_value(const RuleMachine& machine, const std::string& service,
+                               const std::string& name) const override;
+  [[nodiscard]] std::vector<std::string> warn_of_labels(
+      const std::vector<NodeRow>& relabelled) const override;
   void erase_own() override { own_.erase(); }
 
  private:
@@ -52,7 +56,7 @@ class ClusterVars final : public Variables {
                              const VarEntries& own) const;
   /// Asks the machines among `ids` that are switched on.
   void ask(std::vector<std::string> ids, const Value& request, Reported done);
-  [[nodiscard]] Result<void> check_reload_known(const Selection& selection) const;
+  [[nodiscard]] Result<void> check_reload_known(const std::vector<Selection>& selections) const;
   void start(const VarRequest& request, const VarRequest::Cluster& cluster, Differences& differences,
              Shown done);
   void drive();

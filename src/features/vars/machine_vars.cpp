@@ -8,6 +8,7 @@
 #include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 #include "vars/cluster_files.hpp"
+#include "vars/var_commands.hpp"
 
 namespace p2p {
 namespace {
@@ -146,10 +147,15 @@ void MachineVars::keep_newer(VarEntries& entries, const std::vector<std::string>
   for (const VarEntry& own : settled_) {
     const VarEntry* const sent = find_var(entries, own);
     if (!own.selection.selects(self) || (sent != nullptr && sent->stamp >= own.stamp)) continue;
-    if (!is_var_skipped(skipped, own.name)) newer_.insert(own.key());
+    if (!is_var_skipped(skipped, own.name)) newer_[own.key()] = var_repeat_command(own);
     names.insert(own.name);
     put_var(entries, own);
   }
+  // The removal of a lost move is repeated first, or the writer would have two entries of equal rank.
+  for (const VarEntry& own : settled_)
+    if (own.is_removed && newer_.contains(own.key()))
+      for (auto& [key, command] : newer_)
+        if (key.starts_with(own.name + ' ')) command = var_repeat_command(own);
   for (VarEntry& sent : entries)
     if (const VarEntry* const own = names.contains(sent.name) ? find_var(settled_, sent) : nullptr;
         own != nullptr && sent.is_withheld && own->stamp == sent.stamp)
@@ -162,9 +168,9 @@ Value MachineVars::report_with(VarProgress progress) const {
                    .has_failed = progress.kind == VarProgress::Kind::failed,
                    .note = std::move(progress.note),
                    .uses = services_.uses(),
-                   .newer = {newer_.begin(), newer_.end()},
                    .extra_time = progress.extra_time,
                    .stops_first = progress.stops_first};
+  for (const auto& [key, command] : newer_) report.newer.push_back(key);
   for (const VarEntry& entry : settled_) report.newest_stamp = std::max(report.newest_stamp, entry.stamp);
   return to_response(report);
 }
@@ -196,11 +202,13 @@ std::vector<FeatureProblem> MachineVars::problems() const {
   std::vector<FeatureProblem> all;
   if (!save_error_.empty()) all.push_back(make_problem(ProblemCode::variables_not_saved, {save_error_}));
   for (const SkippedEntry& entry : skipped_) all.push_back(entry.problem("variable"));
-  for (const std::string& key : newer_) all.push_back(make_problem(ProblemCode::variable_change_lost, {key}));
+  for (const auto& [key, command] : newer_)
+    all.push_back(make_problem(ProblemCode::variable_change_lost, {key, command}));
   for (const VarReport::Use& use : services_.uses())
-    if (use.version != 0 && !use.problem.empty())
+    if (use.is_running && !use.problem.empty())
       all.push_back(make_problem(ProblemCode::variable_not_applied,
-                                 {use.service, std::to_string(use.version), use.name, use.problem}));
+                                 {use.service, use.version == 0 ? "(unknown)" : std::to_string(use.version),
+                                  use.name, use.problem}));
   return all;
 }
 

@@ -4,6 +4,7 @@
 // Threads: the main loop.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "base/files/write_queue.hpp"
@@ -62,7 +63,8 @@ class MachineVars {
   ServiceVars services_;
   VarEntries settled_;  // the entries without those of a change that is still being tried
   std::string saved_ = "[]", save_error_, fetch_error_;
-  std::set<std::string> newer_;        // the keys of entries that the writer has lost
+  std::map<std::string, std::string>
+      newer_;                          // by key: the command that repeats a change that the writer has lost
   std::vector<SkippedEntry> skipped_;  // the entries that only the writer can read
   bool is_change_skipped_ = false;     // the latest change has set one of them
   std::string situation_;              // differs when this machine may have missed a change

@@ -1,5 +1,6 @@
 #include "vars/service_vars.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
@@ -9,8 +10,17 @@
 #include "framework/program_times.hpp"
 #include "hosting/service_loader.hpp"
 #include "model/value_text.hpp"
+#include "vars/var_commands.hpp"
 
 namespace p2p {
+namespace {
+
+std::string busy_var_note(const std::string& folder, const ServiceSlot* slot) {
+  const std::string note = folder + " is loading or applying the value";
+  return slot == nullptr || slot->step.empty() ? note : note + " (step: " + slot->step + ')';
+}
+
+}  // namespace
 
 ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
   node.services.settings_changes().add_vars = [this](
@@ -65,8 +75,17 @@ Result<Value> ServiceVars::value_for(const std::string& folder, const ServiceSet
   const VarType type = settings.var_types.contains(key) ? settings.var_types.at(key) : VarType::string;
   if (std::optional<Value> value = typed_var_value(type, (*entry)->value)) return *std::move(value);
   return fail(Errc::invalid_params,
-              fmt::format("the variable {} is not {}, which vars.{} requires; set another value",
-                          (*entry)->name, var_type_rule(type), key));
+              fmt::format("the variable {} is not {}, which vars.{} requires; set another value with `{}`",
+                          (*entry)->name, var_type_rule(type), key, var_repeat_command(**entry)));
+}
+
+std::set<std::string> ServiceVars::unfilled_keys(const std::string& folder) const {
+  std::set<std::string> keys;
+  if (const ServiceSlot* const slot = node_.services.find_folder(folder);
+      slot != nullptr && slot->running != nullptr)
+    for (const auto& [key, name] : slot->running->settings().vars)
+      if (!value_for(folder, slot->running->settings(), key)) keys.insert(key);
+  return keys;
 }
 
 std::optional<FailureReason> ServiceVars::fill(const std::string& folder, ServiceSettings& settings) const {
@@ -89,9 +108,23 @@ void ServiceVars::hide_secrets(const std::string& folder, const ServiceSettings&
     }
 }
 
+void ServiceVars::note_versions(const std::string& folder, Reader& reader) const {
+  const ServiceSlot* const slot = node_.services.find_folder(folder);
+  if (slot == nullptr || slot->running == nullptr) return;
+  const ServiceSettings& running = slot->running->settings();
+  for (const auto& [key, name] : running.vars)
+    if (const Result<Value> value = value_for(folder, running, key); value && running.config[key] == *value)
+      reader.versions[key] = (*entry_for(folder, name))->version;
+}
+
 void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
   std::map<std::string, std::string> marks;
-  for (const auto& [folder, reader] : readers_) marks[folder] = mark_of(folder);
+  std::map<std::string, std::set<std::string>> unfilled;
+  for (auto& [folder, reader] : readers_) {
+    note_versions(folder, reader);  // it may have started since the last tick
+    marks[folder] = mark_of(folder);
+    unfilled[folder] = unfilled_keys(folder);
+  }
   const VarEntries before = std::exchange(entries_, std::move(entries));
   if (std::exchange(change_, change) != change) stopped_.clear();
   is_trial_ = is_trial;
@@ -105,6 +138,7 @@ void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
                              : node_.health.health_of(slot->service) <= Health::healthy &&
                                    !node_.health.is_warming_up(slot->service);
     reader.is_on_trial = is_trial;
+    reader.has_lost_value = !std::ranges::includes(unfilled[folder], unfilled_keys(folder));
     if (reader.reload == VarReload::failed && !reader.had_failed_update)
       node_.services.forget_failed_update(folder);
     reader.reload = next_var_reload(reader.reload, names_of(folder), before, entries_);
@@ -158,11 +192,8 @@ void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
       std::exchange(reader.loaded_with, mark) != mark)
     return node_.services.request_reload(slot.folder);
   if (slot.running == nullptr) return;
+  note_versions(slot.folder, reader);
   const ServiceSettings& running = slot.running->settings();
-  for (const auto& [key, name] : running.vars)
-    if (const Result<Value> value = value_for(slot.folder, running, key);
-        value && running.config[key] == *value)
-      reader.versions[key] = (*entry_for(slot.folder, name))->version;
   ServiceSettings wanted = running;
   if (const auto missing = fill(slot.folder, wanted); missing || wanted.config == running.config) {
     reader.refusal = missing ? missing->message : "";
@@ -197,6 +228,7 @@ std::vector<VarReport::Use> ServiceVars::uses() const {
       if (settings.var_types.contains(key)) use.type = var_type_name(settings.var_types.at(key));
       if (settings.replaced_types.contains(key))
         use.replaces = var_type_name(settings.replaced_types.at(key));
+      use.is_running = runs;
       use.is_untried = runs && !slot->running->instance().has_config_changed();
       if (!value)
         use.problem = value.error().message();
@@ -206,6 +238,9 @@ std::vector<VarReport::Use> ServiceVars::uses() const {
         use.version = (*entry)->version;
       else if (!is_busy(folder))
         use.problem = reader.refusal;
+      if (value && runs && !use.problem.empty() && unfilled_keys(folder).empty())
+        use.problem += "; correct the service and reload it, or set another value with `" +
+                       var_repeat_command(**entry) + '`';
     }
   }
   return all;
@@ -226,6 +261,12 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   const ServiceSlot& slot = *node_.services.find_folder(folder);
   if (const Result<void> fits = check_changed_types(folder); !fits)
     return done(fail(Errc::conflict, folder + ": " + fits.error().message()));
+  // A running service gets its values only as a whole, and several changes may be needed to complete them:
+  //  1. The cluster is rebuilt while a program keeps running, so its machine has none of its variables.
+  //  2. The first one is set. The program still lacks the second, which is no reason to undo the first.
+  //  3. The second one is set, and the program tries both.
+  if (!reader.has_lost_value && !unfilled_keys(folder).empty())
+    return done(Value(folder + " keeps its earlier values until it has all: " + reader.refusal));
   if (slot.running != nullptr && !reader.refusal.empty())
     return done(fail(Errc::conflict, folder + ": " + reader.refusal));
   if (slot.running == nullptr && !slot.is_idle())
@@ -263,7 +304,7 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
     if (entry.version == change_) awaited.insert(awaited.end(), entry.services.begin(), entry.services.end());
   for (const std::string& folder : awaited)
     if (is_busy(folder))
-      return done({.note = folder + " is loading or applying the value",
+      return done({.note = busy_var_note(folder, node_.services.find_folder(folder)),
                    .extra_time = readers_.contains(folder) ? readers_.at(folder).extra_time
                                                            : std::chrono::milliseconds()});
   const bool stops_first = std::ranges::any_of(touched, [this](const std::string& folder) {

@@ -1,7 +1,8 @@
 // ServiceVars: keeps the `config` of this node's services in step with the machine's variables, and judges the result.
 //
 // A service counts against a change if it refuses the value, or if it worked before and does not now. One that was already
-// broken does not undo it, since it may need several changes, but leaves it incomplete.
+// broken does not undo it, since it may need several changes, but leaves it incomplete. A variable that the service lacked
+// before the change does not count.
 //
 // Threads: the main loop.
 #pragma once
@@ -40,6 +41,7 @@ class ServiceVars {
     VarReload reload = VarReload::none;
     bool had_failed_update = false;  // before that reload
     bool was_working = true, lacks_value = false, is_on_trial = false;
+    bool has_lost_value = false;  // of its running version, by the change that has touched it
   };
 
   [[nodiscard]] Result<const VarEntry*> entry_for(const std::string& folder, const std::string& name) const;
@@ -48,8 +50,11 @@ class ServiceVars {
   /// What the service gets for this key of `vars`. invalid_params if the value does not fit its type.
   [[nodiscard]] Result<Value> value_for(const std::string& folder, const ServiceSettings& settings,
                                         const std::string& key) const;
+  /// The keys of `vars` for which the running version has no usable value.
+  [[nodiscard]] std::set<std::string> unfilled_keys(const std::string& folder) const;
   [[nodiscard]] std::optional<FailureReason> fill(const std::string& folder, ServiceSettings& settings) const;
   void hide_secrets(const std::string& folder, const ServiceSettings& settings) const;
+  void note_versions(const std::string& folder, Reader& reader) const;
   void update(const ServiceSlot& slot, Reader& reader);
   /// Returns whether a reload decides about the values, so that config_changed() must not get them.
   [[nodiscard]] bool follow_reload(const ServiceSlot& slot, Reader& reader);

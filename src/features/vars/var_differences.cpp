@@ -18,6 +18,8 @@ void add_var_differences(Differences& differences, const VarEntry* before, const
     if (entry == nullptr || entry->services.empty()) return Value();
     return Value(Array(entry->services.begin(), entry->services.end()));
   };
+  if (action == Action::change)
+    differences.add(object, "selection", before->selection.text(), after->selection.text());
   if (!is_secret(before) && !is_secret(after))
     differences.add(object, "value", value(before), value(after), action);
   else if (!keeps_value)

@@ -9,7 +9,7 @@
 
 namespace p2p {
 
-/// Null, or a removed entry, stands for none.
+/// Null, or a removed entry, stands for none. After a move, the two have different selectors.
 void add_var_differences(Differences& differences, const VarEntry* before, const VarEntry* after,
                          bool keeps_value = false);
 

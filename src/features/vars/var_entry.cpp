@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "model/definition_digest.hpp"
 #include "model/documents/fields.hpp"
 #include "model/var_name.hpp"
+#include "vars/var_commands.hpp"
 
 namespace p2p {
 namespace {
@@ -21,6 +23,31 @@ WallTime var_set_at(const VarEntry& entry) { return WallTime(std::chrono::millis
 std::optional<std::string> shown_var_value(const VarEntry& entry) {
   if (entry.is_secret || entry.is_removed || entry.is_withheld) return std::nullopt;
   return entry.value;
+}
+
+Error unshared_var_error(const VarEntry& entry, const std::string& service) {
+  std::vector<std::string> services = entry.services;
+  services.push_back(service);
+  return {
+      Errc::not_found,
+      fmt::format(
+          "the variable {0} has no value for {1}; to share that of {2}, add {1} to --for: `{3} --for {4}`",
+          entry.name, service, entry.key(), var_move_command(entry, entry.selection),
+          fmt::join(services, ","))};
+}
+
+/// Nothing outranks an exact name, so one of two such entries has to give the machine up.
+Error ambiguous_var_error(const VarEntries& entries, const VarEntry& first, const VarEntry& second,
+                          const std::string& machine, const std::string& service) {
+  std::string advice = fmt::format("set it for that machine: `p2p_admin var set {} --node {}{}{}`",
+                                   first.name, machine, service.empty() ? "" : " --for " + service,
+                                   first.is_secret || second.is_secret ? "" : " --plain");
+  if (std::ranges::count(first.selection.nodes, machine) > 0)
+    advice = "withdraw the earlier one from that machine: `" +
+             var_withdrawal_command(entries, first.stamp < second.stamp ? first : second, {machine}) + '`';
+  return {Errc::conflict,
+          fmt::format("the variable {} is ambiguous on {}: it is set with {} and with {}; {}", first.name,
+                      machine, first.selection.text(), second.selection.text(), advice)};
 }
 
 constexpr std::int64_t latest_var_stamp = std::int64_t{1} << 43;  // in the year 2248; WallTime ends in 2262
@@ -97,8 +124,18 @@ Error skipped_var_error(const std::string& name) {
 
 std::string var_names_text(const VarEntries& entries) {
   std::string text;
-  for (const VarEntry& entry : entries) text += &entry == &entries.back() ? entry.key() : entry.name + ',';
-  return text;
+  for (const VarEntry& entry : entries)
+    if (entry.is_removed == entries.front().is_removed) text += (text.empty() ? "" : ",") + entry.name;
+  return entries.empty() ? text : text + ' ' + entries.front().selection.text();
+}
+
+std::vector<std::string> unknown_secret_names(const VarEntry& entry,
+                                              const std::vector<RuleMachine>& machines) {
+  std::vector<std::string> unknown;
+  for (const std::string& term : entry.selection.nodes)
+    if (term != "*" && !term.starts_with('!') && std::ranges::count(machines, term, &RuleMachine::id) == 0)
+      unknown.push_back(term);
+  return unknown;
 }
 
 const VarEntry* find_var(const VarEntries& entries, const VarEntry& like) {
@@ -134,19 +171,13 @@ Result<const VarEntry*> choose_var(const VarEntries& entries, const std::string&
     if (lead > 0) best = &entry;
   }
   for (const VarEntry& entry : vars_named(entries, name))
-    if (best == nullptr && !entry.is_removed)
-      return fail(Errc::not_found,
-                  fmt::format("the variable {0} has no value for {1}; set {2} again, and add {1} to --for",
-                              name, service, entry.key()));
+    if (best == nullptr && !entry.is_removed) return fail(unshared_var_error(entry, service));
   if (best == nullptr || (best->is_withheld && rival == nullptr))
     return fail(
         Errc::not_found,
         fmt::format("the variable {0} has no value on {1}; set it with `p2p_admin var set {0} --node {1}{2}`",
                     name, machine, service.empty() ? "" : " --for " + service));
-  if (rival != nullptr)
-    return fail(Errc::conflict, fmt::format("the variable {0} is ambiguous on {1}: it is set with {2} and "
-                                            "with {3}; remove one, or set it with --node {1}",
-                                            name, machine, best->selection.text(), rival->selection.text()));
+  if (rival != nullptr) return fail(ambiguous_var_error(entries, *best, *rival, machine, service));
   return best;
 }
 

@@ -65,8 +65,12 @@ struct VarRow {
 [[nodiscard]] bool is_var_skipped(const std::vector<std::string>& names, const std::string& name);
 [[nodiscard]] Error skipped_var_error(const std::string& name);
 
-/// For entries with one selection: "DB_HOST,DB_USER --label env=prod".
+/// For the entries of one change: "DB_HOST,DB_USER --label env=prod". It leaves out the removals that complete a move.
 [[nodiscard]] std::string var_names_text(const VarEntries& entries);
+
+/// The terms of a secret's `nodes` that a joining machine could match by the name that it chooses.
+[[nodiscard]] std::vector<std::string> unknown_secret_names(const VarEntry& entry,
+                                                            const std::vector<RuleMachine>& machines);
 
 // The functions below require entries that are sorted by key, as `put_var` leaves them.
 

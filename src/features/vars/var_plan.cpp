@@ -6,6 +6,8 @@
 #include "base/json/json.hpp"
 #include "model/definition_digest.hpp"
 #include "model/value_text.hpp"
+#include "vars/var_commands.hpp"
+#include "vars/var_losses.hpp"
 #include "vars/var_request.hpp"
 #include "vars/var_warnings.hpp"
 
@@ -13,15 +15,18 @@ namespace p2p {
 namespace {
 
 /// A joining machine chooses its own name.
-Result<void> check_secret_names(const VarEntry& entry, const std::vector<RuleMachine>& machines) {
-  for (const std::string& term : entry.selection.nodes)
-    if (term != "*" && !term.starts_with('!') && std::ranges::count(machines, term, &RuleMachine::id) == 0)
-      return fail(
-          Errc::invalid_params,
-          fmt::format("{}: '{}' is not the name of a known machine, so any machine that joins could choose a "
-                      "name that receives the secret; use exact names or --label",
-                      entry.name, term));
-  return {};
+Result<void> check_secret_names(const VarEntry& entry, const VarEntries& stored,
+                                const std::vector<RuleMachine>& machines) {
+  const std::vector<std::string> unknown = unknown_secret_names(entry, machines);
+  if (unknown.empty()) return {};
+  std::string advice = "use exact names or --label";
+  if (const VarEntry* const old = find_var(stored, entry); old != nullptr && old->is_secret)
+    advice = "first withdraw it with `" + var_withdrawal_command(stored, *old, unknown) + '`';
+  return fail(
+      Errc::invalid_params,
+      fmt::format("{}: '{}' is not the name of a known machine, so any machine that joins could choose a "
+                  "name that receives the secret; {}",
+                  entry.name, unknown.front(), advice));
 }
 
 /// Whether a machine has a version of the entry that a restore has taken from the table.
@@ -31,8 +36,16 @@ bool is_lost_var(const VarEntry& entry, const VarReports& reports) {
   });
 }
 
-Result<void> check_var_replacement(const VarEntry& entry, const VarEntries& all, bool is_lost) {
-  const VarEntry* const old = find_var(all, entry);
+/// A move must not destroy the value of another entry.
+Result<void> check_var_target_is_free(const VarEntry& entry, const VarEntries& all) {
+  if (const VarEntry* const other = find_var(all, entry); other == nullptr || other->is_removed) return {};
+  return fail(Errc::conflict,
+              "there already is an entry " + entry.key() +
+                  "; choose other selectors, or remove one of the two with `p2p_admin var rm`");
+}
+
+/// `old` is the entry that it replaces, if there is one.
+Result<void> check_var_replacement(const VarEntry& entry, const VarEntry* old, bool is_lost) {
   const bool exists = old != nullptr && !old->is_removed;
   if (entry.is_removed && !exists && !is_lost)
     return fail(Errc::not_found,
@@ -46,8 +59,7 @@ Result<void> check_var_replacement(const VarEntry& entry, const VarEntries& all,
 }
 
 /// A value that a restore has brought back must not replace the newer one that machines have.
-Result<void> take_stored_value(VarEntry& entry, const VarTable& table, bool is_lost) {
-  const VarEntry* const old = find_var(table.entries, entry);
+Result<void> take_stored_value(VarEntry& entry, const VarEntry* old, bool is_lost) {
   if (is_lost)
     return fail(Errc::conflict,
                 entry.key() + ": the coordinator lacks its latest value, as after a restore; set it again");
@@ -106,6 +118,17 @@ VarEntries replaceable_vars(const VarTable& table) {
   return all;
 }
 
+/// The second half of a move. Both halves are in one change, so that a machine with both selections always has one value.
+VarEntry removal_of_source(const VarEntry& source, const VarEntry& successor) {
+  return {.name = source.name,
+          .selection = source.selection,
+          .services = source.services,
+          .is_removed = true,
+          .version = successor.version,
+          .stamp = successor.stamp,
+          .set_by = successor.set_by};
+}
+
 std::int64_t last_var_change_id(const VarTable& table, const VarEntries& entries) {
   std::int64_t last = table.changes.empty() ? 0 : table.changes.back().id;
   for (const VarEntry& entry : entries) last = std::max(last, entry.version);  // higher after a merge
@@ -148,17 +171,26 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
   VarTable after{.entries = table.entries};
   std::vector<std::string> warnings;
   bool is_for_services = false;
+  VarEntries removals;
   for (VarEntry entry : entries) {
-    const VarEntry* const found = find_var(known, entry);
+    const Result<const VarEntry*> moved = source_of(entry, table.entries);
+    if (!moved) return fail(moved.error());
+    const VarEntry *const source = *moved, *const target = find_var(known, entry);
+    if (auto vacant = source != nullptr ? check_var_target_is_free(entry, known) : Result<void>(); !vacant)
+      return fail(vacant.error());
+    const VarEntry* const found = source != nullptr ? source : target;
     const VarEntry old = found == nullptr ? VarEntry() : *found;
     const Result<bool> was_skipped =
         replace_skipped_var(after, entry, is_forced && (found == nullptr || old.is_removed), warnings);
     if (!was_skipped) return fail(was_skipped.error());
-    const bool is_lost = *was_skipped || is_lost_var(entry, cluster.reports);
-    if (auto kept = keeps(entry.name) ? take_stored_value(entry, table, is_lost) : Result<void>(); !kept)
+    const bool is_lost = *was_skipped || is_lost_var(entry, cluster.reports) ||
+                         (source != nullptr && is_lost_var(*source, cluster.reports));
+    if (auto kept = keeps(entry.name) ? take_stored_value(entry, found, is_lost) : Result<void>(); !kept)
       return fail(kept.error());
-    if (auto valid = check_var_replacement(entry, known, is_lost); !valid) return fail(valid.error());
-    if (auto valid = entry.is_secret ? check_secret_names(entry, cluster.machines) : Result<void>(); !valid)
+    if (auto valid = check_var_replacement(entry, found, is_lost); !valid) return fail(valid.error());
+    if (auto valid =
+            entry.is_secret ? check_secret_names(entry, table.entries, cluster.machines) : Result<void>();
+        !valid)
       return fail(valid.error());
     if (!services && !old.is_removed) entry.services = old.services;
     if (auto valid = check_var_services(entry, old); !valid && !is_forced && !replaces_services)
@@ -166,8 +198,14 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
     is_for_services =
         is_for_services || is_lost || !entry.services.empty() || (!old.is_removed && !old.services.empty());
     entry.version = change.id;
-    entry.stamp = std::max(stamp, old.stamp + 1);
+    entry.stamp = std::max({stamp, old.stamp + 1, target == nullptr ? 0 : target->stamp + 1});
     entry.set_by = cluster.user;
+    if (source != nullptr) {
+      removals.push_back(removal_of_source(*source, entry));
+      put_var(after.entries, removals.back());
+      std::ranges::move(moved_secret_warnings(*source, entry, cluster.machines),
+                        std::back_inserter(warnings));
+    }
     put_var(after.entries, entry);
     change.entries.push_back(std::move(entry));
   }
@@ -175,13 +213,20 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
       json::dump(stored_vars(after.entries)).size() > VarTable::max_entry_bytes)
     return fail(Errc::too_large,
                 "all variables together would exceed 1 MiB; remove those that you no longer need");
-  for (const RuleMachine& machine : cluster.machines)
-    if (is_for_services && !machine.is_older && entries.front().selection.selects(machine))
+  const std::vector<Selection> selections = selections_in(table.entries);
+  VarLosses losses;
+  for (const RuleMachine& machine : cluster.machines) {
+    if (machine.is_older || !any_selects(selections, machine)) continue;
+    if (is_for_services)
       change.machines.push_back({machine.id, may_read_vars(machine.id, entries, cluster.reports)});
+    losses.add(machine.id, table.entries_on(machine), after.entries_on(machine), cluster.reports);
+  }
+  std::ranges::move(losses.warnings(), std::back_inserter(warnings));
   const auto readers = std::ranges::count(change.machines, true, &VarChange::Machine::is_reader);
   change.batch = batch.value_or(batch_for_null).resolve(static_cast<std::size_t>(readers), 1);
   std::ranges::move(var_warnings(without_kept_secrecy(change.entries, *this), after, cluster),
                     std::back_inserter(warnings));
+  std::ranges::move(removals, std::back_inserter(change.entries));
   if (!table.changes.skipped.empty())
     warnings.emplace_back("this drops the record of an earlier change that this release cannot read");
   append_var_change(table, std::move(change));

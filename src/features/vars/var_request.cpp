@@ -7,6 +7,7 @@
 #include "base/text/utf8.hpp"
 #include "model/documents/fields.hpp"
 #include "model/method_path.hpp"
+#include "model/value_text.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -19,11 +20,22 @@ constexpr std::array var_setting_fields{
     field<&VarRequest::Setting::value>("value", "Up to 64 KiB").required().secret(),
     field<&VarRequest::Setting::is_secret>("secret", "True if omitted")};
 
+constexpr std::array var_source_fields{
+    field<&VarRequest::Source::selection, &Selection::nodes>("nodes").items(0, Selection::max_terms),
+    field<&VarRequest::Source::selection, &Selection::labels>("labels").items(0, Selection::max_terms)};
+
 // The selection is not embedded, because null in place of a list must not select more machines.
 constexpr std::array var_request_fields{
     field<&VarRequest::set>("set"),
     field<&VarRequest::keep>("keep",
                              "Names whose entries keep their stored values, and take the other members")
+        .omit_empty(),
+    field<&VarRequest::move>("move",
+                             "Names whose entries keep their stored values, and get `nodes` and `labels`")
+        .omit_empty(),
+    field<&VarRequest::from>("from",
+                             "The present selectors of the entries that `move` or `set` replaces; `move` "
+                             "needs it only if a name has several")
         .omit_empty(),
     field<&VarRequest::remove>("remove"),
     field<&VarRequest::selection, &Selection::nodes>("nodes",
@@ -77,10 +89,12 @@ Result<void> check_var_entries(const VarEntries& entries) {
 }  // namespace
 
 constinit const DocumentType VarRequest::Setting::document = document_type<Setting>(var_setting_fields);
+constinit const DocumentType VarRequest::Source::document =
+    document_type<Source>(var_source_fields, {.rules = {.unknown_member = Errc::invalid_params}});
 constinit const DocumentType VarRequest::document = document_type<VarRequest>(
     var_request_fields,
     {.request_name = "VariableRequest",
-     .description = "Requires `set`, `keep` or `remove`, and `nodes` or `labels`",
+     .description = "Requires `set`, `keep`, `move` or `remove`, and `nodes` or `labels`",
      .rules = {.unknown_member = Errc::invalid_params,
                .unknown_text = "{0}: unknown field or invalid value; the fields are {1}"}});
 
@@ -88,26 +102,69 @@ Result<void> VarRequest::validate() {
   if (auto valid = selection.check(); !valid) return valid;
   if (!set.empty() && !remove.empty()) return invalid_var("set and remove: give only one of them");
   if (!keep.empty() && !remove.empty()) return invalid_var("keep and remove: give only one of them");
-  if (const std::size_t count = set.size() + keep.size() + remove.size(); count == 0 || count > max_entries)
+  if (!move.empty() && !remove.empty()) return invalid_var("move and remove: give only one of them");
+  if (from) {
+    if (!keep.empty() || !remove.empty()) return invalid_var("from: it applies only to set and move");
+    if (auto valid = from->selection.check(); !valid) return invalid_var("from: " + valid.error().message());
+    for (auto* terms : {&from->selection.nodes, &from->selection.labels}) sort_var_terms(*terms);
+  }
+  if (const std::size_t count = set.size() + keep.size() + move.size() + remove.size();
+      count == 0 || count > max_entries)
     return invalid_var(fmt::format("set and remove: expected 1 to {} variables", max_entries));
   std::vector<std::string> readers = services.value_or(std::vector<std::string>());
   for (auto* terms : {&selection.nodes, &selection.labels, &readers}) sort_var_terms(*terms);
   for (const Setting& each : set)
     entries.push_back({each.name, selection, readers, each.value, each.is_secret});
   for (const std::string& name : keep) entries.push_back({name, selection, readers});
+  for (const std::string& name : move) entries.push_back({name, selection, readers});
   for (const std::string& name : remove)
     entries.push_back({.name = name, .selection = selection, .services = readers, .is_removed = true});
   for (VarEntry& entry : entries) entry.reloads = reloads;
   return check_var_entries(entries);
 }
 
-bool VarRequest::keeps(const std::string& name) const { return std::ranges::count(keep, name) > 0; }
+bool VarRequest::keeps(const std::string& name) const {
+  return std::ranges::count(keep, name) + std::ranges::count(move, name) > 0;
+}
+
+Result<const VarEntry*> VarRequest::source_of(const VarEntry& entry, const VarEntries& stored) const {
+  if (!from && std::ranges::count(move, entry.name) == 0) return nullptr;
+  const VarEntry* source = nullptr;
+  std::vector<std::string> selectors;
+  for (const VarEntry& each : stored) {
+    if (each.name != entry.name || each.is_removed) continue;
+    selectors.push_back(each.selection.text());
+    if (!from || each.selection == from->selection) source = &each;
+  }
+  if (source == nullptr)
+    return fail(Errc::not_found, fmt::format("there is no entry {}{} to move; see `p2p_admin var ls`",
+                                             entry.name, from ? ' ' + from->selection.text() : ""));
+  if (!from && selectors.size() > 1)
+    return fail(Errc::conflict,
+                fmt::format("{} has several entries ({}); choose one with --from-node and --from-label",
+                            entry.name, names_text(selectors)));
+  if (source->selection == entry.selection) return nullptr;
+  return source;
+}
+
+std::vector<Selection> VarRequest::selections_in(const VarEntries& stored) const {
+  std::vector<Selection> all{selection};
+  for (const VarEntry& entry : entries)
+    if (const VarEntry* const source = source_of(entry, stored).value_or(nullptr);
+        source != nullptr && std::ranges::count(all, source->selection) == 0)
+      all.push_back(source->selection);
+  return all;
+}
 
 std::string VarRequest::digests_in(const VarTable& table) const {
   std::string text;
   for (const VarEntry& entry : entries)
     text += (text.empty() ? "" : ",") + var_digest(table.entries, entry.name);
   return text;
+}
+
+bool any_selects(const std::vector<Selection>& selections, const RuleMachine& machine) {
+  return std::ranges::any_of(selections, [&](const Selection& each) { return each.selects(machine); });
 }
 
 }  // namespace p2p

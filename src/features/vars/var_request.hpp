@@ -8,6 +8,8 @@
 
 namespace p2p {
 
+inline constexpr int var_move_level = 17;  ///< `move` and `from` of POST /vars
+
 struct VarRequest {
   static constexpr std::size_t max_entries = 500;
   struct Setting {
@@ -15,10 +17,15 @@ struct VarRequest {
     bool is_secret = true;
     static const DocumentType document;
   };
+  struct Source {
+    Selection selection{};
+    static const DocumentType document;
+  };
 
   std::vector<Setting> set{};
-  std::vector<std::string> keep{}, remove{};
+  std::vector<std::string> keep{}, move{}, remove{};
   Selection selection{};
+  std::optional<Source> from{};
   std::optional<std::vector<std::string>> services{};
   static constexpr Batch batch_for_null{.number = 64};
   std::optional<Batch> batch = Batch{.number = 25, .percent = true};
@@ -29,14 +36,19 @@ struct VarRequest {
 
   [[nodiscard]] Result<void> validate();
   [[nodiscard]] std::string audit_object() const { return var_names_text(entries); }
+  /// Whether the variable keeps its stored value, as in `keep` and `move`.
   [[nodiscard]] bool keeps(const std::string& name) const;
+  /// The stored entry whose place `entry` takes although it has other selectors, or null if the request moves none.
+  [[nodiscard]] Result<const VarEntry*> source_of(const VarEntry& entry, const VarEntries& stored) const;
+  /// Those of the request, followed by those of its sources.
+  [[nodiscard]] std::vector<Selection> selections_in(const VarEntries& stored) const;
   /// In the form of `if_match`.
   [[nodiscard]] std::string digests_in(const VarTable& table) const;
   static const DocumentType document;
 
   struct Cluster {
     std::vector<RuleMachine> machines{};
-    VarReports reports{};  ///< of the selected machines that are on
+    VarReports reports{};  ///< of the machines of `selections_in` that are on
     std::int64_t now_ms = 0;
     std::string user{};
     Value credential{};
@@ -44,5 +56,7 @@ struct VarRequest {
   /// Adds the change to `table`, and returns warnings for the user.
   [[nodiscard]] Result<std::vector<std::string>> plan(VarTable& table, const Cluster& cluster) const;
 };
+
+[[nodiscard]] bool any_selects(const std::vector<Selection>& selections, const RuleMachine& machine);
 
 }  // namespace p2p

@@ -22,6 +22,20 @@ VarProgress var_trial_progress(const VarChange::Machine& machine, VarProgress pr
   return progress;
 }
 
+/// No order of batches may exist in which a password that a server and its clients share passes its trial:
+///
+///  1. A client's machine is in the first batch, and the client gets the new password.
+///  2. The server still has the old one, so the client fails, and the change is undone.
+std::string shared_var_advice(const VarTable& table) {
+  for (const VarEntry& entry : table.changes.back().entries)
+    if (const VarEntry* const old = find_var(table.entries, entry);
+        old != nullptr && !old->is_removed && !entry.is_removed && entry.services.size() > 1 &&
+        entry.services == old->services)
+      return "; if a server and its clients must change " + entry.name +
+             " together, set it with --force, and then reload the services that have failed";
+  return {};
+}
+
 void undo_next_batch(VarChange& change) {
   std::size_t count = 0;
   for (VarChange::Machine& machine : change.machines)
@@ -44,6 +58,7 @@ bool VarRollout::advance(VarTable& table, const Look& look, Instant now) {
     fine_since_.clear();
     seeks_since_.reset();
   }
+  waits_for_.clear();
   VarChange& change = table.changes.back();
   return change.phase == VarChange::Phase::trying ? try_batch(table, look, now) : settle(change, look, now);
 }
@@ -51,6 +66,12 @@ bool VarRollout::advance(VarTable& table, const Look& look, Instant now) {
 bool VarRollout::is_overdue(const VarProgress& progress, Instant::duration waited) {
   extra_time_ = std::max(extra_time_, progress.extra_time);
   return waited >= time_to_apply + extra_time_;
+}
+
+void VarRollout::note_wait(const std::string& machine, const VarProgress& progress, Instant now) {
+  constexpr std::chrono::seconds usual_time{3};
+  if (waits_for_.empty() && progress.kind == VarProgress::Kind::busy && now - began_ >= usual_time)
+    waits_for_ = machine + ": " + (progress.note.empty() ? "it has not reported yet" : progress.note);
 }
 
 bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
@@ -62,6 +83,7 @@ bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
     if (machine.state != VarState::trying) continue;
     const std::string& id = machine.id;
     const VarProgress progress = var_trial_progress(machine, look(id));
+    note_wait(id, progress, now);
     const bool is_late =
         progress.kind == Kind::busy && is_overdue(progress, now - began_ - change.healthy_for);
     if (progress.kind == Kind::fine) machine.stops_first = progress.stops_first;
@@ -76,7 +98,7 @@ bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
       has_passed = false;
   }
   if (error.empty()) return has_passed && start_batch(table, look, now);
-  table.decide(std::move(error));
+  table.decide(error + shared_var_advice(table));
   return true;
 }
 
@@ -116,6 +138,7 @@ bool VarRollout::settle(VarChange& change, const Look& look, Instant now) {
   for (VarChange::Machine& machine : change.machines) {
     if (machine.state != VarState::settling) continue;
     const VarProgress progress = look(machine.id);
+    note_wait(machine.id, progress, now);
     if (progress.kind == Kind::busy && !is_overdue(progress, now - began_)) continue;
     const VarState success = change.error.empty() ? VarState::applied : VarState::restored;
     machine.state = progress.kind == Kind::fine  ? success

@@ -32,6 +32,8 @@ class VarRollout {
   [[nodiscard]] static std::vector<std::string> watched(const VarChange& change);
   /// All batches have passed, and `advance` needs the waiting machines' reports, since a copy may have moved there.
   [[nodiscard]] bool seeks_readers() const { return seeks_since_.has_value(); }
+  /// The first machine that has kept the present step waiting for some seconds, and why; usually empty.
+  [[nodiscard]] const std::string& waits_for() const { return waits_for_; }
   /// Returns whether it has changed the table, which must have a running change.
   [[nodiscard]] bool advance(VarTable& table, const Look& look, Instant now);
 
@@ -41,12 +43,14 @@ class VarRollout {
   [[nodiscard]] bool settle(VarChange& change, const Look& look, Instant now);
 
   [[nodiscard]] bool is_overdue(const VarProgress& progress, Instant::duration waited);
+  void note_wait(const std::string& machine, const VarProgress& progress, Instant now);
 
   std::uint64_t version_ = 0;  // of the table whose step is being watched
   Instant began_{};
   std::chrono::milliseconds extra_time_{};  // the longest so far, since a report may be missed
   std::optional<Instant> seeks_since_;
   std::map<std::string, Instant> fine_since_;
+  std::string waits_for_;
 };
 
 }  // namespace p2p

@@ -108,6 +108,7 @@ TEST(Vars, a_service_that_lacks_or_would_lose_a_value_is_explained) {
                   .error()
                   .message()
                   .contains("add shop to --for"));
+  world.table.entries.front().services = {"shop"};
   const auto removal = from_request<VarRequest>(Value::from_json(R"({"nodes": ["*"], "remove": ["KEY"]})"));
   EXPECT_TRUE(removal->plan(world.table, world.cluster)->at(0).contains("still needs KEY"));
 }

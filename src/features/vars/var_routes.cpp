@@ -25,8 +25,9 @@ void list_vars(ClusterVars& vars, ApiContext& api, const Request& request, HttpE
               document_responder<VarListing>(api, request, exchange));
 }
 
-Result<void> audit_var_removal(const VarRequest& request, ChangeCall& call) {
+Result<void> name_var_action(const VarRequest& request, ChangeCall& call) {
   if (!request.remove.empty()) call.event.action = "var.remove";
+  if (!request.move.empty() && request.set.empty()) call.event.action = "var.move";
   return {};
 }
 
@@ -68,11 +69,11 @@ std::vector<Route> var_routes(ClusterVars& vars) {
                .response_type = &VarListing::document, .errors = {Errc::node_not_found}}},
       change_route<VarRequest, VarChangePage>(
         {.verb = "POST", .pattern = "/vars", .policy = manage_vars, .query = {"if_match"}, .needs_writer = true,
-         .doc = {.id = "changeVariables", .tag = "Administration", .summary = "Set or remove variables",
+         .doc = {.id = "changeVariables", .tag = "Administration", .summary = "Set, move or remove variables",
                  .description = "Services receive them in batches. Read the change until its status is no longer `running`.",
                  .example = R"({"set": [{"name": "DB_HOST", "value": "db-1", "secret": false}], "labels": ["env=prod"], "for": ["shop"]})",
                  .errors = {Errc::not_found, Errc::conflict}}},
-        "var.set", std::bind_front(&change_vars, &vars), &audit_var_removal),
+        "var.set", std::bind_front(&change_vars, &vars), &name_var_action),
       {.verb = "GET", .pattern = "/vars/changes/{change_id}", .handler = bound(&show_var_change, vars), .policy = manage_vars,
        .doc = {.id = "getVariableChange", .tag = "Administration", .summary = "Get the progress of a change of variables",
                .response_type = &VarChangePage::document, .errors = {Errc::not_found}}},

@@ -47,6 +47,9 @@ constexpr std::array var_change_fields{
 constexpr std::array var_change_page_fields{
     embedded<&VarChangePage::change>(), field<&VarChangePage::warnings>("warnings").omit_empty(),
     field<&VarChangePage::stalled>("stalled", "Why it cannot continue at present").omit_empty(),
+    field<&VarChangePage::waits_for>("waits_for",
+                                     "A machine that needs more than a few seconds, and what it is doing")
+        .omit_empty(),
     field<&VarChangePage::digest>("digest", "When it starts: what `if_match` must be once it is accepted")
         .omit_empty()};
 

@@ -57,6 +57,7 @@ struct VarChangePage {
   VarChange change{};
   std::optional<std::vector<std::string>> warnings{};
   std::optional<std::string> stalled{};
+  std::string waits_for{};
   std::string digest{};
   static const DocumentType document;
 };

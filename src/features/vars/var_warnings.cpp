@@ -103,8 +103,6 @@ std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable&
           choose_var(own, machine.id, entry.name, entry.services.empty() ? "" : entry.services.front());
       if (!chosen && chosen.error().code() == Errc::conflict)
         machines[entry.name + " is ambiguous"].push_back(machine.id);
-      if (!chosen && entry.is_removed && may_read_vars(machine.id, {entry}, cluster.reports))
-        machines["a service still needs " + entry.name].push_back(machine.id);
       if (chosen && !entry.is_removed && (*chosen)->version != entry.version)
         machines[(*chosen)->key() + " takes precedence"].push_back(machine.id);
       if (!entry.is_removed && entry.services.empty() && may_read_vars(machine.id, {entry}, cluster.reports))

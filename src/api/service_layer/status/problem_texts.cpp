@@ -201,6 +201,10 @@ std::string ProblemTexts::hint_of(const ProblemRow& row) const {
     return "logs --logger " + logger + (place(row.nodes).empty() ? "" : " --node " + first);
   if (kind == "boot" || kind == "superseded") return "nodes " + first;
   const std::string coord = coord_option(nodes, Array(row.nodes.begin(), row.nodes.end()));
+  if (row.id.is(ProblemCode::variables_not_saved))
+    return "facts 'disks.*'" + (place(row.nodes).empty() ? "" : " --node " + first);
+  if (row.id.is(ProblemCode::variable_change_waiting)) return "doctor" + coord;
+  if (kind == "variable") return "var ls";
   if (kind == "certificate" || kind == "raised") return "doctor" + coord;
   // `services` covers all nodes, and with --coord it would need a login on the other machine.
   return kind == "recovery" ? "coordinators dismiss" + coord : "services";

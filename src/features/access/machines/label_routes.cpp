@@ -132,14 +132,21 @@ void assess_labels(AccessContext& node, InventorySync& inventory, const LabelCha
   // A label can carry rights and secrets.
   ImpactQuestion question{.options = options, .is_urgent = true};
   const ClusterViewPtr machines = node.peers.machines();
+  std::vector<NodeRow> relabelled;
   for (const LabelledMachine& row : *rows) {
     const ClusterMember* const machine = machines->find(row.node_id);
     if (machine == nullptr) continue;
     NodeRow& changed = question.change.relabelled[machine->id] = node.view.row_of(*machine);
     changed.labels = row.labels;
+    relabelled.push_back(changed);
   }
+  auto respond = [losses = node.vars->warn_of_labels(relabelled),
+                  done = std::move(done)](Result<LabelResponse> response) mutable {
+    if (response) std::ranges::move(losses, std::back_inserter(response->impact.warnings));
+    done(std::move(response));
+  };
   assess_change<LabelResponse>(
-      node, *node.maintenance, std::move(question), std::move(done),
+      node, *node.maintenance, std::move(question), std::move(respond),
       [&node, &inventory, change, preview, &call](AccessDone<LabelResponse> changed) {
         apply_labels(node, inventory, change, preview, call, std::move(changed));
       });

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "deploy/changes/change_checks.hpp"
+#include "deploy/changes/missing_variables.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/deployment_rights.hpp"
 #include "deploy/plans/new_settings.hpp"
@@ -71,6 +72,9 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
             request.settings.insert(request.settings.end(), found->keys.begin(), found->keys.end());
             request.program = found->program;
           }
+          respond = checking_variables(request.package,
+                                       found ? found->variables : variables_of(request.service_toml),
+                                       std::move(respond));
           auto warnings = found ? found->warnings : untyped_var_warnings_of(request.service_toml);
           plan_and_start(request, if_match, by, with_more_warnings(std::move(warnings), std::move(respond)));
         });
@@ -112,6 +116,7 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const s
 void DeploymentChanges::roll_back(const std::string& service, const DeploymentRollback& request,
                                   const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
+  done = checking_variables(std::move(done));
   fleet_.ask_all({}, [this, service, request, by, done = std::move(done)]() mutable {
     if (auto readable = table_.snapshot().check_readable(service); !readable)
       return done(fail(readable.error()));
@@ -144,6 +149,29 @@ void DeploymentChanges::remove(const std::string& service, bool is_dry_run, cons
       return plan_removal(*current, nodes, author);
     }));
   });
+}
+
+DeploymentChanges::Done DeploymentChanges::checking_variables(std::string package,
+                                                              std::vector<std::string> names, Done done) {
+  return [this, package = std::move(package), names = std::move(names),
+          done = std::move(done)](Result<DeploymentPage> page) mutable {
+    if (page && !names.empty()) add_missing_variables(*page, package, names, fleet_.nodes(), *node_.vars);
+    done(std::move(page));
+  };
+}
+
+DeploymentChanges::Done DeploymentChanges::checking_variables(Done done) {
+  return [this, done = std::move(done)](Result<DeploymentPage> page) mutable {
+    if (!page || !page->package) return done(std::move(page));
+    const std::string package = *page->package;
+    replicas_.read_settings(
+        package, false,
+        [this, package, made = *std::move(page),
+         respond = std::move(done)](const Result<PackageReplicas::Settings>& found) mutable {
+          if (found) add_missing_variables(made, package, found->variables, fleet_.nodes(), *node_.vars);
+          respond(std::move(made));
+        });
+  };
 }
 
 Result<DeploymentPage> DeploymentChanges::change(const std::string& service, const FleetNodes& nodes,

@@ -43,6 +43,10 @@ class DeploymentChanges {
 
   void plan_and_start(const DeploymentRequest& request, const std::string& if_match, const Caller& by,
                       Done done);
+  /// Wraps `done`, so that its page names the machines on which the package lacks one of these variables.
+  [[nodiscard]] Done checking_variables(std::string package, std::vector<std::string> names, Done done);
+  /// The same for the page's own package, whose settings it reads first.
+  [[nodiscard]] Done checking_variables(Done done);
   /// Stores what `plan` makes, unless it is a dry run, and returns its page.
   [[nodiscard]] Result<DeploymentPage> change(const std::string& service, const FleetNodes& nodes,
                                               bool is_dry_run, const Caller& by, const Plan& plan);

@@ -116,7 +116,8 @@ void PackageReplicas::read_settings(const std::string& hash, bool may_fetch,
     const auto work = [store = store_, hash]() -> Result<Settings> {
       const Result<ArchiveFile> archive = store.load(hash);
       if (!archive) return fail(archive.error());
-      return Settings{new_settings_in(*archive), program_facts_in(*archive), settings_warnings_in(*archive)};
+      return Settings{new_settings_in(*archive), program_facts_in(*archive), settings_warnings_in(*archive),
+                      variables_of(packaged_service_toml(*archive))};
     };
     run_on_pool(node_.loop, alive_, work, std::move(done));
   };

@@ -24,6 +24,7 @@ class PackageReplicas {
     std::vector<std::string> keys;  ///< see new_settings_in
     std::optional<ProgramFacts> program;
     std::vector<std::string> warnings;
+    std::vector<std::string> variables;
   };
 
   /// Registers its route.

@@ -1,6 +1,7 @@
 #include "deploy/plans/new_settings.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,6 +12,7 @@
 #include "hosting/settings/service_toml.hpp"
 #include "hosting/settings/vars_toml.hpp"
 #include "model/protocol_level.hpp"
+#include "model/var_name.hpp"
 
 namespace p2p {
 namespace {
@@ -46,11 +48,11 @@ bool has_setting(const TomlNode& table, std::string_view key) {
   });
 }
 
+}  // namespace
+
 std::string packaged_service_toml(const ArchiveFile& archive) {
   return read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or("");
 }
-
-}  // namespace
 
 std::vector<std::string> new_settings_of(std::string_view service_toml) {
   std::vector<std::string> used;
@@ -76,6 +78,18 @@ std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive) {
 
 std::vector<std::string> settings_warnings_in(const ArchiveFile& archive) {
   return untyped_var_warnings_of(packaged_service_toml(archive));
+}
+
+std::vector<std::string> variables_of(std::string_view service_toml) {
+  const Result<TomlNode> settings = read_toml(service_toml);
+  const TomlNode* const vars = settings ? settings->find("vars") : nullptr;
+  if (vars == nullptr) return {};
+  std::set<std::string> names;
+  for (const TomlNode& member : vars->members)
+    if (const TomlNode* const name = member.is_table ? member.find("name") : &member;
+        name != nullptr && name->value.is_string() && is_var_name(name->value.as_string()))
+      names.insert(name->value.as_string());
+  return {names.begin(), names.end()};
 }
 
 std::vector<std::string> later_settings(const std::vector<std::string>& keys) {

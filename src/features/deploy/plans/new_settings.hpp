@@ -22,12 +22,17 @@ inline constexpr std::string_view stop_first_setting = "reload=stop-first";
 /// This is not a key of service.toml. It is listed if the package exceeds the limits of earlier releases.
 inline constexpr std::string_view large_package_setting = "large_package";
 
+/// Empty if the package has none that can be read.
+[[nodiscard]] std::string packaged_service_toml(const ArchiveFile& archive);
 /// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
 [[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
 [[nodiscard]] std::vector<std::string> new_settings_of(std::string_view service_toml);
 [[nodiscard]] std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive);
 /// Warnings about settings that every node accepts, but that probably do not do what was meant.
 [[nodiscard]] std::vector<std::string> settings_warnings_in(const ArchiveFile& archive);
+
+/// The variables that the service reads, sorted.
+[[nodiscard]] std::vector<std::string> variables_of(std::string_view service_toml);
 
 /// Those that came after `settings_check_level`. A coordinator that is too old for one ignores it, so the client checks them too.
 [[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);

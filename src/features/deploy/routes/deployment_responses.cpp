@@ -1,6 +1,7 @@
 #include "deploy/routes/deployment_responses.hpp"
 
 #include "model/documents/fields.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 
@@ -72,6 +73,16 @@ constexpr std::array deployed_copies_fields{field<&DeployedCopies::wanted>("want
                                             field<&DeployedCopies::shortfall>("shortfall")};
 constinit const DocumentType DeployedCopies::document = document_type<DeployedCopies>(deployed_copies_fields);
 
+constexpr std::array missing_variable_fields{field<&MissingVariable::name>("name"),
+                                             field<&MissingVariable::nodes>("nodes")};
+constinit const DocumentType MissingVariable::document =
+    document_type<MissingVariable>(missing_variable_fields);
+
+std::string MissingVariable::warning(const std::string& service) const {
+  return service + " cannot start on " + names_text(nodes) + " while it has no value of the variable " +
+         name + " there; set it with `p2p_admin var set`, or add the machines with `p2p_admin var move`";
+}
+
 constexpr std::array deployment_page_fields{
     field<&DeploymentPage::service>("service"),
     field<&DeploymentPage::package>(
@@ -106,6 +117,9 @@ constexpr std::array deployment_page_fields{
         .omit_empty(),
     field<&DeploymentPage::is_dry_run>("dry_run", "Only in the response to a dry run").omit_empty(),
     field<&DeploymentPage::warnings>("warnings", "Only in the response to a change or a dry run")
+        .omit_empty(),
+    field<&DeploymentPage::missing_vars>(
+        "missing_vars", "With `warnings`: the variables that the service reads, and lacks on selected nodes")
         .omit_empty(),
     field<&DeploymentPage::rules>("rules", "The ids of the rules that allowed it").omit_empty(),
     field<&DeploymentPage::widens_to>(

@@ -42,6 +42,15 @@ struct DeployedCopies {
   static const DocumentType document;
 };
 
+/// A variable that the deployed version reads, and the selected nodes on which it has no value for the service.
+struct MissingVariable {
+  std::string name{};
+  std::vector<std::string> nodes{};
+
+  [[nodiscard]] std::string warning(const std::string& service) const;
+  static const DocumentType document;
+};
+
 struct DeploymentPage {
   std::string service{};
   std::optional<std::string> package{}, previous{};
@@ -61,6 +70,7 @@ struct DeploymentPage {
   bool is_dry_run = false;
   std::optional<std::vector<std::string>> warnings{}, widens_to{};
   std::vector<std::string> rules{};
+  std::vector<MissingVariable> missing_vars{};
   Preview preview{};          ///< of a dry run; the route adds it
   FactRemarks facts{};        ///< for the schema; the HTTP layer adds them
   Differences differences{};  ///< for the audit record

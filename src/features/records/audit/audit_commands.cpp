@@ -77,6 +77,7 @@ constexpr auto audited_commands =
                                    {"deploy rm", "deploy.remove"},
                                    {"var set", "var.set"},
                                    {"var import", "var.set"},
+                                   {"var move", "var.move"},
                                    {"var rm", "var.remove"},
                                    {"var cancel", "var.cancel"},
                                    {"store ls", "store.read"},
@@ -256,6 +257,7 @@ constexpr auto recorded_actions = std::to_array<std::string_view>({"access.merge
                                                                    "user.set",
                                                                    "var.cancel",
                                                                    "var.end",
+                                                                   "var.move",
                                                                    "var.remove",
                                                                    "var.set"});
 

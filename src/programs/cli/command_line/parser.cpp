@@ -178,7 +178,7 @@ Result<void> CommandLineParser::collect_values(Invocation& args, const CommandAp
     }
     std::vector<std::string> values = option->repeatable ? args.values_of(key) : std::vector<std::string>();
     for (const std::string& value : made->results()) {
-      if (key == "node") {
+      if (key == "node" || key == "from-node") {
         add_names(values, value);
       } else if (key == "status") {
         if (auto added = add_statuses(values, *option, value); !added) return added;

@@ -75,6 +75,7 @@ class Cluster(Client):
     facts = _method(selection.facts)
     vars = _method(variables.list_vars)
     set_vars = _method(variables.set_vars)
+    move_vars = _method(variables.move_vars)
     remove_vars = _method(variables.remove_vars)
     cancel_var_change = _method(variables.cancel_var_change)
     open_channel = _method(channel.open_channel)

@@ -98,13 +98,30 @@ async def _change(session: Session, entries: Document, node: Selector | None, la
     return await _follow(session, await session.post("/vars", body, is_idempotent=dry_run))
 
 
+def _source(node: Selector | None, label: Selector | None) -> Document | None:
+    if node is None and label is None:
+        return None
+    return Selection(without_none(node=node, label=label)).select()
+
+
 async def set_vars(session: Session, /, values: Mapping[str, str], *, secret: bool = True, node: Selector | None = None,
                    label: Selector | None = None, services: str | Iterable[str] | None = None, batch: int | str | None = None,
                    healthy_for: float | None = None, force: bool = False, dry_run: bool = False,
-                   reload: bool = False) -> VarChange:
+                   reload: bool = False, from_node: Selector | None = None, from_label: Selector | None = None) -> VarChange:
     """Sets the values as one change, and waits for its end. `services` is --for. An interrupt leaves the change running."""
     entries = {"set": [{"name": name, "value": value, "secret": secret} for name, value in values.items()],
-               "for": None if services is None else _list(services)}
+               "for": None if services is None else _list(services), "from": _source(from_node, from_label)}
+    return await _change(session, entries, node, label, batch, healthy_for, force, dry_run, reload)
+
+
+async def move_vars(session: Session, /, names: str | Iterable[str], *, node: Selector | None = None,
+                    label: Selector | None = None, from_node: Selector | None = None, from_label: Selector | None = None,
+                    services: str | Iterable[str] | None = None, batch: int | str | None = None,
+                    healthy_for: float | None = None, force: bool = False, dry_run: bool = False,
+                    reload: bool = False) -> VarChange:
+    """Gives entries these selectors, and keeps their values. `from_node` and `from_label` choose among several of one name."""
+    entries = {"move": _list(names), "for": None if services is None else _list(services),
+               "from": _source(from_node, from_label)}
     return await _change(session, entries, node, label, batch, healthy_for, force, dry_run, reload)
 
 

@@ -9,8 +9,10 @@
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
+#include "deploy/routes/deployment_responses.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "model/definition_digest.hpp"
+#include "model/documents/fields.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -215,6 +217,26 @@ class DeploymentPlanner {
     return {};
   }
 
+  /// The dry run has seen today's variables, and the file may set those that it misses.
+  [[nodiscard]] std::vector<std::string> future_warnings(const Value& preview) const {
+    const std::string& service = entry_.request.service;
+    std::vector<std::string> warnings = listed_names(preview["warnings"]);
+    for (std::size_t i = 0; i < preview["missing_vars"].size(); ++i) {
+      MissingVariable missing = readable_part<MissingVariable>(preview["missing_vars"][i]);
+      std::erase(warnings, missing.warning(service));
+      std::erase_if(missing.nodes, [&](const std::string& id) {
+        const NodeRow* const row = input_.future.find_machine(id);
+        return row == nullptr ||
+               std::ranges::any_of(input_.future.variables, [&](const ClusterModel::Variable& each) {
+                 return each.name == missing.name && std::ranges::count(each.services, service) > 0 &&
+                        each.selection.selects({id, row->labels});
+               });
+      });
+      if (!missing.nodes.empty()) warnings.push_back(missing.warning(service));
+    }
+    return warnings;
+  }
+
   /// The dry run has seen today's labels, so it says less about a selection that the file changes.
   Result<void> use_preview(DeployedIds& leaving) {
     const auto found = known_.previews.find(entry_.request.service);
@@ -222,7 +244,7 @@ class DeploymentPlanner {
     const Result<Value>& preview = found->second;
     const bool is_exact = machines_matching(select_, input_.now) == wanted_;
     if (preview) {
-      for (const std::string& warning : listed_names((*preview)["warnings"])) warn(warning);
+      for (const std::string& warning : future_warnings(*preview)) warn(warning);
       if (!is_exact) return {};
       if (const Value& shortfall = (*preview)["copies"]["shortfall"]; shortfall.is_string())
         warn(shortfall.as_string());

@@ -95,28 +95,38 @@ Result<void> check_var_ranks(const VarTransition& change, const PlanInput& input
 
 const VarEntry& moved_var(const VarMove& move) { return move.after ? *move.after : *move.before; }
 
+bool is_touched_by(const VarMove& move, const RuleMachine& machine) {
+  return (move.before && move.before->selection.selects(machine)) ||
+         (move.after && move.after->selection.selects(machine));
+}
+
 /// Additions and changes come first.
 std::vector<VarMove> needed_var_moves(const VarTransition& change) {
   std::vector<VarMove> moves;
+  std::set<std::string> moved;
   for (const VarEntry& entry : change.after) {
     const VarEntry* const old = find_var(change.before, entry);
-    if (old == nullptr)
+    if (const auto source = change.sources.find(entry.key()); source != change.sources.end()) {
+      moves.push_back({source->second, entry});
+      moved.insert(source->second.key());
+    } else if (old == nullptr)
       moves.push_back({std::nullopt, entry});
     else if (old->services != entry.services || old->value != entry.value ||
              old->is_secret != entry.is_secret)
       moves.push_back({*old, entry});
   }
   for (const VarEntry& entry : change.before)
-    if (find_var(change.after, entry) == nullptr) moves.push_back({entry, std::nullopt});
+    if (find_var(change.after, entry) == nullptr && !moved.contains(entry.key()))
+      moves.push_back({entry, std::nullopt});
   return moves;
 }
 
 /// Follows what each machine has of the variable, move by move. The machines have their future labels by then.
 class VarOrdering {
  public:
-  VarOrdering(const VarTransition& change, const NodeRows& machines, std::vector<VarMove> moves)
-      : change_(change), pending_(std::move(moves)) {
-    for (const NodeRow& row : machines) {
+  VarOrdering(const VarTransition& change, const ClusterModel& future, std::vector<VarMove> moves)
+      : change_(change), pending_(std::move(moves)), can_move_(can_move_vars(future)) {
+    for (const NodeRow& row : future.machines) {
       Site site{{row.id, row.labels}};
       site.own = vars_selecting(change.before, site.machine);
       if (const auto used = change.uses.find(row.id); used != change.uses.end()) site.running = used->second;
@@ -124,12 +134,12 @@ class VarOrdering {
     }
   }
 
-  Result<std::vector<VarMove>> run(std::vector<std::string>& warnings) {
-    while (take_next() || take_widened()) {
+  Result<std::vector<VarMove>> run() {
+    while (take_next() || join_rivals() || take_widened() || take_bridge()) {
     }
     is_late_ = true;
-    forget_services_without_value(warnings);
-    while (take_next() || take_widened()) {
+    forget_services_without_value();
+    while (take_next() || join_rivals() || take_widened()) {
     }
     if (!pending_.empty()) return no_order_error();
     return std::move(ordered_);
@@ -146,18 +156,20 @@ class VarOrdering {
     bool is_ambiguous = false;            ///< for a reader that may start meanwhile
   };
 
-  static VarEntries after_move(VarEntries own, const VarMove& move) {
-    std::erase_if(own, [&](const VarEntry& entry) { return entry.selection == moved_var(move).selection; });
-    if (move.after) own.push_back(*move.after);
+  static VarEntries after_move(const Site& site, const VarMove& move) {
+    VarEntries own = site.own;
+    if (move.before)
+      std::erase_if(own, [&](const VarEntry& entry) { return entry.selection == move.before->selection; });
+    if (move.after && move.after->selection.selects(site.machine)) own.push_back(*move.after);
     return own;
   }
 
   [[nodiscard]] Harm harm_of(const VarMove& move) const {
     Harm harm;
     for (const Site& site : sites_) {
-      if (!moved_var(move).selection.selects(site.machine)) continue;
+      if (!is_touched_by(move, site.machine)) continue;
       const std::string& id = site.machine.id;
-      const VarEntries next = after_move(site.own, move);
+      const VarEntries next = after_move(site, move);
       const auto loses_value = [&](const std::string& service) {
         return var_reading(site.own, id, service) == VarReading::value &&
                var_reading(next, id, service) != VarReading::value;
@@ -171,7 +183,7 @@ class VarOrdering {
 
   void take(VarMove move) {
     for (Site& site : sites_)
-      if (moved_var(move).selection.selects(site.machine)) site.own = after_move(std::move(site.own), move);
+      if (is_touched_by(move, site.machine)) site.own = after_move(site, move);
     move.is_late = is_late_;
     ordered_.push_back(std::move(move));
   }
@@ -190,14 +202,71 @@ class VarOrdering {
     return false;
   }
 
+  /// A plain entry that cannot be added beside one of equal rank takes its place in one change.
+  bool join_rivals() {
+    for (VarMove& addition : pending_) {
+      if (!can_move_ || addition.before) continue;
+      const std::vector<std::string> blocked = harm_of(addition).machines;
+      const auto rival = std::ranges::find_if(pending_, [&](const VarMove& removal) {
+        if (removal.after || addition.after->is_secret) return false;
+        return !std::ranges::includes(harm_of({removal.before, addition.after}).machines, blocked);
+      });
+      if (rival == pending_.end()) continue;
+      addition.before = rival->before;
+      pending_.erase(rival);
+      return true;
+    }
+    return false;
+  }
+
+  static VarEntry with_all_services(const VarMove& move) {
+    VarEntry wide = *move.after;
+    wide.services.clear();
+    std::ranges::set_union(move.before->services, move.after->services, std::back_inserter(wide.services));
+    return wide;
+  }
+
+  /// An entry that follows its service to other machines has to be on both for a while:
+  ///  1. It gets the exact names of its new machines, and of the old ones that still need it.
+  ///  2. The deployment moves.
+  ///  3. It gets the selectors of the file.
+  bool take_bridge() {
+    for (VarMove& move : pending_) {
+      if (!move.before || !move.after || move.before->selection == move.after->selection) continue;
+      VarEntry bridge = with_all_services(move);
+      bridge.selection = {.nodes = harm_of(move).machines};
+      bool is_needed = false;
+      for (const Site& site : sites_) {
+        if (!is_chosen(after_move(site, move), *move.after, site.machine.id)) continue;
+        is_needed = is_needed || !move.before->selection.selects(site.machine);
+        if (std::ranges::count(bridge.selection.nodes, site.machine.id) == 0)
+          bridge.selection.nodes.push_back(site.machine.id);
+      }
+      bridge.selection.sort();
+      if (!is_needed || !bridge.selection.check() || find_var(change_.before, bridge) != nullptr ||
+          find_var(change_.after, bridge) != nullptr || !harm_of({move.before, bridge}).machines.empty())
+        continue;
+      take({move.before, bridge});
+      move.before = std::move(bridge);
+      return true;
+    }
+    return false;
+  }
+
+  static bool is_chosen(const VarEntries& own, const VarEntry& entry, const std::string& machine) {
+    return std::ranges::any_of(entry.services, [&](const std::string& service) {
+      const auto chosen = choose_var(own, machine, entry.name, service);
+      return chosen && (*chosen)->selection == entry.selection;
+    });
+  }
+
   /// An entry that cannot lose a service yet gets its new services and its new value first.
   bool take_widened() {
     for (VarMove& move : pending_) {
       if (!move.before || !move.after) continue;
-      VarEntry wide = *move.after;
-      wide.services.clear();
-      std::ranges::set_union(move.before->services, move.after->services, std::back_inserter(wide.services));
-      const bool is_new = wide.services != move.before->services || wide.value != move.before->value;
+      VarEntry wide = with_all_services(move);
+      const bool is_new = wide.services != move.before->services || wide.value != move.before->value ||
+                          wide.selection != move.before->selection;
       if (!is_new || !harm_of({move.before, wide}).machines.empty()) continue;
       take({move.before, wide});
       move.before = std::move(wide);
@@ -206,21 +275,13 @@ class VarOrdering {
     return false;
   }
 
-  void forget_services_without_value(std::vector<std::string>& warnings) {
-    if (pending_.empty()) return;
-    std::map<std::string, std::vector<std::string>> machines;  // by service
+  void forget_services_without_value() {
     for (Site& site : sites_) {
       const VarEntries last = vars_selecting(change_.after, site.machine);
       std::erase_if(site.running, [&](const std::string& service) {
-        if (var_reading(last, site.machine.id, service) == VarReading::value) return false;
-        machines[service].push_back(site.machine.id);
-        return true;
+        return var_reading(last, site.machine.id, service) != VarReading::value;
       });
     }
-    for (const auto& [service, ids] : machines)
-      warnings.push_back(fmt::format(
-          "{} reads {} on {}, and loses it in the last steps; that fails if it still needs it then", service,
-          moved_var(pending_.front()).name, names_text(ids)));
   }
 
   [[nodiscard]] std::unexpected<Error> no_order_error() const {
@@ -243,7 +304,7 @@ class VarOrdering {
   const VarTransition& change_;
   std::vector<Site> sites_;
   std::vector<VarMove> pending_, ordered_;
-  bool is_late_ = false;
+  bool can_move_ = false, is_late_ = false;
 };
 
 }  // namespace
@@ -253,7 +314,28 @@ Result<std::vector<VarMove>> order_var_moves(const VarTransition& change, const 
   if (auto valid = check_var_ranks(change, input, warnings); !valid) return fail(valid.error());
   std::vector<VarMove> moves = needed_var_moves(change);
   if (moves.empty()) return moves;
-  return VarOrdering(change, input.future.machines, std::move(moves)).run(warnings);
+  warn_of_lost_var(change, input, warnings);
+  return VarOrdering(change, input.future, std::move(moves)).run();
+}
+
+void warn_of_lost_var(const VarTransition& change, const PlanInput& input,
+                      std::vector<std::string>& warnings) {
+  std::map<std::string, std::vector<std::string>> machines;  // by service
+  for (const auto& [id, services] : change.uses) {
+    const NodeRow* const row = input.future.find_machine(id);
+    if (row == nullptr) continue;
+    const VarEntries first = vars_selecting(change.before, {id, row->labels}),
+                     last = vars_selecting(change.after, {id, row->labels});
+    for (const std::string& service : services)
+      if (var_reading(first, id, service) == VarReading::value &&
+          var_reading(last, id, service) != VarReading::value &&
+          (!input.now.services.contains(service) || input.future.services.contains(service)))
+        machines[service].push_back(id);
+  }
+  for (const auto& [service, ids] : machines)
+    warnings.push_back(
+        fmt::format("{} reads {} on {}, and loses it in the last steps; that fails if it still needs it then",
+                    service, change.before.front().name, names_text(ids)));
 }
 
 }  // namespace p2p

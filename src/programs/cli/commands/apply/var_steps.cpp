@@ -11,6 +11,7 @@
 #include "cli/commands/apply/var_order.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_differences.hpp"
+#include "vars/var_losses.hpp"
 #include "vars/var_table.hpp"
 
 namespace p2p {
@@ -29,9 +30,16 @@ bool secret_awaits_machine(const VarEntry& entry, const ClusterModel& model) {
   return entry.is_secret && !unjoined_machines(entry, model).empty();
 }
 
-bool is_var_secret_missing(const VarEntry& entry, const KnownVariables& known, const ClusterModel& model) {
-  return entry.is_secret && !has_var_secret(known.named(entry.name), entry) &&
-         !secret_awaits_machine(entry, model) && !is_var_skipped(known.skipped, entry.name);
+std::vector<const ListedVar*> missing_var_secrets(const std::string& name, const ListedVariable& listed,
+                                                  const KnownVariables& known, const PlanInput& input) {
+  if (is_var_skipped(known.skipped, name)) return {};
+  const VarSources sources = secret_sources(listed, known.named(name), input);
+  std::vector<const ListedVar*> missing;
+  for (const auto& [key, each] : listed.entries)
+    if (each.entry.is_secret && !has_var_secret(known.named(name), each.entry) && !sources.contains(key) &&
+        !secret_awaits_machine(each.entry, input.future))
+      missing.push_back(&each);
+  return missing;
 }
 
 /// It keeps the services of a plain entry that it replaces, since `var set` would refuse to drop them.
@@ -43,14 +51,16 @@ std::string var_set_command(const VarEntry& entry, const VarEntries& stored) {
          (services.empty() ? "" : fmt::format(" --for {}", fmt::join(services, ",")));
 }
 
-/// The entries that the variable will have: the listed ones, as far as they can be set, and all stored secrets.
+/// The entries that the variable will have: the listed ones, as far as they can be set, and the stored secrets that do not move.
 VarEntries future_var_entries(const ListedVariable& listed, const VarEntries& stored,
-                              const ClusterModel& model) {
+                              const PlanInput& input) {
   VarEntries all;
   for (const VarEntry& entry : stored)
     if (entry.is_secret || listed.entries.contains(entry.key())) all.push_back(entry);
+  for (const auto& [key, source] : secret_sources(listed, stored, input))
+    std::erase_if(all, [&](const VarEntry& entry) { return entry.selection == source.selection; });
   for (const auto& [key, each] : listed.entries)
-    if (!secret_awaits_machine(each.entry, model)) put_var(all, each.entry);
+    if (!secret_awaits_machine(each.entry, input.future)) put_var(all, each.entry);
   return all;
 }
 
@@ -65,9 +75,10 @@ Result<void> check_no_secret_replaced(const ListedVariable& listed, const VarEnt
   return {};
 }
 
-void add_var_remainders(const ListedVariable& listed, const VarEntries& stored, const ClusterModel& model,
-                        ApplyPlan& plan) {
-  for (const VarEntry& entry : stored)
+void add_var_remainders(const VarTransition& change, const ClusterModel& model, ApplyPlan& plan) {
+  const ListedVariable& listed = change.listed;
+  const VarEntries& stored = change.before;
+  for (const VarEntry& entry : change.after)
     if (entry.is_secret && !listed.entries.contains(entry.key()))
       plan.remainders.push_back({Remainder::Kind::differs, "variable " + entry.key(),
                                  "the file does not list it, but apply never removes a secret",
@@ -96,14 +107,15 @@ class VarRequests {
       Request& request = requests_[{move.is_late, turns[move.is_late]++, !move.after, text}];
       request.shared = std::move(shared);
       request.changes.push_back({move, var_digest(entries, entry.name)});
-      std::erase_if(entries, [&](const VarEntry& old) { return old.selection == entry.selection; });
+      if (move.before)
+        std::erase_if(entries, [&](const VarEntry& old) { return old.selection == move.before->selection; });
       if (move.after) put_var(entries, entry);
     }
   }
 
   void add_steps(ApplyPlan& plan) {
     for (auto& [key, request] : requests_) {
-      // The node expects the digests of `set` before those of `keep`.
+      // The node expects the digests of `set` before those of `keep` and `move`.
       std::ranges::sort(request.changes, {}, [](const Change& each) {
         const VarEntry& entry = each.move.after ? *each.move.after : *each.move.before;
         return std::pair(entry.is_secret, entry.name);
@@ -125,13 +137,24 @@ class VarRequests {
     std::vector<Change> changes{};
   };
 
-  /// A removal is rolled out like the first of the entries that remain.
+  static bool changes_selectors(const VarMove& move) {
+    return move.before && move.after && move.before->selection != move.after->selection;
+  }
+
+  static Value selector_members(const Selection& selection, Value body = Value::object()) {
+    body.set("nodes", Array(selection.nodes.begin(), selection.nodes.end()));
+    body.set("labels", Array(selection.labels.begin(), selection.labels.end()));
+    return body;
+  }
+
+  /// An entry that the file lacks, such as a removed one, is rolled out like the first of the listed ones.
   static Value shared_members(const ListedVariable& listed, const VarMove& move) {
     const VarEntry& entry = move.after ? *move.after : *move.before;
-    const auto model = move.after ? listed.entries.find(entry.key()) : listed.entries.begin();
-    Value body = model == listed.entries.end() ? Value::object() : model->second.rollout_options();
-    body.set("nodes", Array(entry.selection.nodes.begin(), entry.selection.nodes.end()));
-    body.set("labels", Array(entry.selection.labels.begin(), entry.selection.labels.end()));
+    const auto model =
+        listed.entries.contains(entry.key()) ? listed.entries.find(entry.key()) : listed.entries.begin();
+    Value body = selector_members(
+        entry.selection, model == listed.entries.end() ? Value::object() : model->second.rollout_options());
+    if (changes_selectors(move)) body.set("from", selector_members(move.before->selection));
     if (move.after)
       body.set("for", Array(entry.services.begin(), entry.services.end())).set("replace_for", true);
     return body;
@@ -148,6 +171,8 @@ class VarRequests {
       const VarEntry& entry = move.after ? *move.after : *move.before;
       if (move.after && !entry.is_secret)
         lists["set"].push_back(Value{{"name", entry.name}, {"value", entry.value}, {"secret", false}});
+      else if (changes_selectors(move))
+        lists["move"].emplace_back(entry.name);
       else
         lists[move.after ? "keep" : "remove"].emplace_back(entry.name);
       names.push_back(entry.name);
@@ -158,6 +183,7 @@ class VarRequests {
     for (auto& [member, list] : lists) step.body.set(member, std::move(list));
     step.title = fmt::format("{} variable {} {}", first.after ? "set" : "remove", names_text(names),
                              (first.after ? first.after : first.before)->selection.text());
+    if (changes_selectors(first)) step.title += " in place of " + first.before->selection.text();
     return step;
   }
 
@@ -165,30 +191,78 @@ class VarRequests {
   std::map<std::tuple<bool, std::size_t, bool, std::string>, Request> requests_;
 };
 
+/// A machine that has not reported may run any service for which it has the variable.
+VarUses possible_var_uses(const std::string& name, const KnownVariables& known, const ClusterModel& now) {
+  const auto used = known.uses.find(name);
+  VarUses uses = used == known.uses.end() ? VarUses() : used->second;
+  for (const std::string& id : known.unreachable)
+    if (const NodeRow* const row = now.find_machine(id))
+      for (const VarEntry& entry : known.named(name))
+        for (const std::string& service : row->services)
+          if (entry.is_for(service) && entry.selection.selects({id, row->labels})) uses[id].insert(service);
+  return uses;
+}
+
+bool has_unlisted_secret(const ListedVariable& listed, const VarEntries& entries) {
+  return std::ranges::any_of(entries, [&](const VarEntry& entry) {
+    return entry.is_secret && !listed.entries.contains(entry.key());
+  });
+}
+
+std::string missing_var_text(const VarEntry& entry, const ListedVariable& listed,
+                             const KnownVariables& known) {
+  const std::string text = "variable " + entry.key() + ": the cluster lacks this secret";
+  if (!has_unlisted_secret(listed, known.named(entry.name))) return text;
+  return text +
+         "; if it is a stored one with other selectors, choose that with `var move` instead of setting it";
+}
+
+void warn_of_moved_secrets(const VarTransition& change, const ClusterModel& future, ApplyPlan& plan) {
+  if (change.sources.empty()) return;
+  std::vector<RuleMachine> machines;
+  for (const NodeRow& row : future.machines) machines.push_back({row.id, row.labels});
+  for (const auto& [key, source] : change.sources)
+    std::ranges::move(moved_secret_warnings(source, change.listed.entries.at(key).entry, machines),
+                      std::back_inserter(plan.warnings));
+}
+
 Result<void> plan_listed_variable(const std::string& name, const ListedVariable& listed,
                                   const KnownVariables& known, const PlanInput& input, VarRequests& requests,
                                   ApplyPlan& plan) {
   const VarEntries& stored = known.named(name);
   if (auto valid = check_no_secret_replaced(listed, stored); !valid) return valid;
-  const VarEntries future = future_var_entries(listed, stored, input.future);
-  const auto used = known.uses.find(name);
-  const VarUses uses = used == known.uses.end() ? VarUses() : used->second;
-  const auto moves = order_var_moves({listed, stored, future, uses}, input, plan.warnings);
+  const VarEntries future = future_var_entries(listed, stored, input);
+  const VarUses uses = possible_var_uses(name, known, input.now);
+  const VarSources sources = secret_sources(listed, stored, input);
+  const VarTransition change{listed, stored, future, uses, sources};
+  const auto moves = order_var_moves(change, input, plan.warnings);
+  // A secret without a certain source conflicts with its candidates. It is reported as missing, which is the cause.
+  if (!moves && has_unlisted_secret(listed, future) &&
+      !missing_var_secrets(name, listed, known, input).empty())
+    return {};
   if (!moves) return fail(moves.error());
+  warn_of_moved_secrets(change, input.future, plan);
   requests.add(listed, stored, *moves);
   if (const auto stale = known.unapplied.find(name); moves->empty() && stale != known.unapplied.end())
     plan.remainders.insert(plan.remainders.end(), stale->second.begin(), stale->second.end());
-  add_var_remainders(listed, stored, input.future, plan);
+  add_var_remainders(change, input.future, plan);
   return {};
 }
 
-void prune_variable(const VarEntries& stored, const PlanInput& input, VarRequests& requests,
-                    ApplyPlan& plan) {
+void prune_variable(const std::string& name, const KnownVariables& known, const PlanInput& input,
+                    VarRequests& requests, ApplyPlan& plan) {
+  const VarEntries& stored = known.named(name);
   std::vector<VarMove> moves;
   for (const VarEntry& entry : stored)
     if (!entry.is_secret) moves.push_back({entry, std::nullopt, true});
   requests.add({}, stored, moves);
-  add_var_remainders({}, stored, input.future, plan);
+  const ListedVariable unlisted;
+  const VarEntries secrets = future_var_entries(unlisted, stored, input);
+  const VarUses uses = possible_var_uses(name, known, input.now);
+  const VarSources sources;
+  const VarTransition change{unlisted, stored, secrets, uses, sources};
+  warn_of_lost_var(change, input, plan.warnings);
+  add_var_remainders(change, input.future, plan);
 }
 
 /// Secrets count without their values, so the node may still refuse a file that comes close.
@@ -235,11 +309,10 @@ void describe_variables(const ListedVariables& listed, const KnownVariables& kno
       if (!listed.contains(name) && (!input.prunes || entry.is_secret)) add(input.future, entry);
     }
   for (const auto& [name, variable] : listed) {
-    for (const VarEntry& entry : future_var_entries(variable, known.named(name), input.future))
+    for (const VarEntry& entry : future_var_entries(variable, known.named(name), input))
       add(input.future, entry);
-    for (const auto& [key, each] : variable.entries)
-      if (is_var_secret_missing(each.entry, known, input.future))
-        input.secret_commands.push_back(var_set_command(each.entry, known.named(name)));
+    for (const ListedVar* each : missing_var_secrets(name, variable, known, input))
+      input.secret_commands.push_back(var_set_command(each->entry, known.named(name)));
   }
 }
 
@@ -254,13 +327,13 @@ Result<void> plan_variables(const ListedVariables& listed, const KnownVariables&
       return planned;
   }
   for (const auto& [name, variable] : listed)
-    for (const auto& [key, each] : variable.entries)
-      if (is_var_secret_missing(each.entry, known, input.future))
-        return missing_secret_at(*each.node, "variable " + key + ": the cluster lacks this secret", input);
+    if (const auto missing = missing_var_secrets(name, variable, known, input); !missing.empty())
+      return missing_secret_at(*missing.front()->node,
+                               missing_var_text(missing.front()->entry, variable, known), input);
   if (input.prunes) {
     for (const auto& [name, stored] : known.entries)
       if (!listed.contains(name) && !is_var_skipped(known.skipped, name))
-        prune_variable(stored, input, requests, plan);
+        prune_variable(name, known, input, requests, plan);
     for (const std::string& name : known.skipped)
       plan.remainders.push_back(unreadable_remainder("variable " + name));
   }

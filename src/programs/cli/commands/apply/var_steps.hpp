@@ -1,4 +1,4 @@
-// The requests that make the cluster's variables match [[vars.NAME]]. None of them sets or removes a secret.
+// The requests that make the cluster's variables match [[vars.NAME]]. None of them reads, sets or removes a secret.
 //
 // Pure. Threads: any.
 #pragma once

@@ -8,6 +8,34 @@
 namespace p2p {
 namespace {
 
+bool is_changed_by(const ApplyStep& step, const Value& name) {
+  for (const char* member : {"set", "keep", "move", "remove"})
+    for (std::size_t i = 0; i < step.body[member].size(); ++i)
+      if (const Value& item = step.body[member][i]; (item.is_object() ? item["name"] : item) == name)
+        return true;
+  return false;
+}
+
+/// Whether one of the `deployed` services reads a variable of the step on a machine where it is no longer wanted.
+Result<bool> is_read_by_leaving_copy(const ApplyStep& step, const std::set<std::string>& deployed,
+                                     P2PClient& client) {
+  const Result<Value> listing = fetch_list(client, QueryBuilder("/vars"), var_list);
+  if (!listing) return fail(listing.error());
+  std::map<std::string, std::set<std::string>> readers;  // machines by service
+  for (std::size_t i = 0; i < (*listing)["uses"].size(); ++i)
+    if (const Value& use = (*listing)["uses"][i];
+        deployed.contains(string_or_empty(use["service"])) && is_changed_by(step, use["name"]))
+      readers[string_or_empty(use["service"])].insert(string_or_empty(use["node_id"]));
+  for (auto& [service, machines] : readers) {
+    const Result<Value> page = client.get("/deployments/" + percent_encoded(service));
+    if (!page) continue;  // the change itself finds out whether the service still needs the variable
+    for (const Value& node : (*page)["nodes"].as_array())
+      if (node["wanted"].is_string()) machines.erase(string_or_empty(node["node_id"]));
+    if (!machines.empty()) return true;
+  }
+  return false;
+}
+
 class VarsSection final : public FileSection {
  public:
   [[nodiscard]] std::string_view name() const override { return "vars"; }
@@ -53,30 +81,24 @@ class VarsSection final : public FileSection {
   void describe(PlanInput& input) const override { describe_variables(listed_, known_, input); }
 
   [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
-    leaving_.clear();
-    for (const std::string& service : input.now.services)
-      if (!input.future.services.contains(service)) leaving_.insert(service);
+    deployed_ = input.now.services;
     return plan_variables(listed_, known_, input, plan);
   }
 
-  /// A removed service reads its variables until it has stopped. If it never does, the change itself fails and says why.
+  /// A copy that has been removed reads its variables until it has stopped. If it never does, the change itself fails and says why.
   [[nodiscard]] Result<void> prepare(const ApplyStep& step, const ApplyConnection& connection) override {
     constexpr std::chrono::milliseconds pause{250};
     constexpr std::chrono::minutes longest_stop{3};
     if (step.phase != ApplyPhase::remove_variables) return {};
     P2PClient& client = connection.session.client();
     const Instant limit = connection.cli.clock.now() + longest_stop;
-    while (!leaving_.empty() && connection.cli.clock.now() < limit) {
-      const Result<Value> listing = fetch_list(client, QueryBuilder("/vars"), var_list);
-      if (!listing) return fail(listing.error());
-      bool is_read = false;
-      for (std::size_t i = 0; i < (*listing)["uses"].size(); ++i)
-        is_read = is_read || leaving_.contains(string_or_empty((*listing)["uses"][i]["service"]));
-      if (!is_read) break;
+    while (!deployed_.empty() && connection.cli.clock.now() < limit) {
+      const Result<bool> is_read = is_read_by_leaving_copy(step, deployed_, client);
+      if (!is_read) return fail(is_read.error());
+      if (!*is_read) break;
       if (!client.wait(pause))
         return fail(Errc::cancelled, "stopped waiting for the removed services to stop");
     }
-    leaving_.clear();
     return {};
   }
 
@@ -116,7 +138,7 @@ class VarsSection final : public FileSection {
   ListedVariables listed_;
   KnownVariables known_;
   bool is_in_file_ = false;
-  mutable std::set<std::string> leaving_;  ///< the services that the latest plan removes
+  mutable std::set<std::string> deployed_;  ///< before the latest plan
 };
 
 }  // namespace

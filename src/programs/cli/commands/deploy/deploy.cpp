@@ -262,6 +262,11 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
 
 Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
   Result<Value> plan = post_deployment(args, cli, client, body, true);
+  if (!plan && body.find("service_toml") != nullptr &&
+      is_refused_as_unknown(client, plan.error(), teams_level)) {
+    std::erase_if(body.make_object(), [](const Member& member) { return member.first == "service_toml"; });
+    plan = post_deployment(args, cli, client, body, true);
+  }
   if (!plan && body.find("program") != nullptr && is_refused_as_unknown(client, plan.error(), programs_level))
     return fail(too_old_for("[program] in service.toml"));
   if (!plan && args.has("failover") && is_refused_as_unknown(client, plan.error(), databases_level))

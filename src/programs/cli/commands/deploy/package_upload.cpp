@@ -64,6 +64,9 @@ void describe_settings(const LocalPackage& package, Value& body) {
   if (const std::vector<std::string> keys = new_settings_in(package.archive); !keys.empty())
     body.set("settings", Array(keys.begin(), keys.end()));
   if (const auto program = program_facts_in(package.archive)) body.set("program", to_request(*program));
+  // From this, a dry run before the upload finds the machines that lack a variable.
+  if (std::string text = packaged_service_toml(package.archive); !variables_of(text).empty())
+    body.set("service_toml", std::move(text));
 }
 
 std::vector<std::string> missing_code_warnings(const std::filesystem::path& folder, const Package& package) {

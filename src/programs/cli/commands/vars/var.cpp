@@ -1,4 +1,4 @@
-// var set | import | rm | ls | cancel: variables and secrets for services and jobs.
+// var set | import | move | rm | ls | cancel: variables and secrets for services and jobs.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -64,6 +64,30 @@ Result<Value> vars_to_remove(const Invocation& args, CliContext& /*cli*/) {
   return Value::object().set("remove", Array(args.all("NAME").begin(), args.all("NAME").end()));
 }
 
+Result<Value> vars_to_move(const Invocation& args, CliContext& /*cli*/) {
+  return Value::object().set("move", Array(args.all("NAME").begin(), args.all("NAME").end()));
+}
+
+/// The error of an earlier release, which has no code for it, in terms of the command line.
+Error explain_unknown_var_field(Error error) {
+  struct Addition {
+    std::string_view member, words, instead;
+  };
+  constexpr Addition additions[] = {
+      {"reload", "--reload", "omit --reload and reload the service afterwards"},
+      {"move", "var move", "set the value for the new selectors and remove the old entry"},
+      {"from", "--from-node and --from-label",
+       "set the value for the new selectors and remove the old entry"}};
+  for (const auto& [member, words, instead] : additions)
+    if (error.message().starts_with(std::string(member) + ": unknown field"))
+      return {Errc::conflict,
+              fmt::format(
+                  "{}: the node or the writer runs an earlier release, which lacks it; nothing was changed",
+                  words),
+              Value{{"hint", fmt::format("upgrade the coordinators, or {}", instead)}}};
+  return error;
+}
+
 Result<int> submit_vars(const Invocation& args, CliContext& cli,
                         Result<Value> (*read)(const Invocation&, CliContext&)) {
   if (!args.has("node") && !args.has("label"))  // before anyone types a password
@@ -75,6 +99,11 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
   for (const auto& [option, member] : {std::pair{"node", "nodes"}, {"label", "labels"}, {"for", "for"}})
     if (const auto terms = args.values_of(option); !terms.empty())
       body->set(member, Array(terms.begin(), terms.end()));
+  Value source = Value::object();
+  for (const auto& [option, member] : {std::pair{"from-node", "nodes"}, {"from-label", "labels"}})
+    if (const auto terms = args.values_of(option); !terms.empty())
+      source.set(member, Array(terms.begin(), terms.end()));
+  if (source.size() > 0) body->set("from", std::move(source));
   if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
   if (args.has("healthy-for")) body->set("healthy_for_ms", healthy_for->count());
   body->set("force", args.has("force")).set("dry_run", args.has("dry-run"));
@@ -87,13 +116,7 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
       return fail(agreed.error());
   if (!session.deadline()) session.client().set_timeout(session.timeout());
   const Result<Value> change = session.client().post("/vars", *body);
-  if (!change &&
-      change.error().message().starts_with("reload: unknown field"))  // earlier releases have no code for it
-    return fail(
-        Errc::conflict,
-        "--reload: the node or the writer runs an earlier release, which lacks it; nothing was changed",
-        Value{{"hint", "upgrade the coordinators, or omit --reload and reload the service afterwards"}});
-  if (!change) return fail(change.error());
+  if (!change) return fail(explain_unknown_var_field(change.error()));
   return follow_var_change(cli, session, *change, args.has("dry-run") ? "planned" : "done");
 }
 
@@ -158,23 +181,28 @@ Command var_change_command(Command command) {
 }  // namespace
 
 Command var_command() {
-  const std::vector<Option> value_options{
-      {"--for",
-       "SERVICE,...",
-       "the services that receive it",
-       "unchanged",
-       ValueKind::service,
-       {},
-       true,
-       true},
-      {"--plain", {}, "store the input as a plain value, which `var ls` shows"}};
+  constexpr Option services{
+      "--for", "SERVICE,...", "the services that receive it", "unchanged", ValueKind::service, {},
+      true,    true};
+  constexpr Option plain{"--plain", {}, "store the input as a plain value, which `var ls` shows"};
+  constexpr Option from_node{
+      "--from-node", "GLOB", "replace the entry that was set with this --node", {}, ValueKind::node, {},
+      true};
+  constexpr Option from_label{"--from-label",
+                              "KEY=VALUE",
+                              "replace the entry that was set with this --label",
+                              {},
+                              ValueKind::label,
+                              {},
+                              true};
   const Command set{.name = "set",
                     .purpose = "set variables or a secret on the selected machines",
                     .arguments = {{"NAME[=VALUE]", "a plain value, or the name of a secret", true, true,
                                    ValueKind::variable}},
-                    .options = value_options,
+                    .options = {services, plain, from_node, from_label},
                     .examples = {"p2p_admin var set DB_HOST=db-1 --label env=prod --for shop",
                                  "p2p_admin var set DB_HOST=db-2 --label env=prod --reload",
+                                 "p2p_admin var set DB_PASSWORD --from-node web-1,web-2 --node web-1",
                                  "p2p_admin var set DB_PASSWORD --label env=prod --for shop"},
                     .description =
                         "For a secret, it prompts or reads standard input. Services receive the change in "
@@ -185,8 +213,20 @@ Command var_command() {
       .name = "import",
       .purpose = "set the variables of a .env file, as secrets",
       .arguments = {{"FILE", "NAME=VALUE lines, or - for standard input", true, false, ValueKind::file}},
-      .options = value_options,
+      .options = {services, plain},
       .examples = {"p2p_admin var import prod.env --label env=prod --for shop"}};
+  const Command move{
+      .name = "move",
+      .purpose = "give variables or secrets other machines, and keep their values",
+      .arguments = {{"NAME", "the variables to move", true, true, ValueKind::variable}},
+      .options = {services, from_node, from_label},
+      .examples = {"p2p_admin var move DB_PASSWORD --label env=prod",
+                   "p2p_admin var move DB_PASSWORD --from-node web-1,web-2 --node web-1,web-3"},
+      .description =
+          "--node and --label are the new selectors. If a variable has several entries, give the present "
+          "selectors of one "
+          "with --from-node and --from-label. The change is undone if a running service would lose its "
+          "value."};
   const Command remove{.name = "rm",
                        .purpose = "remove variables that were set with these selectors",
                        .arguments = {{"NAME", "the variables to remove", true, true, ValueKind::variable}},
@@ -208,12 +248,12 @@ Command var_command() {
                        .options = {dry_run_option},
                        .option_sets = request_options | confirmation_options,
                        .examples = {"p2p_admin var cancel"}};
-  return {
-      .name = "var",
-      .purpose = "give settings and secrets to services and jobs",
-      .examples = {set.examples.back(), list.examples.front()},
-      .subcommands = {var_change_command<vars_to_set>(set), list, var_change_command<vars_to_remove>(remove),
-                      var_change_command<vars_to_import>(load), cancel}};
+  return {.name = "var",
+          .purpose = "give settings and secrets to services and jobs",
+          .examples = {set.examples.back(), list.examples.front()},
+          .subcommands = {
+              var_change_command<vars_to_set>(set), list, var_change_command<vars_to_remove>(remove),
+              var_change_command<vars_to_import>(load), var_change_command<vars_to_move>(move), cancel}};
 }
 
 }  // namespace p2p

@@ -1,6 +1,7 @@
 #include "cli/commands/vars/var_output.hpp"
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -40,13 +41,20 @@ std::string var_explanation(const Value& entry) {
 
 std::string var_change_line(const Value& change) {
   std::vector<std::string> names;
-  for (std::size_t i = 0; i < change["vars"].size(); ++i)
-    names.push_back(cell_text(change["vars"][i]["name"]));
+  std::set<std::string> sources;  // of a move
   const Value& first = change["vars"][0];
+  for (std::size_t i = 0; i < change["vars"].size(); ++i) {
+    const Value& entry = change["vars"][i];
+    if (entry["removed"] == first["removed"])
+      names.push_back(cell_text(entry["name"]));
+    else
+      sources.insert(cell_text(entry["selection"]));
+  }
   const std::string status = cell_text(change["status"]), states = tally(change["nodes"], "state");
-  const std::string what = fmt::format("{} {} {}", first["removed"] == Value(true) ? "remove" : "set",
-                                       names_text(names, status == "planned" ? all_names : names_on_screen),
-                                       cell_text(first["selection"]));
+  std::string what = fmt::format("{} {} {}", first["removed"] == Value(true) ? "remove" : "set",
+                                 names_text(names, status == "planned" ? all_names : names_on_screen),
+                                 cell_text(first["selection"]));
+  if (!sources.empty()) what += " in place of " + names_text({sources.begin(), sources.end()});
   if (status == "planned")
     return fmt::format("would {}{}; nothing was changed\n", what,
                        states.empty() ? "" : ", in batches of " + cell_text(change["batch"]));
@@ -60,6 +68,8 @@ void print_var_progress(CliContext& cli, const Value& before, const Value& chang
   if (is_machine_readable(cli.output)) return;
   if (!string_or_empty(change["stalled"]).empty())
     cli.terminal.note("waiting: " + cell_text(change["stalled"]) + '\n');
+  if (const Value& cause = change["waits_for"]; cause.is_string() && cause != before["waits_for"])
+    cli.terminal.note("waiting for " + cell_text(cause) + '\n');
   const bool is_plan = change["status"] == Value("planned");
   std::map<std::string, std::vector<std::string>> machines;
   for (std::size_t i = 0; i < change["nodes"].size(); ++i) {

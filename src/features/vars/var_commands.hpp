@@ -1,0 +1,19 @@
+// The commands that errors and problems recommend, ready to be pasted into a shell. None has a value.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include "vars/var_entry.hpp"
+
+namespace p2p {
+
+/// "p2p_admin var set KEY --label env=prod --for shop", which prompts for the value; `var rm` for a removed entry.
+[[nodiscard]] std::string var_repeat_command(const VarEntry& entry);
+/// "p2p_admin var move KEY --from-node a --from-node b --node a"
+[[nodiscard]] std::string var_move_command(const VarEntry& entry, const Selection& target);
+/// The move that takes these names out of the entry's `nodes`, or its removal if no machine would remain. `all` has the entries
+/// whose selectors are taken.
+[[nodiscard]] std::string var_withdrawal_command(const VarEntries& all, const VarEntry& entry,
+                                                 const std::vector<std::string>& ids);
+
+}  // namespace p2p

@@ -1,0 +1,58 @@
+#include "cli/commands/apply/var_sources.hpp"
+
+#include <algorithm>
+
+#include "vars/var_request.hpp"
+
+namespace p2p {
+namespace {
+
+struct VarPairing {
+  const VarEntry *source = nullptr, *target = nullptr;
+  bool shares_machine = false;
+};
+
+bool have_common_service(const VarEntry& one, const VarEntry& other) {
+  if (one.services.empty()) return other.services.empty();
+  return std::ranges::any_of(one.services, [&](const std::string& service) { return other.is_for(service); });
+}
+
+bool have_common_machine(const VarEntry& source, const VarEntry& target, const PlanInput& input) {
+  return std::ranges::any_of(machines_of_var(source, input.now), [&](const NodeRow* row) {
+    return target.selection.selects({row->id, input.future.find_machine(row->id)->labels});
+  });
+}
+
+bool is_only_pairing(const VarPairing& pairing, const std::vector<VarPairing>& all) {
+  return std::ranges::none_of(all, [&](const VarPairing& other) {
+    const bool competes = (other.source == pairing.source) != (other.target == pairing.target);
+    return competes && (other.shares_machine || !pairing.shares_machine);
+  });
+}
+
+}  // namespace
+
+bool can_move_vars(const ClusterModel& model) {
+  return std::ranges::none_of(model.machines, [](const NodeRow& row) {
+    return (row.is_self || (row.is_coordinator() && !row.is_off())) && row.level() < var_move_level;
+  });
+}
+
+VarSources secret_sources(const ListedVariable& listed, const VarEntries& stored, const PlanInput& input) {
+  std::vector<VarPairing> pairings;
+  for (const VarEntry& source : stored) {
+    if (!source.is_secret || listed.entries.contains(source.key())) continue;
+    for (const auto& [key, each] : listed.entries)
+      if (each.entry.is_secret && find_var(stored, each.entry) == nullptr &&
+          have_common_service(source, each.entry))
+        pairings.push_back({&source, &each.entry, have_common_machine(source, each.entry, input)});
+  }
+  VarSources sources;
+  for (const VarPairing& pairing : pairings)
+    if (is_only_pairing(pairing, pairings) && unjoined_machines(*pairing.target, input.future).empty() &&
+        can_move_vars(input.now))
+      sources.emplace(pairing.target->key(), *pairing.source);
+  return sources;
+}
+
+}  // namespace p2p
