@@ -44,7 +44,8 @@ class Rebuild(MachinesTest):
 
         # The tutorial's own commands would set up the same.
         before = self.enter("p2p_admin export")
-        for command in re.findall(r"(?m)^\$ (p2p_admin (?:deploy|allow|config set|var set) .*)", PAGE.split("## Update the")[0]):
+        setup = PAGE.split("## Update the")[0]
+        for command in re.findall(r"(?m)^\$ (p2p_admin (?:label|deploy|allow|config set|var set) .*)", setup):
             quick = " --healthy-for 0s" if command.split()[1] in ("deploy", "var") else ""
             self.ctl.run(f"cd /root; {command.replace('10.0.0.5', self.ctl.address)}{quick}")
         self.assertEqual(self.ctl.run("p2p_admin export").out, before)

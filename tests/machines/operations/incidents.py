@@ -37,7 +37,7 @@ def deploy_bad_versions(company, _):
 
 def change_a_secret(company, _):
     key = secrets.token_hex()
-    company.enter(f"printf {key} | p2p_admin var set NOTARY_KEY --node web-1,web-2 --for notary {BRIEFLY}")
+    company.enter(f"printf {key} | p2p_admin var set NOTARY_KEY --label tier=web --for notary {BRIEFLY}")
     for signed in company.streams["signatures"].next_values():
         assert signed["signature"] == hmac.digest(key.encode(), signed["message"].encode(), "sha256").hex(), signed
 
