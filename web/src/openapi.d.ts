@@ -84,6 +84,7 @@ export interface components {
             stopped_by?: string | null;
             quorum_reached?: boolean | null;
             left?: string[];
+            warnings?: string[];
             duration_ms?: number;
             trace_id?: string;
             changes?: components["schemas"]["Differences"];

@@ -7,6 +7,7 @@
 
 #include <p2p/detail/nearest.hpp>
 
+#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/mcp/kept_results.hpp"
@@ -251,7 +252,11 @@ Result<Value> broadcast_body(const Value& arguments) {
           name.substr(0, 64) + ": unknown argument; expected tool, arguments, nodes, labels, where or tags");
     }
   }
-  if (select["nodes"].is_null()) select.set("nodes", Value::array({"*"}));  // this node as well
+  // Both select this node as well. An empty selector stays as it is, so that the response warns of it.
+  if (select.size() > 0 && is_empty_selection(select))
+    body.set("include_self", true);
+  else if (select["nodes"].is_null())
+    select.set("nodes", Value::array({"*"}));
   return body.set("select", std::move(select));
 }
 

@@ -3,6 +3,7 @@
 
 #include "audit/reserve_use.hpp"
 #include "model/rights.hpp"
+#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
 
@@ -49,6 +50,7 @@ Result<Value> preview_broadcast(ApiContext& api, const Request& request, Value b
 
 void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exchange, Value body) {
   const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
+  std::string warning = empty_selection_warning(body);
   Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
   if (!options) return refuse(options.error());
   const std::string method = options->method;
@@ -60,7 +62,11 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
   if (!by) return refuse(by.error());
   Request admitted = request;
   admitted.caller = *by;
-  if (options->dry_run) return respond_json(api, request, exchange, plan(api, nodes, chosen, *path));
+  if (options->dry_run) {
+    Value planned = plan(api, nodes, chosen, *path);
+    add_selection_warning(warning, planned);
+    return respond_json(api, request, exchange, planned);
+  }
   if (!can_record(api.node.audit(), admitted.caller))
     return refuse(api.node.audit().cannot_record("the command was not run"));
   if (api.broadcasts->full())
@@ -72,7 +78,7 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
       make_audit_event(admitted, "broadcast", path->text() + '@' + std::to_string(chosen.ids.size()));
   event.outcome = "started";
   api.node.audit().record(event);  // not waited for: each node records its call itself
-  api.broadcasts->run(admitted, exchange, *std::move(options), std::move(chosen));
+  api.broadcasts->run(admitted, exchange, *std::move(options), std::move(chosen), std::move(warning));
 }
 
 namespace {

@@ -7,6 +7,7 @@
 
 #include "model/rights.hpp"
 #include "service_layer/http/gzip.hpp"
+#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/problem.hpp"
 
 namespace p2p {
@@ -38,7 +39,8 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     if (broadcast_ != nullptr) broadcast_->detach_listener();
   }
 
-  void start(BroadcastOptions options, ChosenNodes nodes) {
+  void start(BroadcastOptions options, ChosenNodes nodes, std::string warning) {
+    warning_ = std::move(warning);
     self_excluded_ = nodes.self_excluded;
     left_ = to_value(nodes.left);
     target_domain_ = options.target_domain;
@@ -97,6 +99,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     summary.set("self_excluded", self_excluded_);
     if (left_.size() > 0) summary.set("left", left_);
     if (const auto& match = (**request_).fact_match) match->report_in(summary);
+    add_selection_warning(warning_, summary);
     summary.set("target_domain", target_domain_);
     summary.set("running", !broadcast_->is_over());
     summary.set("trace_id", trace_text((**request_).trace));
@@ -163,6 +166,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     for (const std::string& node : broadcast_->nodes()) ids.push_back(node);
     Value start{{"broadcast_id", id}, {"total_count", broadcast_->nodes().size()}, {"nodes", ids}};
     if (const auto& match = (**request_).fact_match) match->report_in(start);
+    add_selection_warning(warning_, start);
     send("start", json::dump(start), true);
     schedule_keepalive();
   }
@@ -213,7 +217,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   Executor::TimerId keepalive_timer_ = 0;
   bool self_excluded_ = false;
   Value left_, target_domain_;
-  std::string method_;
+  std::string method_, warning_;
 };
 
 Broadcasts::Broadcasts(ApiContext& api)
@@ -225,14 +229,14 @@ Broadcasts::Broadcasts(ApiContext& api)
 Broadcasts::~Broadcasts() = default;
 
 void Broadcasts::run(const Request& request, HttpExchange& exchange, BroadcastOptions options,
-                     ChosenNodes nodes) {
+                     ChosenNodes nodes, std::string warning) {
   forget_old();
   std::string id = "bc-";
   for (std::uint64_t number = ++last_number_; number > 0; number /= digits.size())
     id.insert(id.begin() + 3, digits[number % digits.size()]);
   ++running_;
   Run& run = *(runs_[id] = std::make_unique<Run>(*this, id, request, exchange));
-  run.start(std::move(options), std::move(nodes));
+  run.start(std::move(options), std::move(nodes), std::move(warning));
 }
 
 void Broadcasts::on_ended(Run& run) {

@@ -12,6 +12,7 @@
 #include "jobs/saved/job_keepers.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/dry_run.hpp"
+#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
 namespace p2p {
@@ -221,9 +222,10 @@ void start_job(Jobs& jobs, JobIntake& intake, ApiContext& api, const Request& re
                 {request.caller, text_in((*body)["key"]), make_audit_event(request, {}, {}),
                  [client] { return client->is_gone; }},
                 [&jobs, &api, &exchange, client, follows, params = *params,
-                 copy = copy_request(request)](const Result<Value>& job) {
+                 warning = empty_selection_warning(*body), copy = copy_request(request)](Result<Value> job) {
                   exchange.set_listener(nullptr);
                   if (!job) return respond_error(api, **copy, exchange, job.error());
+                  add_selection_warning(warning, *job);
                   // The job runs, so the limit of streams must not look like a refusal.
                   if (!follows || client->is_gone || !api.streams.admit(job_streams))
                     return respond_json(api, **copy, exchange, *job);
