@@ -264,6 +264,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .nodes = steps_for(*chosen, next, request.batch),
                   .is_canary = is_canary,
                   .batch = request.batch};
+  if (request.is_whole) skip_disabled_copies(next, fleet);
   if (current != nullptr && !is_canary) next.rollout.removes = nodes_losing_service(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());

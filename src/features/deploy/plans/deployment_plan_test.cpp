@@ -132,6 +132,23 @@ TEST(DeploymentPlan, remembers_machines_that_were_chosen_by_their_own_tags) {
   }
 }
 
+TEST(DeploymentPlan, a_whole_request_skips_disabled_copies_if_another_one_can_try_the_version) {
+  PlannedCluster cluster("ab");
+  cluster.run(cluster.plan('1', "ab"));
+  const auto skipped = [&cluster](bool is_whole) {
+    const Deployment planned = cluster.plan('2', "ab", Value{{"whole", is_whole}}).value();
+    std::string ids;
+    for (const RolloutNode& node : planned.rollout.nodes)
+      if (node.outcome == RolloutNode::Outcome::skipped) ids += node.id;
+    return ids;
+  };
+  cluster.fleet[0].reports["web"].stated_readiness = Readiness::disabled;
+  EXPECT_EQ(skipped(true), "a");
+  EXPECT_EQ(skipped(false), "");
+  PlannedCluster::set_off(cluster.fleet[1], true);
+  EXPECT_EQ(skipped(true), "b");
+}
+
 TEST(DeploymentPlan, nodes_that_would_refuse_the_settings_are_named) {
   PlannedCluster cluster("abc");
   cluster.fleet[0].row.metadata.protocol_level = 9;

@@ -62,6 +62,24 @@ std::vector<RolloutNode> steps_for(NodesInPlan chosen, const Deployment& next, c
   return plan_steps(nodes, batch);
 }
 
+void skip_disabled_copies(Deployment& next, const FleetNodes& fleet) {
+  std::vector<RolloutNode*> disabled;
+  bool can_be_tried = false;
+  for (RolloutNode& part : next.rollout.nodes) {
+    if (part.outcome != RolloutNode::Outcome::open) continue;
+    const ServiceReport* const report = find_node(fleet, part.id)->report(next.service);
+    if (report != nullptr && report->readiness() == Readiness::disabled)
+      disabled.push_back(&part);
+    else
+      can_be_tried = true;
+  }
+  if (!can_be_tried) return;
+  for (RolloutNode* part : disabled) {
+    part->outcome = RolloutNode::Outcome::skipped;
+    part->error = "it is disabled; the node starts the new version when it is enabled";
+  }
+}
+
 std::vector<std::string> nodes_losing_service(const Deployment& current, Deployment next,
                                               const FleetNodes& fleet) {
   std::vector<std::string> ids;

@@ -26,6 +26,10 @@ using NodesInPlan = std::vector<const FleetNode*>;
 [[nodiscard]] std::vector<RolloutNode> steps_for(NodesInPlan chosen, const Deployment& next,
                                                  const Batch& batch);
 
+/// Leaves the disabled copies out of the rollout's trial, provided that another node can try the version. They get its files, and
+/// start it when they are enabled.
+void skip_disabled_copies(Deployment& next, const FleetNodes& fleet);
+
 /// The nodes that have the service, or would get it on their return, and will not have it once `next` is done.
 [[nodiscard]] std::vector<std::string> nodes_losing_service(const Deployment& current, Deployment next,
                                                             const FleetNodes& fleet);

@@ -12,6 +12,7 @@
 #include "cli/commands/apply/file_schemas.hpp"
 #include "cli/commands/apply/plan_run.hpp"
 #include "cli/connection/secret_file.hpp"
+#include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
@@ -136,13 +137,32 @@ int report_applied(CliContext& cli, const ApplyPlan& plan, ApplyPlan left) {
   return matches ? 0 : exit_partial;
 }
 
+/// Shows the plan, so that it can be reviewed before anyone fetches the secrets.
+Error refusal_with_plan(CliContext& cli, const ApplyPlan& plan, Error refusal) {
+  if (!is_machine_readable(cli.output)) {
+    print_plan_warnings(cli, plan.warnings);
+    cli.terminal.out(apply_plan_text(plan) + "nothing was changed\n");
+  }
+  for (const Value document = plan_document(plan); const auto& [member, value] : document.as_object())
+    refusal.with(member, value);
+  return refusal;
+}
+
+Result<ApplyPlan> plan_as_requested(ClusterDescription& file, ApplyConnection& connection) {
+  Result<ApplyPlan> plan = file.compare(connection, connection.args.has("prune"));
+  if (plan && connection.args.has("keep-available")) refuse_outages(*plan, connection);
+  return plan;
+}
+
 Result<int> apply_description(ClusterDescription& file, ApplyConnection& connection) {
   const Invocation& args = connection.args;
   CliContext& cli = connection.cli;
-  Result<ApplyPlan> plan = file.compare(connection, args.has("prune"));
+  Result<ApplyPlan> plan = plan_as_requested(file, connection);
   if (!plan) return fail(plan.error());
   add_impact_warnings(*plan, connection);
   drop_repetitions(*plan);
+  if (const std::optional<Error>& missing = plan->missing_secret)
+    return fail(refusal_with_plan(cli, *plan, *missing));
   if (args.has("dry-run") || args.has("check")) return report_comparison(args, cli, *plan);
   if (plan->steps.empty()) return report_applied(cli, *plan, *plan);
   print_plan_warnings(cli, plan->warnings);
@@ -163,7 +183,8 @@ Result<int> apply_description(ClusterDescription& file, ApplyConnection& connect
     // The usual status of a refused request says that the file was invalid and nothing was changed.
     return status == exit_usage || status == exit_differs ? exit_partial : status;
   }
-  Result<ApplyPlan> compared = file.compare(connection, args.has("prune"));
+  connection.has_changed_labels = std::ranges::count(plan->steps, ApplyPhase::labels, &ApplyStep::phase) > 0;
+  Result<ApplyPlan> compared = plan_as_requested(file, connection);
   if (!compared)
     compared =
         ApplyPlan{.remainders = {{Remainder::Kind::unknown, "the result", compared.error().message()}}};
@@ -224,9 +245,11 @@ Command apply_command() {
                      .value_kind = ValueKind::file}},
       .options = {{.names = "--dry-run", .purpose = "show the differences, and change nothing"},
                   {.names = "--check", .purpose = "like --dry-run, but exit with status 1 if there are any"},
-                  {.names = "--prune", .purpose = "also remove what the file's sections do not list"}},
+                  {.names = "--prune", .purpose = "also remove what the file's sections do not list"},
+                  refuse_outage_option},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin apply cluster.toml --dry-run", "p2p_admin apply cluster.toml --prune --yes"},
+      .examples = {"p2p_admin apply cluster.toml --dry-run", "p2p_admin apply cluster.toml --prune --yes",
+                   "p2p_admin apply cluster.toml --keep-available --yes"},
       .description =
           "Compares the file with the cluster, shows the differences, asks once, and then sends the same "
           "requests as "

@@ -10,6 +10,7 @@
 
 #include "base/text/text_encoding.hpp"
 #include "cli/commands/apply/file_errors.hpp"
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/toml_files.hpp"
@@ -49,16 +50,6 @@ void order_by_phase(std::vector<ApplyStep>& steps) {
   std::multimap<ApplyPhase, ApplyStep> ordered;  // it keeps the order within a phase
   for (ApplyStep& step : std::exchange(steps, {})) ordered.insert({step.phase, std::move(step)});
   for (auto& [phase, step] : ordered) steps.push_back(std::move(step));
-}
-
-void hold_back_removals(ApplyPlan& plan) {
-  if (plan.holds_back_removals.empty()) return;
-  const auto is_removal = [](const ApplyStep& step) { return step.phase >= ApplyPhase::remove_receivers; };
-  for (const ApplyStep& step : plan.steps)
-    if (is_removal(step))
-      plan.remainders.push_back({Remainder::Kind::differs, step.title,
-                                 "it waits until " + plan.holds_back_removals + " can be applied"});
-  std::erase_if(plan.steps, is_removal);
 }
 
 /// A problem during which machines may act on other tables than the coordinator lists.
@@ -207,6 +198,7 @@ Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool 
   ApplyPlan plan;
   for (const auto& section : sections_) {
     if (!has(*section)) continue;
+    section->preview(connection, input);
     if (auto planned = section->plan(input, plan); !planned) return fail(planned.error());
     for (ApplyStep& step : plan.steps)
       if (step.section == nullptr) step.section = section.get();
@@ -214,7 +206,7 @@ Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool 
   if (auto asked = add_doubts(connection.session.client(), facts->machines, root_.get(), plan); !asked)
     return fail(asked.error());
   order_by_phase(plan.steps);
-  hold_back_removals(plan);
+  hold_back_steps(plan);
   drop_repetitions(plan);
   return plan;
 }

@@ -5,7 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "cli/commands/apply/deployed_copies.hpp"
 #include "cli/commands/apply/file_errors.hpp"
+#include "cli/commands/apply/held_steps.hpp"
+#include "cli/commands/apply/named_entries.hpp"
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
@@ -17,32 +20,6 @@
 
 namespace p2p {
 namespace {
-
-/// Sorted.
-using DeployedIds = std::vector<std::string>;
-
-/// As the node does, this leaves out machines that are off and not in the inventory.
-DeployedIds machines_matching(const NodeSelector& select, const ClusterModel& model) {
-  const NodeSelector indexed = indexed_selector(select);
-  DeployedIds ids;
-  for (const NodeRow& row : model.machines)
-    if ((row.in_inventory || !row.is_off()) && indexed.matches(row)) ids.push_back(row.id);
-  return ids;
-}
-
-DeployedIds ids_without(const DeployedIds& ids, const DeployedIds& others) {
-  DeployedIds rest;
-  std::ranges::set_difference(ids, others, std::back_inserter(rest));
-  return rest;
-}
-
-/// The machines that have the service. With `or_may_get_it`, also those on which a copy may be placed.
-DeployedIds deployed_machines(const Value& page, const ClusterModel& model, bool or_may_get_it) {
-  if (!page["definition"].is_object()) return {};
-  const Value& select =
-      or_may_get_it && page["copies"].is_object() ? page["copies"]["select"] : page["select"];
-  return machines_matching(readable_part<DeployedSelector>(select).select, model);
-}
 
 void add_machines_that_are_off(const DeployedIds& ids, const ClusterModel& now, ApplyPlan& plan) {
   for (const std::string& id : ids)
@@ -65,16 +42,11 @@ bool is_left_alone(const std::string& service, const KnownDeployments& known, Ap
   return true;
 }
 
-/// `leaving`: the machines that will no longer have the service. A brief page lists all live ones that are not ready.
+/// `leaving`: the machines that will no longer have the service.
 void warn_of_lost_copies(const Value& page, const DeployedIds& leaving, const ClusterModel& now,
                          ApplyPlan& plan) {
-  if (leaving.empty() || page.is_null()) return;
-  std::set<std::string> unready;
-  for (const Value& node : page["nodes"].as_array())
-    if (node["ready"] != Value(true)) unready.insert(string_or_empty(node["node_id"]));
-  DeployedIds ready = deployed_machines(page, now, false), lost;
-  std::erase_if(
-      ready, [&](const std::string& id) { return unready.contains(id) || now.find_machine(id)->is_off(); });
+  const DeployedIds ready = machines_with_ready_copy(page, now);
+  DeployedIds lost;
   std::ranges::set_intersection(ready, leaving, std::back_inserter(lost));
   if (!lost.empty())
     plan.warnings.push_back(fmt::format("{}: would lose {} of its {} ready {}, on {}",
@@ -97,6 +69,8 @@ void add_copy_repairs(const std::string& object, const Value& page, Differences&
       if (node["running"].is_string())
         plan.remainders.push_back({Remainder::Kind::differs, copy,
                                    "it has not been removed" + (error.empty() ? " yet" : ": " + error)});
+    } else if (is_disabled_copy(node)) {
+      continue;  // no deployment starts it
     } else if (node["state"] == Value("waiting") && !error.empty()) {
       plan.remainders.push_back({Remainder::Kind::unknown, copy, error});
     } else if (node["running"] != node["wanted"]) {
@@ -122,20 +96,24 @@ class DeploymentPlanner {
   Result<void> run() {
     resolve_selector();
     wanted_ = machines_matching(select_, input_.future);
+    if (is_left_alone(entry_.request.service, known_, plan_)) {
+      plan_.refused.push_back({entry_.object(), dependencies()});
+      return {};
+    }
     add_machines_that_are_off(wanted_, input_.now, plan_);
+    add_disabled_copies();
     Differences differences;
     differences.compare(entry_.object(), page_["definition"], deployment_definition(entry_.request));
     compare_machines(differences);
     if (differences.empty()) add_copy_repairs(entry_.object(), page_, differences, plan_);
     if (differences.empty()) {
-      if (const Value& shortfall = page_["copies"]["shortfall"]; shortfall.is_string())
-        plan_.remainders.push_back({Remainder::Kind::differs, entry_.object(), shortfall.as_string()});
+      add_placement_remainders();
       return {};
     }
     DeployedIds leaving = ids_without(deployed_machines(page_, input_.now, false), wanted_);
-    if (const std::string_view why = obstacle(leaving); !why.empty()) {
-      plan_.remainders.push_back({Remainder::Kind::differs, entry_.object(), std::string(why)});
-      plan_.holds_back_removals = entry_.object();
+    if (const std::string why = obstacle(leaving); !why.empty()) {
+      plan_.remainders.push_back({Remainder::Kind::differs, entry_.object(), why});
+      plan_.refused.push_back({entry_.object(), dependencies()});
       return {};
     }
     if (auto accepted = use_preview(leaving); !accepted) return accepted;
@@ -148,7 +126,8 @@ class DeploymentPlanner {
          .body = entry_.body,
          .object = entry_.object(),
          .digest = page_["digest"].is_string() ? page_["digest"].as_string() : std::string(absent_digest),
-         .differences = std::move(differences)});
+         .differences = std::move(differences),
+         .dependencies = dependencies()});
     return {};
   }
 
@@ -207,13 +186,73 @@ class DeploymentPlanner {
     differences.add(entry_.object(), "machines removed", listed(ids_without(had, wanted_)), Value());
   }
 
-  /// The node would refuse these, and absent machines must not stop the rest of the file.
-  [[nodiscard]] std::string_view obstacle(const DeployedIds& leaving) const {
+  void add_disabled_copies() {
+    const std::string& service = entry_.request.service;
+    for (const std::string& id : machines_with_disabled_copy(page_))
+      if (std::ranges::binary_search(wanted_, id))
+        plan_.remainders.push_back({Remainder::Kind::differs, entry_.object() + " on " + id,
+                                    "it is disabled there, and apply does not start it",
+                                    fmt::format("p2p_admin service enable {} --node {}", service, id)});
+  }
+
+  void add_placement_remainders() {
+    if (const Value& shortfall = page_["copies"]["shortfall"]; shortfall.is_string())
+      plan_.remainders.push_back({Remainder::Kind::differs, entry_.object(), shortfall.as_string()});
+    if (const DeployedIds late = deselected_holders(page_, input_.now); !late.empty())
+      plan_.remainders.push_back({Remainder::Kind::unknown, entry_.object(),
+                                  "it has not yet moved away from " + names_text(late),
+                                  "p2p_admin deploy ls"});
+  }
+
+  /// The deployed version keeps its machines and its variables until this entry replaces it.
+  [[nodiscard]] StepDependencies dependencies() const {
+    const RelabelledMachines relabelled = RelabelledMachines::of(select_, input_);
+    StepDependencies all{.needs = relabelled.all(), .guards = relabelled.leaving};
+    all.guards.merge(RelabelledMachines::of(candidates_selector(page_), input_).all());
+    const std::string& service = entry_.request.service;
+    for (const ClusterModel* model : {&input_.now, &input_.future})
+      for (const ClusterModel::Variable& variable : model->variables) {
+        if (std::ranges::count(variable.services, service) == 0) continue;
+        all.needs.insert(variable_dependency(variable.name));
+        if (input_.now.services.contains(service)) all.guards.insert(variable_dependency(variable.name));
+      }
+    return all;
+  }
+
+  /// The machines that the rollout would reach. A number of copies stays where it is, if it can.
+  [[nodiscard]] DeployedIds rollout_machines(const DeployedIds& leaving) const {
+    const std::size_t count = entry_.request.copies.value_or(WantedCopies()).count;
+    DeployedIds staying = ids_without(deployed_machines(page_, input_.now, false), leaving);
+    return count > 0 && staying.size() >= count ? staying : wanted_;
+  }
+
+  /// Why the node would refuse the request, or its rollout could only fail. That must not stop the rest of the file.
+  [[nodiscard]] std::string obstacle(const DeployedIds& leaving) const {
     const auto is_live = [this](const std::string& id) { return !input_.now.find_machine(id)->is_off(); };
+    if (wanted_.empty() && !machines_matching(select_, input_.now).empty())
+      return "no machine matches its selector once the machines have the file's labels; check their spelling";
     if (wanted_.empty()) return "no machine matches its selector";
     if (std::ranges::none_of(wanted_, is_live) &&
         (entry_.request.copies || std::ranges::any_of(leaving, is_live)))
       return "every selected machine is off";
+    const DeployedIds reached = rollout_machines(leaving);
+    if (std::ranges::any_of(reached, is_live) &&
+        std::ranges::none_of(ids_without(reached, machines_with_disabled_copy(page_)), is_live))
+      return "every copy that could try it is disabled";
+    return expected_refusal();
+  }
+
+  /// An earlier step may remove the cause of a refused dry run. That is not worth a try if the deployed version would be left
+  /// with the labels or variables that are meant for the new one.
+  [[nodiscard]] std::string expected_refusal() const {
+    const auto found = known_.previews.find(entry_.request.service);
+    if (found == known_.previews.end() || found->second || !page_["definition"].is_object()) return {};
+    const Error& error = found->second.error();
+    if (error.code() == Errc::node_not_found || is_fault_of_file(error)) return {};
+    const std::set<std::string> guards = dependencies().guards;
+    for (const ApplyStep& step : plan_.steps)
+      for (const std::string& changed : step.dependencies.changes)
+        if (guards.contains(changed)) return "the coordinator would refuse it: " + error.message();
     return {};
   }
 
@@ -237,15 +276,17 @@ class DeploymentPlanner {
     return warnings;
   }
 
-  /// The dry run has seen today's labels, so it says less about a selection that the file changes.
+  static bool is_fault_of_file(const Error& error) {
+    return error.code() == Errc::invalid_params || error.detail()["reason"] == Value("by_hand");
+  }
+
   Result<void> use_preview(DeployedIds& leaving) {
     const auto found = known_.previews.find(entry_.request.service);
     if (found == known_.previews.end()) return {};
     const Result<Value>& preview = found->second;
-    const bool is_exact = machines_matching(select_, input_.now) == wanted_;
     if (preview) {
+      if (const std::string widening = widening_warning(*preview); !widening.empty()) warn(widening);
       for (const std::string& warning : future_warnings(*preview)) warn(warning);
-      if (!is_exact) return {};
       if (const Value& shortfall = (*preview)["copies"]["shortfall"]; shortfall.is_string())
         warn(shortfall.as_string());
       leaving = removed_nodes(*preview);
@@ -253,10 +294,9 @@ class DeploymentPlanner {
       return {};
     }
     Error error = preview.error();
-    if (is_exact && error.detail()["reason"] == Value("by_hand"))
-      return invalid_at(*entry_.node, entry_.object(),
-                        error.with("hint", "add replace = true to overwrite it; a backup is kept"));
-    if (error.code() == Errc::invalid_params) return invalid_at(*entry_.node, entry_.object(), error);
+    if (error.detail()["reason"] == Value("by_hand"))
+      error.with("hint", "add replace = true to overwrite it; a backup is kept");
+    if (is_fault_of_file(error)) return invalid_at(*entry_.node, entry_.object(), error);
     if (error.code() != Errc::node_not_found)
       warn("it will be refused unless an earlier step removes the cause: " + error.message());
     return {};
@@ -271,8 +311,9 @@ class DeploymentPlanner {
   DeployedIds wanted_;
 };
 
-void plan_deployment_removal(const std::string& service, const Value& page, const ClusterModel& now,
+void plan_deployment_removal(const std::string& service, const Value& page, const PlanInput& input,
                              ApplyPlan& plan) {
+  const ClusterModel& now = input.now;
   ApplyStep step{.phase = ApplyPhase::remove_deployments,
                  .title = "deploy rm " + service,
                  .path = deployment_path(service),
@@ -285,6 +326,8 @@ void plan_deployment_removal(const std::string& service, const Value& page, cons
   step.differences.compare(step.object, page["definition"], Value());
   const DeployedIds holders = deployed_machines(page, now, false);
   warn_of_lost_copies(page, holders, now, plan);
+  step.dependencies.guards = RelabelledMachines::of(candidates_selector(page), input).leaving;
+  step.removes_ready_copies = !machines_with_ready_copy(page, now).empty();
   add_machines_that_are_off(holders, now, plan);
   plan.steps.push_back(std::move(step));
 }
@@ -307,21 +350,50 @@ const Value& KnownDeployments::page(const std::string& service) const {
   return found == pages.end() ? none : found->second;
 }
 
+bool KnownDeployments::has_other_definition(const DeploymentEntry& entry) const {
+  Differences differences;
+  differences.compare(entry.object(), page(entry.request.service)["definition"],
+                      deployment_definition(entry.request));
+  return !differences.empty();
+}
+
+/// The node knows only today's labels, so the dry run names the machines that will have the file's.
+Value deployment_preview_body(const DeploymentEntry& entry, const KnownDeployments& known,
+                              const PlanInput& input) {
+  const NodeSelector& asked = entry.request.select;
+  Value body = Value(entry.body).set("dry_run", true);
+  NodeSelector labelled{.nodes = asked.nodes, .labels = asked.labels};
+  if (!labelled.labels.empty()) labelled = labelled.resolved(input.future.machines);
+  if (RelabelledMachines::of(labelled, input).all().empty())
+    return known.has_other_definition(entry) ? body : Value();
+  const DeployedIds ids = machines_matching(labelled, input.future);
+  if (ids.empty() || ids.size() > NodeSelector::max_terms) return {};
+  Value select = entry.body["select"];
+  erase_members(select, {"labels"});
+  select.set("nodes", Array(ids.begin(), ids.end()));
+  return body.set("select", std::move(select));
+}
+
+std::string widening_warning(const Value& page) {
+  if (!page["widens_to"].is_array()) return {};
+  const std::vector<std::string> added = listed_names(page["widens_to"]);
+  return fmt::format(
+      R"(it is deployed to selected nodes only; without `select` it is also installed on {}; to select all )"
+      R"(nodes, write select = {{ nodes = ["*"] }})",
+      added.empty() ? "every node that joins later" : names_text(added, all_names));
+}
+
 Result<void> plan_deployment_steps(const std::vector<DeploymentEntry>& entries, const KnownDeployments& known,
                                    const PlanInput& input, ApplyPlan& plan) {
   std::set<std::string> listed;
   for (const DeploymentEntry& entry : entries) {
     listed.insert(entry.request.service);
-    if (is_left_alone(entry.request.service, known, plan)) {
-      plan.holds_back_removals = entry.object();
-      continue;
-    }
     if (auto planned = DeploymentPlanner(entry, known, input, plan).run(); !planned) return planned;
   }
   if (!input.prunes) return {};
   for (const std::string& service : known.order | std::views::reverse)
     if (!listed.contains(service) && !is_left_alone(service, known, plan))
-      plan_deployment_removal(service, known.page(service), input.now, plan);
+      plan_deployment_removal(service, known.page(service), input, plan);
   return {};
 }
 

@@ -18,11 +18,19 @@ struct KnownDeployments {
   std::vector<std::string> order{};                 ///< the oldest first
   std::map<std::string, std::string> skipped{};     ///< why this release cannot read them
   std::map<std::vector<std::string>, Ids> facts{};  ///< the machines that meet each `where` of the file
-  std::map<std::string, Result<Value>> previews{};  ///< the dry runs of the entries that differ
+  std::map<std::string, Result<Value>> previews{};  ///< the responses to `deployment_preview_body`
 
   /// Null if the service is unknown.
   [[nodiscard]] const Value& page(const std::string& service) const;
+  [[nodiscard]] bool has_other_definition(const DeploymentEntry& entry) const;
 };
+
+/// The dry run that tells what the node would do with the entry once the machines have the file's labels. Null if none is needed.
+[[nodiscard]] Value deployment_preview_body(const DeploymentEntry& entry, const KnownDeployments& known,
+                                            const PlanInput& input);
+
+/// For a response of POST /deployments. Empty unless the lack of `select` brings the service to more machines.
+[[nodiscard]] std::string widening_warning(const Value& page);
 
 [[nodiscard]] Result<void> plan_deployment_steps(const std::vector<DeploymentEntry>& entries,
                                                  const KnownDeployments& known, const PlanInput& input,

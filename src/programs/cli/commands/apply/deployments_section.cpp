@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "base/interrupted.hpp"
+#include "cli/commands/apply/deployed_copies.hpp"
 #include "cli/commands/apply/deployment_steps.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/file_section.hpp"
@@ -10,7 +12,6 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
 #include "deploy/plans/new_settings.hpp"
-#include "deploy/table/deployment_definition.hpp"
 
 namespace p2p {
 namespace {
@@ -105,17 +106,13 @@ class DeploymentsSection final : public FileSection {
 
   [[nodiscard]] bool informs_others() const override { return true; }
 
-  [[nodiscard]] Result<void> fetch(const ApplyConnection& connection, const NodeRows&) override {
-    if (auto settled = fetch_after_rollouts(connection); !settled) return settled;
+  [[nodiscard]] Result<void> fetch(const ApplyConnection& connection, const NodeRows& machines) override {
+    if (auto placed = fetch_after_placement(connection, {machines}); !placed) return placed;
     P2PClient& client = connection.session.client();
     for (const DeploymentEntry& entry : entries_) {
       if (auto matched = fetch_facts(entry, client); !matched) return matched;
-      const std::string& service = entry.request.service;
-      Differences differences;
-      differences.compare(service, known_.page(service)["definition"], deployment_definition(entry.request));
-      if (differences.empty()) continue;
+      if (!known_.has_other_definition(entry)) continue;
       if (auto present = check_pinned_package(entry, client); !present) return present;
-      known_.previews.emplace(service, client.post("/deployments", Value(entry.body).set("dry_run", true)));
     }
     return {};
   }
@@ -131,6 +128,13 @@ class DeploymentsSection final : public FileSection {
       input.future.services.insert(service);
     }
     for (const DeploymentEntry& entry : entries_) input.future.services.insert(entry.request.service);
+  }
+
+  void preview(const ApplyConnection& connection, const PlanInput& input) override {
+    for (const DeploymentEntry& entry : entries_)
+      if (const Value body = deployment_preview_body(entry, known_, input); !body.is_null())
+        known_.previews.emplace(entry.request.service,
+                                connection.session.client().post("/deployments", body));
   }
 
   [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
@@ -157,6 +161,8 @@ class DeploymentsSection final : public FileSection {
                                     const ApplyConnection& connection, ApplyPlan& outcome) override {
     const std::string service = string_or_empty(response["service"]);
     const bool is_removal = step.phase == ApplyPhase::remove_deployments;
+    if (const std::string widening = widening_warning(response); !widening.empty())
+      outcome.warnings.push_back(step.title + ": " + widening);
     const Result<Value> page = is_removal ? await_service_removal(service, connection)
                                           : await_rollout(connection.cli, connection.session, service,
                                                           string_or_empty(response["at"]));
@@ -184,6 +190,33 @@ class DeploymentsSection final : public FileSection {
     const auto found = std::ranges::find_if(
         entries_, [&](const DeploymentEntry& entry) { return entry.request.service == service; });
     return found == entries_.end() ? nullptr : &*found;
+  }
+
+  /// Copies follow labels a moment later, so a comparison right after a change would see those that are about to stop.
+  ///
+  ///  1. A step takes the label from web-1. Its copy still runs, so the deployment looks complete.
+  ///  2. The writer notices, and places a copy on web-2. This waits for `time_to_place`.
+  ///  3. That copy starts, and web-1 loses its own. After a step of this run, this also waits for the start.
+  ///  4. The plan reports whatever has not happened by then.
+  Result<void> fetch_after_placement(const ApplyConnection& connection, const ClusterModel& now) {
+    constexpr std::chrono::milliseconds pause{250};
+    constexpr std::chrono::seconds time_to_place{15}, time_to_start{120};
+    const Instant began = connection.cli.clock.now();
+    Instant limit = began + time_to_place;
+    for (bool has_noted = false;; has_noted = true) {
+      if (auto settled = fetch_after_rollouts(connection); !settled) return settled;
+      bool is_starting = false, is_placing = false;
+      for (const DeploymentEntry& entry : entries_) {
+        const Value& page = known_.page(entry.request.service);
+        is_starting = is_starting || (connection.has_changed_labels && has_starting_copy(page));
+        is_placing = is_placing || awaits_placement(page, now);
+      }
+      const Instant time = connection.cli.clock.now();
+      if (is_starting) limit = std::min<Instant>(time + time_to_place, began + time_to_start);
+      if ((!is_starting && !is_placing) || time >= limit) return {};
+      if (!has_noted) connection.cli.terminal.note("waiting for the cluster to place and start copies\n");
+      if (!connection.session.client().wait(pause)) return fail(interrupted_error());
+    }
   }
 
   /// A running rollout may still be rolled back. Those of services that the file leaves alone do not matter.

@@ -1,9 +1,9 @@
 // FileSection: one section of cluster.toml, such as [users]. It reads its part of the file and of the cluster, and plans the
 // requests between them. The calls come in this order:
 //
-//   read -> fetch -> describe -> plan -> prepare and finish for each step -> fetch, describe and plan again
+//   read -> fetch -> describe -> preview -> plan -> prepare and finish for each step -> from fetch to plan again
 //
-// `export` calls only `fetch` and `exported`. Only `fetch`, `prepare` and `finish` talk to the cluster.
+// `export` calls only `fetch` and `exported`. `read`, `describe`, `plan` and `exported` never talk to the cluster.
 #pragma once
 
 #include <filesystem>
@@ -23,6 +23,7 @@ struct ApplyConnection {
   NodeSession& session;      ///< to a coordinator, as an administrator; its timeout applies to each request
   bool is_networked = true;  ///< false: local mode, which has neither users nor labels
   bool is_export = false;
+  bool has_changed_labels = false;  ///< copies may be moving because of this run
 };
 
 class FileSection {
@@ -46,6 +47,8 @@ class FileSection {
   [[nodiscard]] virtual Result<void> fetch(const ApplyConnection& connection, const NodeRows& machines) = 0;
   /// Adds its objects to both models. `input.prunes` is false if the file lacks the section.
   virtual void describe(PlanInput& /*input*/) const {}
+  /// Only if the file has the section. Asks the node for the dry runs that `plan` needs.
+  virtual void preview(const ApplyConnection& /*connection*/, const PlanInput& /*input*/) {}
   /// Only if the file has the section. Pure. An error refuses the whole file.
   [[nodiscard]] virtual Result<void> plan(const PlanInput& input, ApplyPlan& plan) const = 0;
 

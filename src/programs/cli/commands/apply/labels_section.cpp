@@ -6,6 +6,7 @@
 
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/file_section.hpp"
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
 #include "model/definition_digest.hpp"
@@ -58,9 +59,11 @@ ApplyStep relabelling(const std::vector<std::string>& ids, const Labels& before,
                           {"remove", std::move(removed)}},
                  .digest = definition_digest(labels_value(before)),
                  .has_impact = true};
-  for (const std::string& id : ids)
+  for (const std::string& id : ids) {
     step.differences.compare("machine " + id, Value{{"labels", labels_value(before)}},
                              Value{{"labels", labels_value(after)}});
+    step.dependencies.changes.insert(labels_dependency(id));
+  }
   return step;
 }
 

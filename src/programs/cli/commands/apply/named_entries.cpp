@@ -27,12 +27,14 @@ std::unexpected<Error> invalid_with_hint(const TomlNode& node, const std::string
   return fail(std::move(error));
 }
 
-std::unexpected<Error> missing_secret_at(const TomlNode& node, const std::string& text,
-                                         const PlanInput& input) {
+void add_missing_secret(const TomlNode& node, const std::string& object, const std::string& reason,
+                        const PlanInput& input, ApplyPlan& plan) {
+  plan.remainders.push_back({Remainder::Kind::differs, object, reason});
+  if (plan.missing_secret) return;
   std::string hint =
       "set all that is missing, and repeat the command; each prompts, or reads standard input:";
   for (const std::string& command : input.secret_commands) hint += '\n' + command;
-  return invalid_with_hint(node, text, hint);
+  plan.missing_secret = invalid_with_hint(node, object + ": " + reason, hint).error();
 }
 
 Remainder unreadable_remainder(const std::string& object) {

@@ -21,9 +21,9 @@ void erase_members(Value& object, std::initializer_list<std::string_view> member
 [[nodiscard]] std::unexpected<Error> invalid_with_hint(const TomlNode& node, const std::string& text,
                                                        const std::string& hint);
 
-/// For the first secret or URL that the cluster lacks. Its hint has the commands for all of them.
-[[nodiscard]] std::unexpected<Error> missing_secret_at(const TomlNode& node, const std::string& text,
-                                                       const PlanInput& input);
+/// Records a secret or URL that the cluster lacks. The error about the first one has the commands for all of them.
+void add_missing_secret(const TomlNode& node, const std::string& object, const std::string& reason,
+                        const PlanInput& input, ApplyPlan& plan);
 
 /// For a row that a later release has stored.
 [[nodiscard]] Remainder unreadable_remainder(const std::string& object);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,6 +36,13 @@ enum class ApplyPhase : std::uint8_t {
   remove_settings
 };
 
+/// How a step relates to the others. Each entry names a thing, such as "labels of web-1" or "variable DB_HOST".
+struct StepDependencies {
+  std::set<std::string> changes{};
+  std::set<std::string> needs{};   ///< if a change of one of these is held back, so is this step
+  std::set<std::string> guards{};  ///< these must stay as they are unless this step is taken
+};
+
 /// One request. Within a phase, steps run in the order in which they were planned.
 struct ApplyStep {
   ApplyPhase phase = ApplyPhase::labels;
@@ -47,6 +55,8 @@ struct ApplyStep {
   Differences differences{};
   /// The route takes the query parameter `dry_run`, and its `warnings` then name the services that would lose ready copies.
   bool has_impact = false;
+  bool removes_ready_copies = false;  ///< all that its service has
+  StepDependencies dependencies{};
   FileSection* section = nullptr;  ///< set by ClusterDescription::compare
 };
 
@@ -62,12 +72,19 @@ struct Remainder {
   static const DocumentType document;
 };
 
+/// An object that cannot be applied. A remainder says why.
+struct RefusedObject {
+  std::string object{};
+  StepDependencies dependencies{};
+};
+
 struct ApplyPlan {
   std::vector<ApplyStep> steps{};
   std::vector<Remainder> remainders{};
   std::vector<std::string> warnings{};  ///< they do not affect the exit status
-  /// An object that cannot be applied, and may be meant to replace others. Only access is taken away then.
-  std::string holds_back_removals{};
+  std::vector<RefusedObject> refused{};
+  /// About the first secret or URL that the cluster lacks. The plan is then shown, but not run.
+  std::optional<Error> missing_secret{};
 };
 
 /// What one section must know of the others, for the cluster as it is, or as it will be.

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
 #include "client/query_builder.hpp"
@@ -57,11 +58,30 @@ class StoppedCopies {
   std::map<std::string, Service> services_;
 };
 
+/// Why the labels must not change; empty if they may. `lost`: by service, the copies that earlier steps take. As for the node, a
+/// copy that would move counts as lost.
+std::string outage_by_labels(const ApplyStep& step, P2PClient& client,
+                             std::map<std::string, std::size_t>& lost) {
+  const Result<Value> preview = send_step(step, dry_run_target(step.path), client);
+  if (!preview) return "its effect on services is not known: " + preview.error().message();
+  const Value& losses = (*preview)["service_losses"];
+  for (std::size_t i = 0; i < losses.size(); ++i)
+    if (const std::string service = string_or_empty(losses[i]["service"]);
+        losses[i]["nodes"].size() > 0 && losses[i]["remaining"].get<std::size_t>(0) <= lost[service])
+      return service + " would lose its last ready copy";
+  for (std::size_t i = 0; i < losses.size(); ++i)
+    lost[string_or_empty(losses[i]["service"])] += losses[i]["nodes"].size();
+  return {};
+}
+
 /// `digests`: of the objects that earlier steps have changed.
 Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection,
                       std::map<std::string, std::string>& digests, ApplyPlan& outcome) {
   if (auto prepared = step.section->prepare(step, connection); !prepared) return prepared;
   std::string target = step.path;
+  // A copy may have failed since the plan was made.
+  if (step.phase == ApplyPhase::labels && connection.args.has("keep-available"))
+    target += "?keep_available=1";
   if (!step.digest.empty()) {
     const auto changed = digests.find(step.object);
     target += fmt::format("{}if_match={}", target.contains('?') ? '&' : '?',
@@ -100,6 +120,23 @@ void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection) {
                               ": its effect on services is not known: " + preview.error().message());
   }
   stopped.report(plan.warnings);
+}
+
+void refuse_outages(ApplyPlan& plan, const ApplyConnection& connection) {
+  std::map<std::string, std::size_t> lost;
+  for (ApplyStep& step : std::exchange(plan.steps, {})) {
+    std::string outage;
+    if (step.removes_ready_copies) outage = "the service would lose its last ready copy";
+    if (step.phase == ApplyPhase::labels) outage = outage_by_labels(step, connection.session.client(), lost);
+    if (outage.empty()) {
+      plan.steps.push_back(std::move(step));
+      continue;
+    }
+    plan.remainders.push_back(
+        {Remainder::Kind::differs, step.title, outage + "; correct the file, or omit --keep-available"});
+    plan.refused.push_back({step.title, std::move(step.dependencies)});
+  }
+  hold_back_steps(plan);
 }
 
 PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection) {

@@ -10,6 +10,9 @@ namespace p2p {
 /// Adds the warnings of the routes' dry runs, such as the services that would lose ready copies. Each sees the cluster as it is now.
 void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection);
 
+/// For --keep-available: refuses the steps that would take a service's last ready copy, and holds back what depends on them.
+void refuse_outages(ApplyPlan& plan, const ApplyConnection& connection);
+
 struct PlanRun {
   std::size_t done = 0;          ///< the steps that have succeeded
   std::optional<Error> error{};  ///< of the next one

@@ -230,12 +230,13 @@ class ReceiversSection final : public FileSection {
       plan.remainders.push_back(unreadable_remainder(object));
       return {};
     }
-    if (lacks_url(to))
-      return missing_secret_at(
-          *node_->find(to.name),
-          object + (changes_kind(to) ? ": a change between events and a heartbeat needs a new URL"
-                                     : ": the cluster lacks its URL"),
-          input);
+    if (lacks_url(to)) {
+      add_missing_secret(*node_->find(to.name), object,
+                         changes_kind(to) ? "a change between events and a heartbeat needs a new URL"
+                                          : "the cluster lacks its URL",
+                         input, plan);
+      return {};
+    }
     const Known* const old = find_known(to.name);
     const bool is_unchanged = old != nullptr && receiver_members(old->to) == receiver_members(to);
     if (auto usable = check_runbook_of(to, is_unchanged, input, plan); !usable || is_unchanged) return usable;
@@ -243,14 +244,17 @@ class ReceiversSection final : public FileSection {
       plan.remainders.push_back(kept_webhook(to.name, "the file gives it a runbook"));
       return {};
     }
-    if (changes_kind(to)) plan.steps.push_back(removal(*old, ApplyPhase::receivers));
+    const StepDependencies dependencies{.needs = {"runbook " + to.runbook}};
+    if (changes_kind(to))
+      plan.steps.emplace_back(removal(*old, ApplyPhase::receivers)).dependencies = dependencies;
     const bool is_new = old == nullptr || changes_kind(to);
     ApplyStep step{.phase = ApplyPhase::receivers,
                    .title = "set " + object,
                    .path = "/notify/receivers",
                    .body = to_request(to),
                    .object = object,
-                   .digest = is_new ? std::string(absent_digest) : old->digest};
+                   .digest = is_new ? std::string(absent_digest) : old->digest,
+                   .dependencies = dependencies};
     step.differences.compare(object, is_new ? Value() : shown_receiver(old->to), shown_receiver(to));
     plan.steps.push_back(std::move(step));
     return {};

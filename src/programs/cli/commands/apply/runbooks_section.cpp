@@ -3,6 +3,7 @@
 #include <map>
 
 #include "cli/commands/apply/file_section.hpp"
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
@@ -124,6 +125,9 @@ class RunbooksSection final : public FileSection {
                      .digest = digest_of(name)};
       step.differences.compare(step.object, known_.contains(name) ? shown_runbook(known_.at(name)) : Value(),
                                shown_runbook(listed_.at(name)));
+      step.dependencies = {
+          .changes = {step.object},
+          .needs = labels_needed_by(step.body["runbooks"][0]["job"]["select"]["labels"], input)};
       plan.steps.push_back(std::move(step));
     }
     for (const auto& [name, runbook] : known_) {

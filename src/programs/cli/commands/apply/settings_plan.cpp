@@ -8,6 +8,7 @@
 
 #include "base/json/json.hpp"
 #include "cli/commands/apply/file_errors.hpp"
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
@@ -74,10 +75,15 @@ class SettingsPlanner {
     const std::size_t pace = pace_numbers_.try_emplace(json::dump(entry.pace), paces_.size()).first->second;
     if (pace == paces_.size()) paces_.push_back(entry.pace);
     const SettingsMachineIds ids = machines_for_settings(entry.select, input_.future);
+    const RelabelledMachines relabelled =
+        entry.select.labels.empty()
+            ? RelabelledMachines()
+            : RelabelledMachines::of(entry.select.resolved(input_.now.machines), input_);
+    entering_.insert(relabelled.entering.begin(), relabelled.entering.end());
     if (ids.empty()) {  // perhaps by a typing mistake, after which --prune would unset these values everywhere
-      plan_.holds_back_removals = fmt::format("the settings in line {}", entry.node->key_position.line);
-      plan_.remainders.push_back(
-          {Remainder::Kind::differs, plan_.holds_back_removals, "no machine matches their selector"});
+      const std::string object = fmt::format("the settings in line {}", entry.node->key_position.line);
+      plan_.refused.push_back({object, {.guards = relabelled.leaving}});
+      plan_.remainders.push_back({Remainder::Kind::differs, object, "no machine matches their selector"});
     }
     for (const std::string& id : ids)
       for (const SettingsEntry::Setting& setting : entry.settings) {
@@ -94,7 +100,7 @@ class SettingsPlanner {
     return {};
   }
 
-  Result<void> finish() {
+  void finish() {
     if (input_.prunes)
       for (const NodeRow& row : input_.now.machines)
         if (may_have_settings(row)) wanted_.try_emplace(row.id);
@@ -108,7 +114,11 @@ class SettingsPlanner {
         if (effect.awaits_restart && effect.is_from_config_set && !machine->stored.contains(name))
           note_restart(name, id);
     }
-    if (!missing_secrets_.empty()) return refuse_missing_secrets();
+    for (const auto& [name, missing] : missing_secrets_)
+      add_missing_secret(
+          *missing.node, "settings",
+          fmt::format("the secret {} has no value from `config set` on {}", name, names_text(missing.ids)),
+          input_, plan_);
     for (const auto& [job, ids] : jobs_) plan_.steps.push_back(step_of(job, ids));
     for (const auto& [name, ids] : unlisted_secrets_)
       plan_.remainders.push_back(
@@ -116,13 +126,16 @@ class SettingsPlanner {
            "the file does not list it as a secret, but apply never removes or replaces one",
            fmt::format("p2p_admin config unset {} {}", name, settings_node_options(ids))});
     for (const auto& [text, ids] : warnings_) plan_.warnings.push_back(text + names_text(ids, all_names));
-    return {};
   }
 
  private:
   struct Wanted {
     const SettingsEntry::Setting* setting;
     std::size_t pace;
+  };
+  struct MissingSecret {
+    const TomlNode* node;
+    SettingsMachineIds ids{};
   };
   using WantedByKey = std::map<std::string, Wanted>;
   /// Machines with the same changes share a job. The keys of one job are checked together, as tls.cert and tls.key must be.
@@ -143,8 +156,7 @@ class SettingsPlanner {
       const auto stored = machine.stored.find(name);
       const bool differs = stored == machine.stored.end() || (!value.is_null() && stored->second != value);
       if (differs && value.is_null()) {
-        missing_secrets_[name].push_back(id);
-        if (first_missing_ == nullptr) first_missing_ = each.setting;
+        missing_secrets_.try_emplace(name, MissingSecret{each.setting->node}).first->second.ids.push_back(id);
       } else if (differs && stored != machine.stored.end() && stored->second.is_null()) {
         unlisted_secrets_[name].push_back(id);
       } else if (differs) {
@@ -177,14 +189,6 @@ class SettingsPlanner {
       }
     }
     if (!job.changes.empty()) jobs_[job].push_back(id);
-  }
-
-  [[nodiscard]] std::unexpected<Error> refuse_missing_secrets() const {
-    const std::string name(first_missing_->key->name);
-    return missing_secret_at(*first_missing_->node,
-                             fmt::format("settings: the secret {} has no value from `config set` on {}", name,
-                                         names_text(missing_secrets_.at(name))),
-                             input_);
   }
 
   /// One row for the machines with the same old value.
@@ -222,6 +226,8 @@ class SettingsPlanner {
     }
     step.title =
         fmt::format("config {} {} on {}", job.pace ? "set" : "unset", names_text(names), names_text(ids));
+    for (const std::string& id : ids)
+      if (entering_.contains(labels_dependency(id))) step.dependencies.needs.insert(labels_dependency(id));
     const char* const selector = ids.size() <= NodeSelector::max_terms ? "nodes" : "among";
     step.body.set("config", std::move(config))
         .set("select", Value::object().set(selector, Array(ids.begin(), ids.end())));
@@ -235,8 +241,9 @@ class SettingsPlanner {
   std::map<std::string, std::size_t> pace_numbers_;
   std::map<std::string, WantedByKey> wanted_;  // by machine
   std::map<Job, SettingsMachineIds> jobs_;
-  std::map<std::string, SettingsMachineIds> missing_secrets_, unlisted_secrets_, warnings_;
-  const SettingsEntry::Setting* first_missing_ = nullptr;
+  std::map<std::string, SettingsMachineIds> unlisted_secrets_, warnings_;
+  std::map<std::string, MissingSecret> missing_secrets_;
+  std::set<std::string> entering_;  // the labels by which machines enter the entries' selections
 };
 
 /// A long list gets a line for each name.
@@ -309,7 +316,8 @@ Result<void> plan_settings(const std::vector<SettingsEntry>& entries, const Clus
   SettingsPlanner planner(known, input, plan);
   for (const SettingsEntry& entry : entries)
     if (auto added = planner.add(entry); !added) return added;
-  return planner.finish();
+  planner.finish();
+  return {};
 }
 
 std::string exported_settings(const ClusterSettings& known, const ClusterModel& now, ApplyPlan& gaps) {

@@ -5,6 +5,7 @@
 
 #include "base/text/percent_encoding.hpp"
 #include "cli/commands/apply/file_errors.hpp"
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/user_entries.hpp"
 #include "model/definition_digest.hpp"
 #include "state/ownership.hpp"
@@ -215,6 +216,10 @@ Result<void> plan_users(const UserEntries& wanted, const KnownUsers& known, cons
     UserSteps(name, user, plan).make(entry);
     warn_of_missing_runbooks(name, entry, input.future, plan);
   }
+  // With the old labels, a new rule would open other machines than the file says.
+  for (ApplyStep& step : plan.steps)
+    if (step.phase == ApplyPhase::give_access)
+      step.dependencies.needs = labels_needed_by(step.body["labels"], input);
   return {};
 }
 

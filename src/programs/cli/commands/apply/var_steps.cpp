@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/json/json.hpp"
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
 #include "cli/commands/apply/var_order.hpp"
 #include "model/value_text.hpp"
@@ -176,6 +177,7 @@ class VarRequests {
       else
         lists[move.after ? "keep" : "remove"].emplace_back(entry.name);
       names.push_back(entry.name);
+      step.dependencies.changes.insert(variable_dependency(entry.name));
       step.digest += (step.digest.empty() ? "" : ",") + digest;
       add_var_differences(step.differences, move.before ? &*move.before : nullptr,
                           move.after ? &*move.after : nullptr, entry.is_secret);
@@ -209,9 +211,9 @@ bool has_unlisted_secret(const ListedVariable& listed, const VarEntries& entries
   });
 }
 
-std::string missing_var_text(const VarEntry& entry, const ListedVariable& listed,
-                             const KnownVariables& known) {
-  const std::string text = "variable " + entry.key() + ": the cluster lacks this secret";
+std::string missing_var_reason(const VarEntry& entry, const ListedVariable& listed,
+                               const KnownVariables& known) {
+  const std::string text = "the cluster lacks this secret";
   if (!has_unlisted_secret(listed, known.named(entry.name))) return text;
   return text +
          "; if it is a stored one with other selectors, choose that with `var move` instead of setting it";
@@ -327,9 +329,9 @@ Result<void> plan_variables(const ListedVariables& listed, const KnownVariables&
       return planned;
   }
   for (const auto& [name, variable] : listed)
-    if (const auto missing = missing_var_secrets(name, variable, known, input); !missing.empty())
-      return missing_secret_at(*missing.front()->node,
-                               missing_var_text(missing.front()->entry, variable, known), input);
+    for (const ListedVar* missing : missing_var_secrets(name, variable, known, input))
+      add_missing_secret(*missing->node, "variable " + missing->entry.key(),
+                         missing_var_reason(missing->entry, variable, known), input, plan);
   if (input.prunes) {
     for (const auto& [name, stored] : known.entries)
       if (!listed.contains(name) && !is_var_skipped(known.skipped, name))

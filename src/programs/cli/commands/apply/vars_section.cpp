@@ -1,5 +1,6 @@
 // [[vars.NAME]]: all entries of the variables that it names. Secrets are only named.
 #include "cli/commands/apply/file_section.hpp"
+#include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
 #include "cli/commands/apply/var_steps.hpp"
 #include "cli/commands/vars/var_output.hpp"
@@ -34,6 +35,19 @@ Result<bool> is_read_by_leaving_copy(const ApplyStep& step, const std::set<std::
     if (!machines.empty()) return true;
   }
   return false;
+}
+
+/// The order of a variable's steps assumes that all of its entries select by the file's labels.
+void add_labels_needed_by_vars(const PlanInput& input, ApplyPlan& plan) {
+  std::map<std::string, std::set<std::string>> needs;  // by variable
+  for (const ClusterModel* model : {&input.now, &input.future})
+    for (const ClusterModel::Variable& variable : model->variables)
+      needs[variable_dependency(variable.name)].merge(
+          RelabelledMachines::of({.labels = variable.selection.labels}, input).all());
+  for (ApplyStep& step : plan.steps)
+    for (const std::string& changed : step.dependencies.changes)
+      if (const auto found = needs.find(changed); found != needs.end())
+        step.dependencies.needs.insert(found->second.begin(), found->second.end());
 }
 
 class VarsSection final : public FileSection {
@@ -82,7 +96,9 @@ class VarsSection final : public FileSection {
 
   [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
     deployed_ = input.now.services;
-    return plan_variables(listed_, known_, input, plan);
+    if (auto planned = plan_variables(listed_, known_, input, plan); !planned) return planned;
+    add_labels_needed_by_vars(input, plan);
+    return {};
   }
 
   /// A copy that has been removed reads its variables until it has stopped. If it never does, the change itself fails and says why.

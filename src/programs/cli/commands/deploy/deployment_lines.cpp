@@ -11,6 +11,7 @@
 
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
+#include "deploy/reports/service_report.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "model/failover.hpp"
 
@@ -170,7 +171,8 @@ Step read_step(const Value& deployment, std::int64_t number) {
   Step step;
   for (const Value& node : nodes_in(deployment)) {
     const Value& error = node["rollout_error"].is_string() ? node["rollout_error"] : node["error"];
-    const bool has_failed = node["state"] == Value("failed") || node["rollout_error"].is_string();
+    const bool has_failed =
+        (node["state"] == Value("failed") && !is_disabled_copy(node)) || node["rollout_error"].is_string();
     if (number_at(node, "step") != number || (is_pending(node) && !has_failed)) continue;
     ++step.total;
     const std::string name = cell_text(node["node_id"]);
@@ -178,7 +180,7 @@ Step read_step(const Value& deployment, std::int64_t number) {
       step.failed.push_back(name + " failed: " + first_line(cell_text(error)));
     else if (node["state"] == Value("running") && node["running"] == node["wanted"])
       ++step.running;
-    else if (is_left_out(node))
+    else if (is_left_out(node) || is_disabled_copy(node))
       step.left_out.push_back(name);
   }
   return step;
@@ -285,6 +287,11 @@ std::string end_text(const Value& deployment) {
 bool is_pending(const Value& node) {
   // Nodes of protocol level 1 have no member `pending`.
   return node["pending"].is_null() ? node["error"] == Value(not_reachable) : node["pending"] == Value(true);
+}
+
+bool is_disabled_copy(const Value& node) {
+  const ServiceReport disabled{.service = {}, .stated_readiness = Readiness::disabled};
+  return string_or_empty(node["unready_reason"]).starts_with(disabled.unready_reason());
 }
 
 bool is_running_unready(const Value& node) {

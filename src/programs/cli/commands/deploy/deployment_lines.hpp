@@ -43,6 +43,7 @@ class DeploymentLines {
 [[nodiscard]] bool is_incomplete(const Value& deployment);
 /// Whether the node with this row of the deployment is off.
 [[nodiscard]] bool is_pending(const Value& node);
+[[nodiscard]] bool is_disabled_copy(const Value& node);
 [[nodiscard]] bool is_running_unready(const Value& node);
 [[nodiscard]] std::string unready_note(const Value& node);
 [[nodiscard]] std::string edits_note(const Value& node);
