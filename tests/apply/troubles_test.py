@@ -37,7 +37,7 @@ class Troubles(ApplyCase):
 
     def versions(self, service="shop"):
         """Of the copies that respond."""
-        rows = self.hub.ran_json("broadcast", f"{service}.version", "--node", "*")["results"]
+        rows = self.hub.ran_json("broadcast", f"{service}.version", "--node", "*").get("results", [])  # an error if it is unknown
         return {row["node_id"]: row["result"] for row in rows if row["success"]}
 
     def tiers(self):
@@ -102,7 +102,7 @@ class Troubles(ApplyCase):
         shop = deployment("shop", WEB, "copies = 2")
         self.apply(labels(web1="web", web2="web") + shop)
         self.hub.run("label", "web2", "tier=spare")
-        self.assertIn("1 of 2 copies", self.check(shop, code=DIFFERS))
+        self.assertIn("1 of 2 copies", self.printed(self.ran_apply(shop, "--check"), DIFFERS))
         self.apply(labels(web2="web") + shop)
         self.assertEqual(self.versions(), {"web1": "one", "web2": "one"})
         self.assertIn("1 of 2 copies", self.apply(labels(web2="wbe") + shop, code=REMAINS))
@@ -135,7 +135,9 @@ class Troubles(ApplyCase):
 
     def test_a_version_that_only_disabled_copies_could_try_is_skipped(self):
         self.apply(deployment("shop", WORKERS, "copies = 1"))
-        self.hub.run("service", "disable", "shop", "--node", *self.versions())
+        [holder] = self.versions()
+        self.hub.run("service", "disable", "shop", "--node", holder)
+        self.addCleanup(self.hub.run, "service", "enable", "shop", "--node", holder)
         until(lambda: "disabled" in self.hub.run("deploy", "ls"), self.hub.text, 60)
         plan = self.plan(deployment("shop", WORKERS, "copies = 1", version="two") + RUNBOOK, code=REMAINS)
         self.assertEqual(plan["steps"], ["set runbook disk"])
