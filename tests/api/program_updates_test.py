@@ -124,6 +124,28 @@ class ProgramUpdates(unittest.TestCase):
         self.assertEqual((again["version"], again["port"]), ("1", shop.first["port"]))
         self.assertLess(start_time(again["pid"]) - killed_at, 2)   # without the time that Python takes to start
 
+    def case_the_old_process_serves_again_if_its_update_exits_while_it_lingers(self):
+        patient = 'port = "auto"\ncheck = "/health"\nlinger = "10s"'
+        shop = Program(self.node, "returns", program_files(patient))
+        shop.change(files(version=2))
+        os.kill(shop.wait_version(2)["pid"], signal.SIGKILL)
+        shop.wait_for("was killed")
+        self.assertEqual(shop.wait()["pid"], shop.first["pid"])
+        self.assertEqual([event for event, _ in shop.events()], ["started 1", "started 2"])
+        shop.change(files(version=3))
+        shop.wait_version(3)   # while the first one lingers, the other cases run
+
+    def case_a_program_that_has_become_slow_gets_more_time_also_from_the_next_node(self):
+        node = Node(env=ENV, port=free_ports(1)[0])
+        self.addCleanup(node.close)
+        script = "[ ! -e $DATA_DIR/events ] || sleep 4; exec python3 web.py"
+        settings = f'timeouts.start = "1s"\nhealth.warm_up = "3s"\n[program]\nrun = ["sh", "-c", "{script}"]\n'
+        base = Program(node, "base", files() | {"service.toml": settings + 'port = "auto"\ncheck = "/"\nlinger = "0s"'})
+        node.stop()
+        node.start()
+        node.wait_log(r"within 4 s \(timeouts.start and health.warm_up\).*; its next start gets 8s")
+        self.assertNotEqual(base.wait()["pid"], base.first["pid"])
+
     def case_a_fixed_port_stops_first_and_returns_to_the_old_files(self):
         port, = free_ports(1)
         base = Program(self.node, "fixed", files(port))

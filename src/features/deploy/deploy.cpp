@@ -37,6 +37,22 @@ std::string line_of(const FailureReason& reason, const std::string& folder) {
   return line + reason.message.substr(0, reason.message.find('\n'));
 }
 
+/// Why the version in the folder has failed, while the one before it is starting again. That can take long.
+const FailureReason* failure_behind_recovery(DeployContext& node, const ServiceSlot& slot) {
+  const bool is_previous = slot.program_start && slot.is_recovering() &&
+                           slot.program_start->content != slot.offered_content &&
+                           !node.loader.is_busy(slot.folder);
+  return is_previous && slot.update_reason ? &*slot.update_reason : nullptr;
+}
+
+/// The last crash of the version in the folder. One with other variables than the running copy has does not count.
+const ServiceSlot::Crash* crash_of_installed(DeployContext& node, const ServiceSlot& slot) {
+  if (slot.running != nullptr) return slot.crash_of_running_version();
+  const bool is_same = slot.last_crash != nullptr && slot.last_crash->content == slot.offered_content &&
+                       !node.loader.is_busy(slot.folder);
+  return is_same ? slot.last_crash.get() : nullptr;
+}
+
 ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& name) {
   using State = ServiceKeeper::Loaded::State;
   const ServiceSlot* const slot = node.services.find_folder(name);
@@ -48,6 +64,8 @@ ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& nam
             .is_leaving = slot->activity == ServiceSlot::Activity::stopping};
   if (slot != nullptr && slot->waits_for_long_calls() && !node.loader.is_busy(name))
     return {.state = State::busy, .waits = slot->step, .waits_for_calls = true};
+  if (const FailureReason* const failure = slot == nullptr ? nullptr : failure_behind_recovery(node, *slot))
+    return {State::failed, line_of(*failure, name)};
   if (node.loader.is_busy(name) || (slot != nullptr && !slot->is_idle())) return {.state = State::busy};
   if (slot == nullptr) return {};
   if (slot->status == ServiceStatus::running)
@@ -65,22 +83,22 @@ void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeep
   loaded.late_traffic_at = late.at;
   loaded.is_stopping =
       slot.ending_versions > 0 || slot.is_halting() || slot.activity == ServiceSlot::Activity::stopping;
-  if (const auto& reason = slot.running != nullptr ? slot.update_reason : slot.reason)
+  loaded.is_recovering = slot.is_recovering();
+  const bool is_update = slot.running != nullptr || failure_behind_recovery(node, slot) != nullptr;
+  if (const auto& reason = is_update ? slot.update_reason : slot.reason)
     loaded.output = lines_after_cause(reason->message);
   // Unlike a disabled copy, it has to be replaced if its machine does not return.
   if (node.services.program_shutdown().is_stopped_for_reboot(slot.folder)) {
     loaded.state = ServiceKeeper::Loaded::State::busy;
     loaded.facts = {};
   }
+  if (slot.running == nullptr && slot.is_initializing() && slot.candidate != nullptr)
+    loaded.facts.is_warming_up = slot.candidate->settings().health.warm_up.count() > 0;
   if (slot.running == nullptr) return;
   loaded.program_digest = slot.program;
   if (node.loader.has_stopping_unit(slot.folder)) loaded.is_stopping = true;
   loaded.ends_with_node = !slot.running->instance().outlives_node();
   if (slot.running->is_unlisted()) loaded.facts.runs = false;
-  if (const ServiceSlot::Crash* const crash = slot.crash_of_running_version()) {
-    loaded.crashed_at = crash->at;
-    loaded.crash = crash->message;
-  }
   if (node.health.health_of(slot.service) == Health::healthy &&
       node.health.last_failure(slot.service).empty())
     loaded.healthy_since = slot.running_since;
@@ -116,27 +134,33 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) 
     loaded.detail = slot->disabled_reason;
   else
     loaded.detail = slot->reason ? line_of(*slot->reason, name) : slot->step;
+  if (const ServiceSlot::Crash* const crash = crash_of_installed(node, *slot)) {
+    loaded.crashed_at = crash->at;
+    loaded.crash = crash->message;
+  }
   if (slot->is_program) add_program_state(node, *slot, loaded);
   return loaded;
 }
 
-void reload_deployed(DeployContext& node, const std::string& name, ServiceKeeper::Done done) {
+void load_deployed(DeployContext& node, const std::string& name, ServiceKeeper::Load what,
+                   ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) {
-    (void)node.loader.reload(name);  // if this fails, the next scan finds the new folder
+    (void)node.loader.load_installed(name);  // if this fails, the next scan finds the new folder
     return done({});
   }
   std::chrono::milliseconds limit = longest_reload;
   if (slot->running != nullptr) limit += longest_program_change(slot->running->settings());
-  // A rollback or a newer version must be able to replace one that waits for long calls.
-  node.actions.run(
-      ServiceAction::reload, slot->service, limit,
-      [&node, name, done = std::move(done)](const Result<Value>& reloaded) mutable {
-        const ServiceSlot* const now = node.services.find_folder(name);
-        const bool lacks_lease = now != nullptr && now->lease != ServiceSlot::Lease::none;
-        done(reloaded || lacks_lease ? Result<void>() : fail(reloaded.error()));
-      },
-      ServiceActions::Until::long_wait);
+  auto finish = [&node, name, done = std::move(done)](const Result<Value>& reloaded) mutable {
+    const ServiceSlot* const now = node.services.find_folder(name);
+    const bool lacks_lease = now != nullptr && now->lease != ServiceSlot::Lease::none;
+    done(reloaded || lacks_lease ? Result<void>() : fail(reloaded.error()));
+  };
+  if (what == ServiceKeeper::Load::installed)
+    return node.actions.load_installed(slot->service, limit, std::move(finish));
+  // A rollback or a newer version must be able to replace one that waits for long calls, or for a slow start.
+  node.actions.run(ServiceAction::reload, slot->service, limit, std::move(finish),
+                   ServiceActions::Until::long_wait);
 }
 
 void check_service_health(DeployContext& node, const std::string& name, ServiceKeeper::Done done) {
@@ -183,7 +207,8 @@ class DeployFeature final : public Feature {
                   [this](std::string_view to, std::string_view hash) { return may_download(to, hash); }),
         keeper_(node.loop, node.log, versions_,
                 {.loaded = std::bind_front(&loaded_copy, std::ref(node)),
-                 .reload = std::bind_front(&reload_deployed, std::ref(node)),
+                 .load = std::bind_front(&load_deployed, std::ref(node)),
+                 .expect_change = [&node](const std::string& name) { node.loader.expect_change(name); },
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
         replicas_(node, store, versions_.fetches()),
         table_(node),

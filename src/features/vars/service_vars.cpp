@@ -161,8 +161,12 @@ void ServiceVars::update() {
       stopped_ = reader.first;
     return has_left;
   });
-  for (auto& [folder, reader] : readers_)
-    if (!node_.is_stopping && !is_busy(folder)) update(*node_.services.find_folder(folder), reader);
+  for (auto& [folder, reader] : readers_) {
+    const ServiceSlot& slot = *node_.services.find_folder(folder);
+    // A new value may be what a program lacks that hangs in its start.
+    const bool can_interrupt = slot.is_recovering() && !node_.loader.is_busy(folder);
+    if (!node_.is_stopping && (!is_busy(folder) || can_interrupt)) update(slot, reader);
+  }
 }
 
 /// A program gets every new value by a new start, and so does a service that is not running.

@@ -24,6 +24,16 @@ FailureReason program_failure(const std::exception_ptr& thrown) {
   return {"start", exception_text(thrown), {}, 0, 0, {}};
 }
 
+bool is_start_timeout(const std::exception_ptr& thrown) {
+  try {
+    std::rethrow_exception(thrown);
+  } catch (const Error& error) {
+    return error.code() == Errc::timeout;
+  } catch (...) {
+    return false;
+  }
+}
+
 FailureReason initialize_failure(std::string message) {
   return {"initialize", std::move(message), {}, 0, 0, {}};
 }
@@ -135,6 +145,7 @@ void LiveService::initialize(std::function<void(std::optional<FailureReason>)> d
     starting_ = false;
     if (leaked_) return;
     stop_time_limit();
+    if (!interruption_ && error && is_start_timeout(error)) interruption_ = Stop::timeout;
     std::optional<FailureReason> failure;
     if (!abort_reason_.empty())
       failure = initialize_failure(abort_reason_);
@@ -156,6 +167,20 @@ std::weak_ptr<Instant> LiveService::unlist() {
   return linger_end_;
 }
 
+bool LiveService::resume() {
+  if (linger_timer_ == 0) return false;
+  executor_.cancel(std::exchange(linger_timer_, 0));
+  linger_end_.reset();
+  on_retired_ = nullptr;
+  runtime_.set_status(ServiceStatus::running);
+  return true;
+}
+
+void LiveService::set_start_limit(const StartLimit& limit) {
+  times_.start += limit.time - settings_.start;
+  instance_->set_start_limit(limit.time, limit.name);
+}
+
 void LiveService::cancel_initialize() {
   if (starting_) abort_start(Stop::cancelled, "initialize() was cancelled");
 }
@@ -163,6 +188,7 @@ void LiveService::cancel_initialize() {
 void LiveService::abort_start(Stop why, std::string message) {
   if (!abort_reason_.empty()) return;
   abort_reason_ = std::move(message);
+  interruption_ = why;
   task_->stop(why);
   start_time_limit(times_.after_cancel, [this] {
     leak("initialize() kept running after it was cancelled");
@@ -215,9 +241,10 @@ bool LiveService::is_finishing_timers() const {
 
 /// Every call has a deadline, so the wait ends.
 void LiveService::wait_for_calls(Instant since) {
+  linger_timer_ = 0;
   if (needs_cleanup_ && is_lingering()) {
-    executor_.post_at(executor_.clock().now() + long_drain_poll_interval,
-                      [this, since] { wait_for_calls(since); });
+    linger_timer_ = executor_.post_at(executor_.clock().now() + long_drain_poll_interval,
+                                      [this, since] { wait_for_calls(since); });
     return;
   }
   if (running_calls() == 0) return end_tasks();

@@ -22,6 +22,7 @@
 #include "framework/service_instance.hpp"
 #include "framework/service_runtime.hpp"
 #include "framework/service_settings.hpp"
+#include "framework/start_limits.hpp"
 
 namespace p2p {
 
@@ -69,6 +70,12 @@ class LiveService {
   [[nodiscard]] std::weak_ptr<Instant> unlist();
   [[nodiscard]] bool is_unlisted() const noexcept { return linger_end_ != nullptr; }
   [[nodiscard]] bool is_lingering() const { return is_unlisted() && executor_.clock().now() < *linger_end_; }
+  /// Undoes `retire` and `unlist` for a program that still lingers. False when it is too late.
+  [[nodiscard]] bool resume();
+  /// For a program, before `initialize`.
+  void set_start_limit(const StartLimit& limit);
+  /// Why `initialize` has failed, if it was interrupted: Stop::timeout or Stop::cancelled.
+  [[nodiscard]] std::optional<Stop> interruption() const noexcept { return interruption_; }
   /// As in ServiceInstance.
   void precheck(std::uint16_t own_port, std::function<void(std::optional<FailureReason>)> done);
 
@@ -158,9 +165,10 @@ class LiveService {
   std::unique_ptr<ServiceTask> task_;
   std::function<void(std::optional<FailureReason>)> on_initialized_;
   std::function<void(End)> on_retired_;
-  Executor::TimerId limit_timer_ = 0;
+  Executor::TimerId limit_timer_ = 0, linger_timer_ = 0;
   std::shared_ptr<Instant> linger_end_;
   std::string abort_reason_;  // why initialize() was cancelled
+  std::optional<Stop> interruption_;
   bool is_drain_limited_ = false;
   bool starting_ = false, needs_cleanup_ = true, keep_loaded_ = false, leaked_ = false;
 };

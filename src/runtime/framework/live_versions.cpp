@@ -38,6 +38,14 @@ void LiveVersions::retire(std::unique_ptr<LiveService> live, bool cleanup, Job t
                   });
 }
 
+std::unique_ptr<LiveService> LiveVersions::take_back(std::uint64_t number) {
+  const auto place = std::ranges::find(retiring_, number, &LiveService::number);
+  if (place == retiring_.end() || !(*place)->resume()) return nullptr;
+  std::unique_ptr<LiveService> live = std::move(*place);
+  retiring_.erase(place);
+  return live;
+}
+
 /// Destroys a version that has retired, unless its code may still run.
 void LiveVersions::release(const LiveService* retired, LiveService::End end) {
   const auto place = std::find_if(retiring_.begin(), retiring_.end(),

@@ -27,6 +27,8 @@ class LiveVersions {
   [[nodiscard]] std::unique_ptr<LiveService> create(ServiceOffer offer);
   /// Ends `live` in the background, and then runs `then`, which may be empty. `cleanup` is as in LiveService::retire.
   void retire(std::unique_ptr<LiveService> live, bool cleanup, Job then);
+  /// Returns the program with this number if it still lingers, and otherwise null. The `then` of its `retire` never runs.
+  [[nodiscard]] std::unique_ptr<LiveService> take_back(std::uint64_t number);
   /// Keeps a version that did not stop, and counts it as leaked.
   void leak(std::unique_ptr<LiveService> live);
   /// Keeps a version that has stopped, because threads that it left behind may use its logger. It is not counted.

@@ -14,7 +14,7 @@ inline constexpr std::chrono::minutes longest_program_unpacking{10};
 [[nodiscard]] inline std::chrono::milliseconds longest_program_change(const ServiceSettings& settings) {
   if (!settings.process.program) return {};
   return longest_listing_confirmation + settings.process.program->linger +
-         2 * (settings.stop + settings.start);
+         2 * (settings.stop + settings.start + settings.health.warm_up);
 }
 
 }  // namespace p2p

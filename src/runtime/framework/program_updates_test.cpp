@@ -22,6 +22,7 @@ struct ProgramWorld {
   std::map<std::string, int> seen{};
   std::string host = "127.0.0.1";
   bool is_database_down = false;
+  milliseconds time_to_load{0};  // for each start
 
   [[nodiscard]] Instant now() const { return node->executor.clock().now(); }
   milliseconds up_to(unsigned most) { return milliseconds(random() % most); }
@@ -53,7 +54,12 @@ struct PlayedProcess : BaseService {
     EXPECT_TRUE(overlaps || world.alive.empty()) << "started beside another version";
     ++world.seen[world.alive.size() > 1 ? "three versions" : "start"];
     world.alive.insert(number);
-    co_await sleep(Duration{std::chrono::nanoseconds(world.up_to(3000)).count()});
+    const milliseconds needed = world.time_to_load + world.up_to(3000);
+    co_await sleep(Duration{std::chrono::nanoseconds(std::min(needed, start_limit)).count()});
+    if (needed > start_limit) {
+      end();
+      throw Error(Errc::timeout, "it is too slow");
+    }
     if (is_bad || world.is_database_down || config["KEY"] == Value("bad")) {
       end();
       throw std::runtime_error("it answers 500");
@@ -72,6 +78,7 @@ struct PlayedProcess : BaseService {
   ProgramWorld& world;
   const std::uint16_t number = ++world.last_number;
   const std::string host = world.host;
+  milliseconds start_limit{0};
   bool is_bad, overlaps = false, has_passed = false;
 };
 
@@ -93,6 +100,9 @@ struct PlayedProgram final : ServiceInstance {
   }
   void configure_program(const ServiceSettings& settings) override {
     process->overlaps = settings.reload == ReloadMode::overlap;
+  }
+  void set_start_limit(milliseconds limit, const std::string& /*name*/) override {
+    process->start_limit = limit;
   }
   Task<> precheck(std::uint16_t /*own_port*/) override {
     if (files == "missing") throw std::runtime_error("it is not installed");
@@ -248,6 +258,101 @@ TEST(ProgramUpdates, the_last_good_version_is_tried_every_30_seconds_until_its_d
   play.wait(std::chrono::seconds(34));
   EXPECT_EQ(play.files(), "good");
   EXPECT_EQ(play.node.update("shop"), "it answers 500");
+}
+
+/// Until the new version has replaced the old one, which then lingers.
+void wait_for_switch(ProgramPlay& play) {
+  const std::uint16_t before = play.world.listed();
+  for (int step = 0; step < 100 && play.world.listed() == before; ++step) play.wait(milliseconds(50));
+  play.wait(milliseconds(500));
+  ASSERT_NE(play.world.listed(), before);
+}
+
+TEST(ProgramUpdates, the_old_process_is_listed_again_if_its_update_exits_while_it_lingers) {
+  ProgramPlay play;
+  play.offer("good", true);
+  play.wait();
+  const std::uint16_t old_process = play.world.listed();
+  play.forbids_gaps = true;
+  play.offer("good 2", true);
+  wait_for_switch(play);
+  play.crash();
+  play.wait();
+  EXPECT_EQ(play.node.update("shop"), "it was killed");
+  play.offer("good", true);  // the rollback
+  play.wait();
+  EXPECT_EQ(play.world.listed(), old_process);
+  EXPECT_EQ(play.world.seen["start"], 2);
+  EXPECT_TRUE(play.slot()->is_idle() && !play.slot()->update_reason);
+}
+
+TEST(ProgramUpdates, a_value_is_refused_if_the_program_exits_while_the_old_process_lingers) {
+  ProgramPlay play;
+  play.offer("good", true);
+  play.wait();
+  const std::uint16_t old_process = play.world.listed();
+  std::string refusal;
+  play.node.services.settings_changes().change_config(
+      "shop", Value{{"KEY", "new"}}, [&](const FailureReason& reason) { refusal = reason.message; });
+  wait_for_switch(play);
+  play.crash();
+  play.wait();
+  EXPECT_EQ(refusal, "it was killed");
+  EXPECT_EQ(play.world.listed(), old_process);
+}
+
+TEST(ProgramUpdates, an_old_process_that_has_exited_too_is_not_listed_again) {
+  ProgramPlay play;
+  play.offer("good", true);
+  play.wait();
+  auto& old_program = static_cast<PlayedProgram&>(play.slot()->running->instance());
+  play.offer("good 2", true);
+  wait_for_switch(play);
+  old_program.process->end();
+  std::exchange(old_program.crashed, {})("it was killed");
+  play.crash();
+  play.wait();
+  EXPECT_EQ(play.files(), "good 2");
+}
+
+TEST(ProgramUpdates, a_version_that_has_run_gets_the_time_that_it_needs_and_a_new_one_does_not) {
+  ProgramPlay play;
+  play.offer("good", false);
+  play.wait();
+  play.world.time_to_load = std::chrono::minutes(3);
+  play.crash();
+  play.wait(std::chrono::seconds(45));
+  EXPECT_EQ(play.node.reason("shop"), "it is too slow; its next start gets 1m");
+  EXPECT_TRUE(play.slot()->is_recovering() && play.node.services.is_settled());
+  play.offer("good", false);
+  play.wait(std::chrono::minutes(7));
+  EXPECT_EQ(play.files(), "good");
+  EXPECT_EQ(play.world.seen["start"], 5);
+
+  play.offer("good 2", false);
+  play.wait(std::chrono::minutes(5));
+  EXPECT_EQ(play.node.update("shop"),
+            "it is too slow; if a new version needs longer, raise health.warm_up in service.toml");
+  EXPECT_EQ(play.files(), "good");
+  EXPECT_EQ(play.world.seen["start"], 7) << "the old version has needed a single attempt";
+}
+
+TEST(ProgramUpdates, neither_an_update_nor_a_restart_waits_for_a_start_that_hangs) {
+  ProgramPlay play;
+  play.offer("good", false);
+  play.wait();
+  for (const std::string files : {"good", "good 2"}) {
+    play.world.time_to_load = std::chrono::hours(24);
+    play.crash();
+    play.wait(std::chrono::minutes(20));
+    play.world.time_to_load = {};
+    if (files == "good")
+      EXPECT_TRUE(play.node.services.restart("shop"));
+    else
+      play.offer(files, false);
+    play.wait(std::chrono::seconds(40));
+    EXPECT_EQ(play.files(), files);
+  }
 }
 
 TEST(ProgramUpdates, a_program_restarts_once_when_the_address_of_its_node_changes) {

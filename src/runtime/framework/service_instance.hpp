@@ -104,6 +104,8 @@ class ServiceInstance {
   // Only for programs.
   [[nodiscard]] virtual ProgramProcess program() const { return {}; }
   virtual void configure_program(const ServiceSettings& /*settings*/) {}
+  /// Replaces `timeouts.start`, after `configure_program`. `name` says in messages where the limit comes from.
+  virtual void set_start_limit(std::chrono::milliseconds /*limit*/, const std::string& /*name*/) {}
   /// Throws if it cannot start even after the running version has ended, which has `own_port`.
   [[nodiscard]] virtual Task<> precheck(std::uint16_t /*own_port*/) { co_return; }
   virtual void signal_endpoints_changed(std::int64_t /*change*/) {}

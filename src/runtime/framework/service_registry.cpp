@@ -78,6 +78,7 @@ void ServiceRegistry::report_failure(const std::string& folder, FailureReason re
   finisher_.cancel_finishing(at);  // its candidate is no longer what the folder has
   at.folder_differs = true;
   at.offered_content.clear();
+  if (!at.is_initializing() && !at.last_good) at.program_start.reset();
   const Origin of_candidate = std::exchange(at.origin, Origin::folder);
   failures_.reject(at, std::move(reason));
   at.origin = of_candidate;
@@ -87,6 +88,7 @@ void ServiceRegistry::report_start_failure(const std::string& folder, FailureRea
   Slot& at = slots_.get_or_add(folder);
   const bool is_retry = std::exchange(at.is_retry, false) && at.running == nullptr && at.is_idle();
   if (is_stopping_) return;
+  if (is_retry) at.program_start.reset();
   if (is_retry) return failures_.schedule_restart(at, std::move(reason));
   report_failure(folder, reason);
   if (at.status == ServiceStatus::failed) failures_.give_up(at, std::move(reason.message));
@@ -137,6 +139,7 @@ void ServiceRegistry::disable(const std::string& folder, std::string why, Slot::
 void ServiceRegistry::stop_service(Slot& at) {
   at.applying.reset();
   at.last_good = nullptr;
+  at.program_start.reset();
   failures_.cancel_retry(at);
   finisher_.cancel_finishing(at);
   if (at.is_halting()) return;  // `on_halted` checks `order`
@@ -253,6 +256,7 @@ void ServiceRegistry::stop_next() {
 bool ServiceRegistry::is_settled() const {
   return std::none_of(slots_.begin(), slots_.end(), [](const auto& entry) {
     const Slot& at = *entry.second;
+    if (at.program_start && at.program_start->limit.is_extended) return false;
     return at.running == nullptr && at.status == ServiceStatus::starting && !at.has_waited_long &&
            at.held_generation == nullptr && at.step != manual_start_step && at.lease == Slot::Lease::none;
   });

@@ -32,6 +32,7 @@
 #include "framework/service_slot.hpp"
 #include "framework/settings_changes.hpp"
 #include "framework/slot_table.hpp"
+#include "framework/start_limits.hpp"
 
 namespace p2p {
 
@@ -78,7 +79,8 @@ class ServiceRegistry {
   void forget_failed_update(const std::string& folder);
 
   /// Stops the service and starts it again with a new object of the same code; calls wait meanwhile. A script is
-  /// loaded again instead. False when it is not running or is being reloaded.
+  /// loaded again instead, and the start of a program that is recovering begins anew. Otherwise false when it is not running or is
+  /// being reloaded.
   [[nodiscard]] bool restart(const std::string& folder);
   /// Requests that the folder's service is loaded again.
   void request_reload(const std::string& folder) {
@@ -95,7 +97,8 @@ class ServiceRegistry {
   void stop_all(Job done);
   [[nodiscard]] bool is_stopping() const noexcept { return is_stopping_; }
 
-  /// True once no service is starting any more; one that has waited 30 s for a dependency does not count.
+  /// True once no service is starting any more; one that has waited 30 s for a dependency, or has an extended
+  /// limit for its start, does not count.
   [[nodiscard]] bool is_settled() const;
   [[nodiscard]] std::size_t count(ServiceStatus status) const;
   /// The JSON of GET /local/services: name -> {status, info, methods, ...}.
@@ -117,6 +120,7 @@ class ServiceRegistry {
   [[nodiscard]] const ProgramListings& program_listings() const noexcept { return listings_; }
   [[nodiscard]] const LiveVersions& versions() const noexcept { return versions_; }
   [[nodiscard]] ServiceFailures& failures() noexcept { return failures_; }
+  [[nodiscard]] StartLimits& start_limits() noexcept { return start_limits_; }
   [[nodiscard]] DependencyWaits& dependency_waits() noexcept { return waits_; }
   [[nodiscard]] NameClaims& name_claims() noexcept { return name_claims_; }
   [[nodiscard]] SettingsChanges& settings_changes() noexcept { return settings_changes_; }
@@ -147,6 +151,16 @@ class ServiceRegistry {
   void on_initialized(Slot& at, std::optional<FailureReason> failure);
   void on_start_failed(Slot& at, FailureReason failure, bool rolled_back);
   void start_queued_change(Slot& at);
+
+  // The time that a program has for its start (service_registry_programs.cpp).
+  void limit_start(Slot& at);
+  void end_start(Slot& at, std::optional<FailureReason>& failure);
+  [[nodiscard]] bool recovery_takes(Slot& at, const ServiceOffer& offer);
+  [[nodiscard]] bool restart_recovery(Slot& at);
+
+  // A program's return to the version before (service_registry_programs.cpp).
+  static void note_predecessor(Slot& at);
+  [[nodiscard]] bool return_to_predecessor(Slot& at, const FailureReason& crash);
 
   // The switch to the candidate.
   void switch_to_candidate(Slot& at, bool rolled_back);
@@ -196,6 +210,7 @@ class ServiceRegistry {
   SettingsChanges settings_changes_;
   FolderReports folder_reports_;
   ProgramShutdown shutdown_;
+  StartLimits start_limits_;
 
   Job on_stopped_;
 };

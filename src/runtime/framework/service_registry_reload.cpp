@@ -138,6 +138,7 @@ void ServiceRegistry::offer(const std::string& folder, std::unique_ptr<ServiceIn
   finisher_.cancel_finishing(at);
   at.offered_content = instance->content_hash();
   ServiceOffer offer{std::move(instance), std::move(settings)};
+  if (recovery_takes(at, offer)) return;
   if (at.activity == Activity::idle && at.queued == nullptr) return make_candidate(at, std::move(offer));
   at.queue(std::move(offer));
   // a candidate that only waits for dependencies is replaced at once
@@ -198,6 +199,7 @@ void ServiceRegistry::prepare_candidate(Slot& at, const std::string& name, Servi
   if (auto missing = fill_in_vars(at, name, offer)) {
     offer.instance->unload();
     if (offer.origin == Origin::folder) at.folder_differs = true;
+    at.program_start.reset();
     return failures_.reject(at, *std::move(missing));
   }
   if (discard_if_running(at, offer)) return;
@@ -329,6 +331,7 @@ void ServiceRegistry::start(Slot& at, Activity how) {
                  failure->message);
   at.activity = how;
   at.step = "initialize";
+  limit_start(at);
   if (at.running == nullptr) publisher_.publish(at, ServiceStatus::starting);
   at.candidate->initialize(
       [this, &at](std::optional<FailureReason> failure) { on_initialized(at, std::move(failure)); });
@@ -336,7 +339,10 @@ void ServiceRegistry::start(Slot& at, Activity how) {
 
 void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> failure) {
   const bool rolled_back = std::exchange(at.activity, Activity::idle) == Activity::rolling_back;
-  const bool cancelled = at.order != Order::run || is_stopping_;
+  const bool is_replaced = at.queued != nullptr && at.candidate->program() != nullptr &&
+                           at.candidate->interruption() == Stop::cancelled;
+  const bool cancelled = at.order != Order::run || is_stopping_ || is_replaced;
+  end_start(at, failure);
   if (!failure && !cancelled) {
     switch_to_candidate(at, rolled_back);
     return start_queued_change(at);
@@ -350,7 +356,7 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
   if (!cancelled && at.halted != nullptr && at.halted->instance().has_loaded_code())
     return roll_back(at, *std::move(failure));
   if (at.halted != nullptr) versions_.retire(std::move(at.halted), false, {});
-  if (failure) on_start_failed(at, *std::move(failure), rolled_back);
+  if (failure && !is_replaced) on_start_failed(at, *std::move(failure), rolled_back);
   start_queued_change(at);
 }
 
@@ -391,6 +397,7 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
       return failures_.reject(at, *std::move(failure));
     }
   }
+  note_predecessor(at);
   std::unique_ptr<LiveService> before = std::exchange(at.running, std::move(at.candidate));
   const bool is_reload = before != nullptr || at.halted != nullptr;
   record_switch(at, rolled_back);
@@ -408,8 +415,12 @@ void ServiceRegistry::record_switch(Slot& at, bool rolled_back) {
   at.reason.reset();
   at.has_given_up = false;
   if (at.origin == Origin::renewal) failures_.cancel_retry(at);
-  if (!rolled_back && at.origin != Origin::renewal) at.update_reason.reset();
-  if (!rolled_back && at.origin == Origin::folder) at.folder_differs = false;
+  // A retry may have started the very version whose first start has failed.
+  const bool is_offered =
+      at.origin == Origin::folder ||
+      (at.origin == Origin::renewal && at.running->instance().content_hash() == at.offered_content);
+  if (!rolled_back && (is_offered || at.origin == Origin::restart)) at.update_reason.reset();
+  if (!rolled_back && is_offered) at.folder_differs = false;
   at.on_refusal = nullptr;
   remember_program(at);
   at.running->instance().record_as_serving();
@@ -490,6 +501,7 @@ bool ServiceRegistry::restart(const std::string& folder) {
   Slot* const found = slots_.of_folder(folder);
   if (is_stopping_ || found == nullptr) return false;
   Slot& at = *found;
+  if (at.is_recovering() && at.is_initializing()) return restart_recovery(at);
   if (at.running == nullptr || !at.is_idle()) return false;
   ++at.restarts;
   if (at.running->program() != nullptr) {
@@ -594,16 +606,17 @@ void ServiceRegistry::on_process_exit(const std::string& folder, std::uint64_t n
   Slot* const found = slots_.of_folder(folder);
   if (is_stopping_ || found == nullptr) return;
   Slot& at = *found;
+  if (at.predecessor && at.predecessor->number == number) at.predecessor.reset();
   if (at.running == nullptr || at.running->number() != number) return;
   at.applying.reset();
   const bool is_program = at.running->program() != nullptr;
-  if (is_program)
-    at.last_crash = std::make_unique<Slot::Crash>(executor_.clock().now(), why,
-                                                  std::string(at.running->instance().content_hash()),
-                                                  at.running->settings().config);
-  versions_.retire(std::move(at.running), false, {});
   FailureReason reason{"run", is_program ? why : "its process " + why, {}, 0, 0, {}};
+  at.last_crash = std::make_unique<Slot::Crash>(executor_.clock().now(), reason.message,
+                                                std::string(at.running->instance().content_hash()),
+                                                at.running->settings().config);
+  versions_.retire(std::move(at.running), false, {});
   if (at.activity == Activity::idle && at.queued == nullptr) {
+    if (return_to_predecessor(at, reason)) return;
     at.origin = Origin::renewal;
     at.is_program = is_program;
     return failures_.schedule_restart(at, std::move(reason));

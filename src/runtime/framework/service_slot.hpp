@@ -142,7 +142,22 @@ struct ServiceSlot {
     std::string message, content;  ///< the content hash of its version
     Value config;
   };
-  std::unique_ptr<Crash> last_crash;
+  std::unique_ptr<Crash> last_crash;  ///< also of other services in a process of their own
+  /// The version that `running` has replaced. It serves again if `running` exits while it lingers.
+  struct Predecessor {
+    std::uint64_t number = 0;
+    std::string loaded_at;
+    ServiceOffer::Origin replaced_by = ServiceOffer::Origin::folder;
+    std::function<void(const FailureReason&)> on_refusal;  ///< of that update
+  };
+  std::optional<Predecessor> predecessor;
+  /// The start of a program. It is kept until the next attempt if that gets more time.
+  struct Start {
+    std::string content, version;  ///< its content hash, and its program_version
+    StartLimit limit;
+    Instant began{};
+  };
+  std::optional<Start> program_start;
   ServiceOffer::Origin origin = ServiceOffer::Origin::folder;  ///< of the last candidate
   bool is_program = false;                                     ///< the last candidate
   bool folder_differs = false;                                 ///< from the running version
@@ -173,9 +188,14 @@ struct ServiceSlot {
   [[nodiscard]] bool is_initializing() const noexcept {
     return activity == Activity::starting || activity == Activity::rolling_back;
   }
+  /// Whether nothing serves, and a program that has run with the same files and variables is starting, or is about to get
+  /// more time for that. This can take hours, so a change does not wait for it.
+  [[nodiscard]] bool is_recovering() const noexcept {
+    return running == nullptr && program_start && program_start->limit.has_run;
+  }
   /// Of the program that is to get new requests, if it has a port. HealthChecker knows whether it is healthy.
   [[nodiscard]] std::optional<ProgramListing> listing() const;
-  /// The last one, if the program that runs now has the same files and variables; otherwise null.
+  /// The last one, if the version that runs now has the same files and variables; otherwise null.
   [[nodiscard]] const Crash* crash_of_running_version() const;
   /// Queues `offer`, replacing one that was queued before.
   void queue(ServiceOffer offer);

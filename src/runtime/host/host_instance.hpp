@@ -68,6 +68,9 @@ class HostInstance final : public ServiceInstance {
     return program_ ? program_->process() : ProgramProcess();
   }
   void configure_program(const ServiceSettings& settings) override;
+  void set_start_limit(std::chrono::milliseconds limit, const std::string& name) override {
+    if (program_ != nullptr) program_->set_start_limit(limit, name);
+  }
   [[nodiscard]] Task<> precheck(std::uint16_t own_port) override { return program_->precheck(own_port); }
   void signal_endpoints_changed(std::int64_t change) override {
     if (program_ != nullptr) program_->signal_endpoints_changed(change);

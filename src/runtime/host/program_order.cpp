@@ -66,7 +66,8 @@ Value to_value(const ProgramOrder& order) {
                {"start_ms", order.start_timeout.count()},
                {"stop_ms", order.stop_timeout.count()},
                {"check_ms", order.check_timeout.count()},
-               {"trial_ms", order.trial.count()}};
+               {"trial_ms", order.trial.count()},
+               {"start_limit", order.start_limit}};
 }
 
 Result<ProgramOrder> parse_program_order(const Value& document) try {
@@ -86,6 +87,7 @@ Result<ProgramOrder> parse_program_order(const Value& document) try {
       .stop_timeout = order_number<milliseconds>(document["stop_ms"], max_order_ms),
       .check_timeout = order_number<milliseconds>(document["check_ms"], max_order_ms),
       .trial = order_number<milliseconds>(document["trial_ms"], max_order_ms)};
+  if (document["start_limit"].is_string()) order.start_limit = document["start_limit"].as_string();
   if (order.settings.run.empty()) return fail(Errc::invalid_params, "the node has named no program to run");
   return order;
 } catch (const Error& error) {

@@ -15,7 +15,8 @@ struct ProgramOrder {
   std::uint16_t port = 0;      ///< 0: none
   ProgramVariables variables{};
   std::chrono::milliseconds start_timeout{30'000}, stop_timeout{30'000}, check_timeout{5'000};
-  std::chrono::milliseconds trial{0};  ///< if set, a second check must pass this long after the first
+  std::chrono::milliseconds trial{0};          ///< if set, a second check must pass this long after the first
+  std::string start_limit = "timeouts.start";  ///< where `start_timeout` comes from, for messages
 
   [[nodiscard]] bool operator==(const ProgramOrder&) const = default;
 };

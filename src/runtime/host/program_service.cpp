@@ -31,6 +31,11 @@ void ProgramService::configure(const ServiceSettings& settings, const std::strin
              hex(as_text(sha256(json::dump(settings.config)))).substr(0, digits);
 }
 
+void ProgramService::set_start_limit(std::chrono::milliseconds limit, const std::string& name) {
+  order_.start_timeout = limit;
+  order_.start_limit = name;
+}
+
 Task<> ProgramService::precheck(std::uint16_t own_port) {
   ProgramOrder order = order_;
   if (order.port == own_port) order.port = 0;
@@ -74,6 +79,7 @@ bool ProgramService::was_started_with(const Value& variables) const {
 }
 
 void ProgramService::record_as_serving() const {
+  if (port_) host().launch().ports->note_serving(host().launch().folder, version_, *port_);
   if (const auto& write = host().launch().record.write; write && host().unit() != nullptr)
     write(host().unit()->runner(), {order_.host, order_.port, digest_of(config)});
 }
@@ -110,7 +116,6 @@ Task<> ProgramService::initialize_process() {
   // It may have missed a change, or have failed to load one under the previous node.
   if (launch.adopted && order_.settings.endpoints_signal != 0 && reload_.wanted == 0)
     signal_endpoints_changed(EndpointsReload::first_change);
-  if (port_) launch.ports->note_serving(launch.folder, version_, *port_);
 }
 
 }  // namespace p2p

@@ -19,6 +19,7 @@ class ProgramService final : public HostedService {
   /// Call it first. `content` is the digest of the program's files.
   void configure(const ServiceSettings& settings, const std::string& content);
   /// As in ServiceInstance.
+  void set_start_limit(std::chrono::milliseconds limit, const std::string& name);
   [[nodiscard]] Task<> precheck(std::uint16_t own_port);
   void signal_endpoints_changed(std::int64_t change);
   [[nodiscard]] EndpointsReload endpoints_reload() const;

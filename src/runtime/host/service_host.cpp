@@ -464,7 +464,8 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
 void ServiceHost::on_program_failed(const Value& params) {
   program_failure_ = program_failure_text(params);
   fail_start({Errc::unavailable, program_failure_});
-  on_response(start_call_id, fail(Errc::unavailable, program_failure_));
+  const Errc code = params["timed_out"] == Value(true) ? Errc::timeout : Errc::unavailable;
+  on_response(start_call_id, fail(code, program_failure_));
 }
 
 /// Logs the traceback line by line, because the log escapes line ends.

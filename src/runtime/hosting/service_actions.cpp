@@ -27,7 +27,8 @@ bool ends_admin_commands(Role role, ServiceAction action, const ServiceSlot* slo
 }
 
 bool begins_later(ServiceAction action, const ServiceSlot& slot) {
-  return action == ServiceAction::restart && !slot.is_idle();
+  return action == ServiceAction::restart && !slot.is_idle() &&
+         !(slot.is_recovering() && slot.is_initializing());
 }
 
 bool loads_folder(ServiceAction action, const ServiceSlot& slot) {
@@ -88,12 +89,23 @@ void ServiceActions::run(ServiceAction action, std::string_view service, std::ch
   const bool later = begins_later(action, *slot);
   if (!later)
     if (auto begun = begin(action, *slot); !begun) return done(fail(std::move(begun.error())));
-  PendingAction& waiting = pending_[folder];
-  waiting.action = action;
-  waiting.until = until;
-  waiting.has_started = !later;
-  waiting.service = service;
-  waiting.done = std::move(done);
+  wait_for(folder, {action, until, std::string(service), std::move(done), 0, !later}, limit);
+}
+
+void ServiceActions::load_installed(std::string_view service, std::chrono::milliseconds limit, Done done) {
+  const Result<const ServiceSlot*> found = find_free(service);
+  if (!found) return done(fail(found.error()));
+  const std::string folder = (*found)->folder;
+  if (auto possible = check_begin(ServiceAction::reload, **found); !possible)
+    return done(fail(possible.error()));
+  if (!folder_.load_installed(folder))
+    return done(fail(Errc::service_not_found, "the folder " + folder + " no longer exists"));
+  wait_for(folder, {ServiceAction::reload, Until::long_wait, std::string(service), std::move(done)}, limit);
+}
+
+void ServiceActions::wait_for(const std::string& folder, PendingAction action,
+                              std::chrono::milliseconds limit) {
+  PendingAction& waiting = pending_[folder] = std::move(action);
   waiting.timer = loop_.post_at(loop_.clock().now() + limit, [this, folder, limit] {
     const auto late = pending_.find(folder);
     if (late == pending_.end()) return;
@@ -188,7 +200,8 @@ void ServiceActions::check_finished(const std::string& folder) {
   const auto waiting = pending_.find(folder);
   if (waiting == pending_.end() || folder_.is_busy(folder)) return;
   if (const ServiceSlot* slot = registry_.find_folder(folder);
-      waiting->second.until == Until::long_wait && slot != nullptr && slot->waits_for_long_calls())
+      waiting->second.until == Until::long_wait && slot != nullptr &&
+      (slot->waits_for_long_calls() || slot->is_recovering()))
     return finish(folder, registry_.describe(slot->service));
   // A dependency may never start, and a rollback must be able to replace the version that waits for it.
   if (const ServiceSlot* slot = registry_.find_folder(folder);

@@ -5,7 +5,8 @@
 //   reload    reads and loads the folder again even if nothing has changed. Also for failed services, and for
 //             changes that wait because of reload = "manual"
 //   restart   stops the service, then starts the same code without its old state. A service that does not
-//             run is reloaded. If it is being loaded or reconfigured, the restart begins afterwards
+//             run is reloaded. If it is being loaded or reconfigured, the restart begins afterwards,
+//             except that the start of a program that is recovering (service_slot.hpp) begins anew
 //   disable   stops the service until `enable`, also across restarts of the node
 //   enable    starts it again
 //
@@ -46,11 +47,15 @@ class ServiceActions {
 
   enum class Until {
     finished,
-    long_wait  ///< it also ends, without an error, when only long calls of the old version delay it
+    /// It also ends, without an error, when only long calls of the old version delay it, or a program is recovering.
+    long_wait
   };
   /// `done` is called exactly once, possibly before this returns.
   void run(ServiceAction action, std::string_view service, std::chrono::milliseconds limit, Done done,
            Until until = Until::finished);
+
+  /// A reload with Until::long_wait, for files that a deployment has installed (ServiceLoader::load_installed).
+  void load_installed(std::string_view service, std::chrono::milliseconds limit, Done done);
 
   /// Keeps operators from ending the commands of administrators, which `system` runs.
   struct SystemGuard {
@@ -75,6 +80,7 @@ class ServiceActions {
   };
 
   [[nodiscard]] Result<const ServiceSlot*> find_free(std::string_view service) const;
+  void wait_for(const std::string& folder, PendingAction action, std::chrono::milliseconds limit);
   [[nodiscard]] Result<void> close_system(const ServiceSlot& slot);
   [[nodiscard]] Result<void> check_begin(ServiceAction action, const ServiceSlot& slot) const;
   [[nodiscard]] Result<void> begin(ServiceAction action, const ServiceSlot& slot);

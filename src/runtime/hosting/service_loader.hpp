@@ -23,6 +23,11 @@ class ServiceLoader {
   /// The same on the operator's request. Also loads a version that has crashed a node while loading, or that
   /// waits because of reload = "manual". False when the folder does not exist.
   [[nodiscard]] virtual bool reload(const std::string& folder) = 0;
+  /// A deployment has changed the folder. Its files are loaded once, whoever notices them first (installation_load.hpp).
+  /// False when the folder is not known yet; it is then loaded when it is found.
+  [[nodiscard]] virtual bool load_installed(const std::string& folder) = 0;
+  /// A deployment is about to change single files of the folder. Only a load from now on counts for `load_installed`.
+  virtual void expect_change(const std::string& folder) = 0;
   /// Stops the service until it is loaded again, because another node is to run it.
   virtual void stand_by(const std::string& folder, const std::string& why) = 0;
 

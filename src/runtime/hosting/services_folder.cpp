@@ -112,11 +112,25 @@ bool ServicesFolder::reload(const std::string& name) {
   return true;
 }
 
+bool ServicesFolder::load_installed(const std::string& name) {
+  const auto found = folders_.find(name);
+  if (stopped_ || found == folders_.end() || !found->second->is_registered) return false;
+  found->second->is_installed = true;
+  request_load(name, Request::list);
+  return true;
+}
+
+void ServicesFolder::expect_change(const std::string& name) {
+  if (const auto found = folders_.find(name); found != folders_.end())
+    found->second->installation_load.forget();
+}
+
 bool ServicesFolder::is_busy(std::string_view name) const {
   const auto found = folders_.find(name);
   if (found == folders_.end()) return false;
   const Folder& at = *found->second;
-  return at.is_registered && (at.job != 0 || at.request != Request::none || at.examined_stamp.empty());
+  return at.is_registered &&
+         (at.job != 0 || at.request != Request::none || at.is_installed || at.examined_stamp.empty());
 }
 
 ServicesFolder::Folder* ServicesFolder::find_or_add(const std::string& name) {

@@ -35,6 +35,7 @@
 #include "hosting/compiling/sdk_header_maker.hpp"
 #include "hosting/folder/examination.hpp"
 #include "hosting/folder/folder_watch.hpp"
+#include "hosting/folder/installation_load.hpp"
 #include "hosting/processes/host_launch.hpp"
 #include "hosting/processes/start_queue.hpp"
 #include "hosting/processes/surviving_programs.hpp"
@@ -88,6 +89,8 @@ class ServicesFolder final : public ServiceLoader {
 
   void force_load(const std::string& folder) override;
   [[nodiscard]] bool reload(const std::string& folder) override;
+  [[nodiscard]] bool load_installed(const std::string& folder) override;
+  void expect_change(const std::string& folder) override;
   void stand_by(const std::string& folder, const std::string& why) override;
   [[nodiscard]] Result<void> disable(const std::string& folder) override;
   [[nodiscard]] Result<void> enable(const std::string& folder) override;
@@ -119,7 +122,10 @@ class ServicesFolder final : public ServiceLoader {
     bool is_registered = false;  ///< the registry has an entry for it
     std::uint64_t inode = 0;     ///< FolderListing::inode of the last listing
     Request request = Request::none;
-    bool was_forced = false;  ///< the last examination had Request::load
+    bool is_installed = false;  ///< a deployment waits for the load of its files
+    InstallationLoad installation_load;
+    std::string examined_installation;  ///< FolderListing::installation of the last examination
+    bool was_forced = false;            ///< the last examination had Request::load
 
     Listing listing = Listing::none;
     Executor::TimerId timer = 0;  ///< of the next listing
@@ -129,6 +135,7 @@ class ServicesFolder final : public ServiceLoader {
     std::int64_t change = 0;  ///< number of the last change by somebody; 0: none since the node has started
 
     std::uint64_t job = 0;           ///< number of the running examination, build or start; 0: none
+    std::uint64_t examination = 0;   ///< equal to `job` while that is an examination
     std::string work_dir;            ///< folder of its running build
     std::shared_ptr<void> starting;  ///< its place in the queue or its process, until that has sent `hello`
 
@@ -165,6 +172,7 @@ class ServicesFolder final : public ServiceLoader {
   void start_listing(const std::string& name);
   void notice_new_name(Folder& at, const FolderListing& listing);
   void on_listing(FolderListing listing);
+  void follow_installation(Folder& at, const FolderListing& listing);
   [[nodiscard]] bool is_settled(Folder& at, const FolderListing& listing);
   [[nodiscard]] bool waits_for_missing(Folder& at, const FolderListing& listing);
   void on_no_program(Folder& at, bool exists);

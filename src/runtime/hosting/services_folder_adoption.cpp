@@ -50,6 +50,10 @@ void ServicesFolder::adopt(Folder& at, const ProgramRecord& record, const Servic
                     .program = {{true, settings.stop,
                                  UnitRunner{record.slot, record.uid, record.runner_pid, record.cgroup}}}};
   launch.record.forget = recorder_for(at.name, {}).forget;
+  // An update replaces the record, and may then exit while this program still lingers.
+  launch.record.write = [weak = std::weak_ptr(survivors_), name = at.name, record](const auto&...) {
+    if (const auto survivors = weak.lock()) survivors->write(name, record);
+  };
   at.is_registered = true;
   registry_.report_step(at.name, "start");
   auto connected = [this, &at, record, settings](Result<std::unique_ptr<HostInstance>> instance) {

@@ -133,7 +133,7 @@ void ServicesFolder::wait_for_lease(Folder& at, ExaminationResult result, const 
     at.job = 0;
     at.starting.reset();
     if (answer.lease == none) return on_failure(at, {"lease", answer.reason, {}, 0, 0, {}});
-    const Request request = at.request;
+    const Request request = at.is_installed ? Request::load : at.request;
     stop_service(at, answer.reason, elsewhere);
     at.request = request;
     return on_work_done(at);

@@ -89,6 +89,7 @@ void ServicesFolder::on_listing(FolderListing listing) {
                                             misnamed_files_text(listing.files, !listing.is_program));
   registry_.folder_reports().report_page(at->name, listing.has_page() && !listing.problem);
   if (!is_settled(*at, listing)) return;
+  if (at->is_installed) follow_installation(*at, listing);
   if (listing.stamp == at->examined_stamp && at->request < Request::examine) return;
   if (std::exchange(at->starting, nullptr) != nullptr) at->job = 0;  // the starting process has old files
   if (at->job != 0 && compiler_->is_waiting(at->name)) cancel_build(*at);  // so has the build in the queue
@@ -97,6 +98,20 @@ void ServicesFolder::on_listing(FolderListing listing) {
     return;
   }
   examine_folder(*at, std::move(listing));
+}
+
+/// Lets the load that has begun serve the deployment, or requests one as `reload` does.
+void ServicesFolder::follow_installation(Folder& at, const FolderListing& listing) {
+  if (at.job != 0 && at.job == at.examination) return;  // on_prepared lists the folder again
+  at.is_installed = false;
+  if (at.request == Request::list) at.request = Request::none;
+  const ServiceSlot* const slot = registry_.find_folder(at.name);
+  const bool is_held_back = slot == nullptr || !slot->copy_of.empty();
+  if (at.installation_load.claim(listing.installation) && !is_held_back)
+    return registry_.publisher().notify_changed(*slot);
+  LoadMark::remove(store_.folder(at.name));
+  registry_.name_claims().allow_copy(at.name);
+  at.request = Request::load;
 }
 
 /// `mv hello greet` leaves one folder with a new name, and `cp -r` two.
@@ -142,7 +157,8 @@ bool ServicesFolder::waits_for_missing(Folder& at, const FolderListing& listing)
   const ServiceSlot* slot = registry_.find_folder(at.name);
   const bool serves = slot != nullptr && slot->running != nullptr;
   const auto end = at.missing_since + settings_.missing_grace;
-  if (at.missing.empty() || !serves || at.request == Request::load || now >= end) return false;
+  if (at.missing.empty() || !serves || at.request == Request::load || at.is_installed || now >= end)
+    return false;
   if (is_new)
     log_.info("Hosting",
               "{}: its {} is missing; the service keeps running for {:.0f} s in case it is being "
@@ -194,12 +210,13 @@ void ServicesFolder::examine_dependents(const std::string& name) {
 void ServicesFolder::examine_folder(Folder& at, FolderListing listing) {
   if (first_scan_done_ && at.examined_stamp != listing.stamp) examine_dependents(at.name);
   at.examined_stamp = listing.stamp;
+  at.examined_installation = listing.installation;
   at.listed_files = listing.files;
   const bool force = std::exchange(at.request, Request::none) == Request::load;
   at.was_forced = force;
   if (disabled_.contains(at.name)) return stop_service(at, disabled_by_operator);
   if (listing.problem) return on_failure(at, *listing.problem);
-  at.job = ++last_job_;
+  at.job = at.examination = ++last_job_;
   if (!listing.has("main.cpp"))  // no compiler is needed without it
     return start_examination(at.name, at.job, force, std::string(), std::move(listing));
   compiler_->version([this, name = at.name, job = at.job, force,
@@ -244,6 +261,11 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
   using Outcome = ExaminationResult::Outcome;
   Folder* at = folder_of_job(name, job);
   if (at == nullptr) return discard(result);
+  const bool is_load = result.outcome == Outcome::compile || result.outcome == Outcome::load ||
+                       result.outcome == Outcome::failed;
+  if (is_load) at->installation_load.note_load(at->examined_installation);
+  at->examination = 0;
+  if (at->is_installed && at->timer == 0) schedule_listing(*at, next_loop_turn);
   if (result.outcome == Outcome::compile) return build(*at, result.build);
   at->job = 0;
   at->work_dir.clear();
@@ -252,6 +274,7 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
   if (result.outcome == Outcome::changed_meanwhile || too_early) {
     discard(result);
     at->examined_stamp.clear();
+    if (at->was_forced) at->request = Request::load;
     return schedule_listing(*at, settle_time);
   }
   if (!result.used_folders.empty()) at->used_folders = std::move(result.used_folders);
@@ -267,7 +290,10 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
     case Outcome::disabled:
       stop_service(*at, "disabled by `enabled = false` in its service.toml");
       return on_work_done(*at);
-    case Outcome::pending: registry_.folder_reports().mark_pending(name); return on_work_done(*at);
+    case Outcome::pending:
+      at->installation_load.forget();
+      registry_.folder_reports().mark_pending(name);
+      return on_work_done(*at);
     case Outcome::unchanged:
     case Outcome::settings_only: return apply_settings(*at, result);
     default: return load(*at, result);
@@ -281,7 +307,10 @@ void ServicesFolder::apply_settings(Folder& at, ExaminationResult& result) {
   const bool runs =
       slot != nullptr && slot->running != nullptr && slot->running->instance().content_hash() == at.content;
   const bool clean = runs && !slot->pending;
-  if (result.outcome == ExaminationResult::Outcome::unchanged && (clean || !runs)) return on_work_done(at);
+  if (result.outcome == ExaminationResult::Outcome::unchanged && (clean || !runs)) {
+    if (slot != nullptr) registry_.publisher().notify_changed(*slot);  // an action may wait for this folder
+    return on_work_done(at);
+  }
   at.settings = result.settings.hash;
   if (!runs || !registry_.settings_changes().apply(at.name, std::move(result.settings), result.content))
     at.request = Request::load;
@@ -365,6 +394,7 @@ void ServicesFolder::load(Folder& at, ExaminationResult& result) {
   if (result.own_process()) return prepare_host(at, std::move(result));
   const LoadMark mark(store_.folder(at.name), result.content);
   if (mark.crashed_before()) {
+    at.installation_load.forget();  // a deployment tries it again
     std::error_code ignored;
     std::filesystem::remove(result.staged_library, ignored);
     return on_failure(at, {"load",
@@ -434,6 +464,8 @@ void ServicesFolder::cancel_work(Folder& at) {
   at.starting.reset();
   at.code.clear();
   at.request = Request::none;
+  at.is_installed = false;
+  at.installation_load.forget();
   at.lacks_header = false;
 }
 

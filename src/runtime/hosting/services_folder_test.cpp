@@ -88,6 +88,36 @@ TEST(ServicesFolder, a_service_runs_on_while_its_program_is_briefly_missing) {
   EXPECT_EQ(node.call("greeter", "say"), "three");
 }
 
+TEST(ServicesFolder, a_deployed_version_is_loaded_once_whoever_notices_it_first) {
+  QuickNode node;
+  node.put("greeter/main.cpp", saying("one"));
+  node.start();
+  ASSERT_TRUE(node.until_status("greeter", "running")) << node.log.text();
+  const auto install = [&](const std::string& word) {
+    node.folder.write("next/main.cpp", saying(word));
+    node.folder.write("next/.deployed", "{}");
+    ASSERT_EQ(::renameat2(AT_FDCWD, node.folder.path("next").c_str(), AT_FDCWD,
+                          node.folder.path("services/greeter").c_str(), RENAME_EXCHANGE),
+              0);
+    fs::remove_all(node.folder.path("next"));
+  };
+  const auto finish = [&] {
+    EXPECT_TRUE(node.services->load_installed("greeter"));
+    EXPECT_TRUE(node.until(
+        [&] { return !node.services->is_busy("greeter") && node.registry.find("greeter")->is_idle(); }));
+    return node.log.count("loading greeter");
+  };
+  const auto first = node.generation("greeter");
+  install("two");
+  ASSERT_TRUE(node.until_newer("greeter", first)) << node.log.text();
+  EXPECT_EQ(finish(), 2U) << "the watcher was first";
+  install("one");
+  EXPECT_EQ(finish(), 3U) << "the deployment was first";
+  EXPECT_EQ(node.call("greeter", "say"), "one");
+  install("one");
+  EXPECT_EQ(finish(), 4U) << "a version may differ in files that are not code";
+}
+
 TEST(ServicesFolder, a_config_map_of_kubernetes_is_loaded_and_followed) {
   QuickNode node;
   const std::string volume = node.settings.services_dir + "/greeter/";

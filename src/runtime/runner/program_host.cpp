@@ -131,9 +131,9 @@ Result<void> ProgramHost::start(const Value& greeting) {
     after(unchecked_start_time, [this] { probe(); });
   } else {
     after(order_.start_timeout + order_.trial, [this] {
-      give_up({Errc::timeout,
-               fmt::format("{} did not pass its check within {:.4g} s (timeouts.start): {}{}", name(),
-                           seconds(order_.start_timeout), last_check_, check_->address_hint())});
+      give_up({Errc::timeout, fmt::format("{} did not pass its check within {:.4g} s ({}): {}{}", name(),
+                                          seconds(order_.start_timeout), order_.start_limit, last_check_,
+                                          check_->address_hint())});
     });
     probe();
   }
@@ -240,7 +240,10 @@ void ProgramHost::end(const Error& why) {
   if (channel_ && shutdown_id_)
     channel_->send_response(*shutdown_id_, Value::object());
   else if (channel_)
-    channel_->send_notification("failed", Value{{"message", cause}, {"output", output_.last_lines()}});
+    channel_->send_notification(
+        "failed", Value{{"message", cause},
+                        {"output", output_.last_lines()},
+                        {"timed_out", start_failure_ && start_failure_->code() == Errc::timeout}});
   else if (check_)
     std::fputs(check_->masked(cause + '\n' + output_.last_lines()).c_str(), stderr);
   loop_.post([this] { ended_(status_.value_or(W_EXITCODE(1, 0))); });  // after the channel has sent that

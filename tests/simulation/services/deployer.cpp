@@ -66,6 +66,9 @@ Deployer::Change& Deployer::begin(Kind kind, const Host& writer, const std::stri
   world_.changed_at[workload.name] = world_.now();
   if (kind != Kind::remove && deployed_ && !deployed_->is_bad() && !is_partial_)
     world_.changing.insert(workload.name);
+  world_.updating_to.erase(workload.name);
+  for (const Machine* machine : world_.cluster.members())
+    world_.site(*machine).started_in_update.erase(workload.name);
   page_ = {};
   // Undoing a rollout that has just ended is an ordinary rollback, so both count from the beginning of that rollout.
   const Instant began = change_ ? change_->began : world_.now();
@@ -78,6 +81,7 @@ void Deployer::deploy(const Host& writer, Version version) {
   const PackageStore packages(writer.node.context.state.directory("packages").value());
   if (!packages.has(packed.hash)) packages.add(packed.hash, 0, packed.archive, packed.archive.size()).value();
   begin(Kind::deploy, writer, "deploy " + version.script()).version = version;
+  if (world_.changing.contains(workload.name)) world_.updating_to[workload.name] = version.number;
   writer.changes().deploy(request_for(packed), {}, administrator(), response_.from(writer.node.machine));
 }
 
@@ -172,6 +176,7 @@ void Deployer::conclude(const Change& change, const DeploymentPage& page) {
   looked_at_ = world_.now();
   deploy_at_ = world_.now() + dice_.between(0s, world_.runtime.stop_time + 12s);
   world_.changing.erase(workload.name);
+  world_.updating_to.erase(workload.name);
   world_.history.note(fmt::format("> {}: {}; deployed: {}", workload.name,
                                   rollout_status_name(rollout.status),
                                   deployed_ ? deployed_->script() : "nothing"));

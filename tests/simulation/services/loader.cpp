@@ -27,13 +27,27 @@ bool ScriptedLoader::reload(const std::string& name) {
   return true;
 }
 
+bool ScriptedLoader::load_installed(const std::string& name) {
+  const auto found = folders_.find(name);
+  if (is_stopped_ || found == folders_.end()) return false;
+  found->second.is_installed = true;
+  node_.loop.post_after(node_.cluster.dice.between(1ms, 20ms), [this, name] { look(name); });
+  return true;
+}
+
+void ScriptedLoader::expect_change(const std::string& name) {
+  if (const auto found = folders_.find(name); found != folders_.end())
+    found->second.installation_load.forget();
+}
+
 void ScriptedLoader::stand_by(const std::string& name, const std::string& why) {
   const auto found = folders_.find(name);
   if (is_stopped_ || found == folders_.end()) return;
   const ServiceSlot* const slot = registry_.find_folder(name);
   const bool has_changed = is_busy(name) || (slot != nullptr && !slot->is_idle());
   cancel_load(found->second);
-  found->second.is_requested = false;
+  found->second.is_requested = found->second.is_installed = false;
+  found->second.installation_load.forget();
   registry_.disable(name, why, ServiceSlot::Lease::elsewhere);
   if (has_changed) force_load(name);
 }
@@ -41,7 +55,8 @@ void ScriptedLoader::stand_by(const std::string& name, const std::string& why) {
 bool ScriptedLoader::is_busy(std::string_view name) const {
   const auto found = folders_.find(name);
   if (found == folders_.end()) return false;
-  return found->second.job != 0 || found->second.is_requested || found->second.examined.empty();
+  return found->second.job != 0 || found->second.is_requested || found->second.is_installed ||
+         found->second.examined.empty();
 }
 
 /// A change that nobody has asked to load must first have settled, which two equal looks show.
@@ -54,10 +69,15 @@ void ScriptedLoader::look(const std::string& name) {
   Folder& folder = folders_[name];
   if (std::exchange(folder.missing_since, std::nullopt)) folder.examined = "(an earlier folder)";
   const bool has_settled = std::exchange(folder.listed, script) == script;
+  if (std::exchange(folder.is_installed, false)) {
+    if (!folder.installation_load.claim(script)) folder.is_requested = true;
+    registry_.publisher().notify_changed(*registry_.find_folder(name));
+  }
   if (!std::exchange(folder.is_requested, false) && (!has_settled || script == folder.examined)) return;
 
   cancel_load(folder);
   folder.examined = script;
+  folder.installation_load.note_load(script);
   folder.job = ++last_job_;
   const auto settings = read_service_toml(name, read_text(path + "/service.toml"));
   if (!settings) return world_.history.fail(settings.error().text());

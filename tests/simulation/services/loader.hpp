@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "hosting/folder/installation_load.hpp"
 #include "hosting/service_loader.hpp"
 #include "tests/simulation/services/scripted_instance.hpp"
 
@@ -21,6 +22,8 @@ class ScriptedLoader final : public ServiceLoader {
 
   void force_load(const std::string& name) override { (void)reload(name); }
   [[nodiscard]] bool reload(const std::string& name) override;
+  [[nodiscard]] bool load_installed(const std::string& name) override;
+  void expect_change(const std::string& name) override;
   void stand_by(const std::string& name, const std::string& why) override;
   [[nodiscard]] Result<void> disable(const std::string& name) override { return refuse(name); }
   [[nodiscard]] Result<void> enable(const std::string& name) override { return refuse(name); }
@@ -33,7 +36,8 @@ class ScriptedLoader final : public ServiceLoader {
   struct Folder {
     std::string listed, examined;  // its script at the last look, and at the last load
     std::optional<Instant> missing_since;
-    bool is_requested = false;
+    bool is_requested = false, is_installed = false;
+    InstallationLoad installation_load;
     std::uint64_t job = 0;  // the load in progress
     std::unique_ptr<ScriptedInstance> starting;
   };

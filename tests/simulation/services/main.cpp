@@ -13,9 +13,10 @@
 // 7. A confirmed change is not lost. If it is reported as successful, the version has passed a health check on each machine, and
 //    the copies have the value. No secret is logged.
 // 8. A bad version that was deployed while its machines were off is rolled back when they return.
+// 9. A rollout starts its version once on each machine.
 //
-// Rule 6 accepts any restart while a service is being changed or its machine has just returned. Rollouts still load some
-// versions twice, and a machine that returns starts the version in its folder even if that was rolled back meanwhile.
+// Rule 6 accepts any restart while a service is being changed or its machine has just returned. A machine that returns
+// starts the version in its folder even if that was rolled back meanwhile.
 #include <algorithm>
 #include <list>
 

@@ -53,6 +53,7 @@ void Process::finish_start(const Value& config) {
     throw std::runtime_error("no database");
   configure(config);
   world_.history.note(title() + " works");
+  check_single_start(world_, *this);
   state_ = State::working;
   working_since_ = world_.now();
   if (is_ready() && world_.serving(launch.service).size() + 1 >= world_.workload(launch.service).wanted())

@@ -63,6 +63,19 @@ void check_start(World& world, const Process& process) {
   if (!before.empty() && before != process.launch.machine->id) world.history.count("a lease moved");
 }
 
+void check_single_start(World& world, const Process& process) {
+  const std::string& service = process.launch.service;
+  const auto update = world.updating_to.find(service);
+  if (update == world.updating_to.end() || update->second != process.launch.version.number ||
+      process.launch.version.is_bad())
+    return;
+  std::map<std::string, Value>& started = world.site(*process.launch.machine).started_in_update;
+  const bool is_repeated = started.contains(service) && started.at(service) == process.config();
+  started[service] = process.config();
+  if (is_repeated && !world.had_trouble_since(world.now() - time_of_consequences))
+    world.history.fail("one rollout has started " + process.title() + " twice");
+}
+
 void check_stop(World& world, const Process& process) {
   world.moved_at = world.now();
   const std::string& service = process.launch.service;

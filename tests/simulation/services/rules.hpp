@@ -7,6 +7,8 @@ namespace p2p::sim {
 
 /// Before the process begins to start.
 void check_start(World& world, const Process& process);
+/// When the process has started.
+void check_single_start(World& world, const Process& process);
 /// Before the working process begins to stop at its node's request.
 void check_stop(World& world, const Process& process);
 /// Before its fence kills the process.

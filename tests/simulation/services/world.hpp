@@ -29,8 +29,10 @@ struct Site {
   bool has_planned_work = false;          ///< a drain, or its turn in a job
   int boots = 0;
   Value saved_reboot;
-  Instant troubled_at{};        ///< when a fault or planned work last affected it
-  Instant cut_off_at{};         ///< when it last had no path to any coordinator
+  Instant troubled_at{};  ///< when a fault or planned work last affected it
+  Instant cut_off_at{};   ///< when it last had no path to any coordinator
+  /// By service: the variables with which the version that a rollout is bringing has started here.
+  std::map<std::string, Value> started_in_update;
   std::string last_copy_taken;  ///< the service that planned work on it has left without a ready copy
   /// By service and number of the version: when it last passed a health check here.
   std::map<std::pair<std::string, int>, Instant> passed_at;
@@ -73,6 +75,7 @@ class World {
   Instant bad_value_at{};  ///< when a variable may last have had a value that breaks its readers
   Instant moved_at{};      ///< when a process last began to start or to stop
   std::map<std::string, Instant> changed_at;  ///< by service: when a deployment or a variable last changed it
+  std::map<std::string, int> updating_to;  ///< by service: the version that a rollout is bringing
   std::set<std::string> changing;  ///< the services whose working version is being updated or rolled back
   /// By service: when a start last gave it all of its copies, perhaps only between two steps.
   std::map<std::string, Instant> complete_at;

@@ -69,7 +69,7 @@ void ServiceKeeper::follow_epoch(const Order& order, Service& service) const {
   const std::uint64_t before = std::exchange(service.epoch, order.epoch);
   if (before == 0 || before == order.epoch) return;
   if (epoch_users_.contains(order.service) && !hooks_.loaded(order.service).is_program)
-    service.loaded.clear();
+    service.is_stale = true;
 }
 
 void ServiceKeeper::keep_one(const Order& order, Service& service) {
@@ -78,7 +78,9 @@ void ServiceKeeper::keep_one(const Order& order, Service& service) {
   const Wanted& wanted = order.wanted;
   if (wanted.kind == Kind::package && service.installed != wanted.package)
     return install(order, service, wanted.package);
-  if (wanted.kind == Kind::package && service.loaded != wanted.package) return load(order.service, service);
+  if (wanted.kind == Kind::package && service.loaded != wanted.package)
+    return load(order.service, service, Load::installed);
+  if (wanted.kind == Kind::package && service.is_stale) return load(order.service, service, Load::again);
   if (wanted.kind == Kind::package && service.is_repeated) return restore(order.service, service);
   const bool is_removal = wanted.kind == Kind::nothing || wanted.kind == Kind::own_before;
   if (!is_removal || service.installed.empty() || now - service.wanted_since < before_removal) return;
@@ -103,7 +105,7 @@ void ServiceKeeper::install(const Order& order, Service& service, const std::str
                       installed.installed = package;
                       installed.edits.clear();
                       installed.program_digest.clear();
-                      load(name, installed);
+                      load(name, installed, Load::installed);
                     });
 }
 
@@ -117,6 +119,7 @@ bool ServiceKeeper::runs_other_files(const Service& service, const Loaded& loade
 /// Deploying the same version again undoes edits, and gives a service that has failed another try.
 void ServiceKeeper::restore(const std::string& name, Service& service) {
   service.work = Work::installing;
+  hooks_.expect_change(name);
   versions_.restore(name, service.installed, [this, alive = alive_, name](const Result<bool>& restored) {
     if (!*alive) return;
     end_work(name, "restore its files", restored ? Result<void>() : fail(restored.error()));
@@ -127,7 +130,7 @@ void ServiceKeeper::restore(const std::string& name, Service& service) {
     const Loaded loaded = hooks_.loaded(name);
     if (*restored || runs_other_files(repeated, loaded) || !loaded.error.empty() ||
         repeated.unhealthy_since != Instant{})
-      load(name, repeated);
+      load(name, repeated, Load::installed);
   });
 }
 
@@ -146,19 +149,22 @@ void ServiceKeeper::remove(const std::string& name, Service& service) {
   });
 }
 
-void ServiceKeeper::load(const std::string& name, Service& service) {
+void ServiceKeeper::load(const std::string& name, Service& service, Load what) {
   service.work = Work::loading;
   service.healthy_since = service.unhealthy_since = service.next_check = {};
   service.complaint.clear();
   service.has_passed = false;
-  hooks_.reload(name, [this, alive = alive_, name, package = service.installed](const Result<void>& done) {
-    if (!*alive) return;
-    Service& loaded = services_.at(name);
-    loaded.work = Work::none;
-    loaded.loaded = package;
-    loaded.loaded_at = loop_.clock().now();
-    if (!done && hooks_.loaded(name).error.empty()) loaded.error = first_line(done.error().message());
-  });
+  hooks_.load(name, what,
+              [this, alive = alive_, name, package = service.installed](const Result<void>& done) {
+                if (!*alive) return;
+                Service& loaded = services_.at(name);
+                loaded.work = Work::none;
+                loaded.loaded = package;
+                loaded.is_stale = false;
+                loaded.loaded_at = loop_.clock().now();
+                if (!done && hooks_.loaded(name).error.empty())
+                  loaded.error = first_line(done.error().message());
+              });
 }
 
 /// A transient failure is retried.
@@ -245,6 +251,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.is_program = loaded.is_program;
   report.is_stopping = loaded.is_stopping;
   report.ends_with_node = loaded.ends_with_node;
+  report.is_recovering = loaded.is_recovering;
   report.attempt = service.attempt;
   const auto state = [&] {
     if (service.work == Work::installing) return ServiceState::fetching;
@@ -261,7 +268,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
       report.output = loaded.output;
       return ServiceState::failed;
     }
-    // A program starts again so quickly that its checks may never notice.
+    // A process starts again so quickly that neither its checks nor the rollout may notice.
     if (service.is_deploying && loaded.crashed_at > service.wanted_since) {
       report.error = first_line(loaded.crash);
       report.output = lines_after_cause(loaded.crash);

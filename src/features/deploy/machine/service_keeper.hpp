@@ -55,20 +55,28 @@ class ServiceKeeper final : public StoreProblems {
     std::string detail{};  ///< about what keeps it from being ready
     std::string name{};    ///< as in ServiceReport
     std::string why_shared{};
+    Instant crashed_at{};  ///< the process of the version in the folder, even if it is being started again
+    std::string crash{};   ///< its cause; for a program, followed by the last lines
     // Only of programs.
     bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
-    std::string output{};                   ///< the last lines that belong to `error`
-    Instant crashed_at{}, healthy_since{};  ///< by its periodic checks
-    std::string crash{};                    ///< its cause, followed by the last lines
-    std::string program_digest{};           ///< of the files that it was started with
-    std::string late_traffic{};             ///< as in ServiceReport, but of any time
+    bool is_recovering = false;                                            ///< as in ServiceReport
+    std::string output{};          ///< the last lines that belong to `error`
+    Instant healthy_since{};       ///< by its periodic checks
+    std::string program_digest{};  ///< of the files that it was started with
+    std::string late_traffic{};    ///< as in ServiceReport, but of any time
     Instant late_traffic_at{};
   };
   using Done = std::move_only_function<void(Result<void>)>;
+  enum class Load {
+    installed,  ///< the files have changed, and the loader may have noticed that already
+    again       ///< the same files need another start
+  };
   struct Hooks {
     std::function<Loaded(const std::string& service)> loaded;
-    /// Loads the folder again; `done` runs when it has been loaded, has failed, or waits for long calls.
-    std::function<void(const std::string& service, Done done)> reload;
+    /// `done` runs when the folder has been loaded, has failed, waits for long calls or is recovering.
+    std::function<void(const std::string& service, Load what, Done done)> load;
+    /// As in ServiceLoader.
+    std::function<void(const std::string& service)> expect_change;
     std::function<void(const std::string& service, Done done)> check_health;
   };
 
@@ -96,6 +104,7 @@ class ServiceKeeper final : public StoreProblems {
     Wanted wanted;
     std::string attempt;
     std::uint64_t epoch = 0;
+    bool is_stale = false;     // it was placed anew, so it must start again
     bool is_repeated = false;  // the installed version was deployed again, and has not been checked yet
     bool is_deploying = false, is_program = false;
     Instant wanted_since{};
@@ -118,7 +127,7 @@ class ServiceKeeper final : public StoreProblems {
   void install(const Order& order, Service& service, const std::string& package);
   void restore(const std::string& name, Service& service);
   void remove(const std::string& name, Service& service);
-  void load(const std::string& name, Service& service);
+  void load(const std::string& name, Service& service, Load what);
   void check_health(const std::string& name, Service& service);
   [[nodiscard]] static bool runs_other_files(const Service& service, const Loaded& loaded);
   static void add_readiness(const Service& service, const Loaded& loaded, ServiceReport& report);

@@ -61,17 +61,19 @@ struct KeeperNode {
   ServiceKeeper::Loaded loaded{LoadedState::running};
   Result<void> health;
   std::string attempt = "first";
-  int reloads = 0;
+  int reloads = 0, forced_reloads = 0;
   ServiceKeeper keeper{
       executor,
       log,
       versions,
       {.loaded = [this](const std::string&) { return loaded; },
-       .reload =
-           [this](const std::string&, ServiceKeeper::Done done) {
+       .load =
+           [this](const std::string&, ServiceKeeper::Load what, ServiceKeeper::Done done) {
              ++reloads;
+             if (what == ServiceKeeper::Load::again) ++forced_reloads;
              done({});
            },
+       .expect_change = [this](const std::string&) { versions.calls.emplace_back("expect a change"); },
        .check_health = [this](const std::string&, ServiceKeeper::Done done) { done(health); }}};
 };
 
@@ -93,6 +95,8 @@ TEST(ServiceKeeper, edits_are_reported_and_stay_until_the_version_is_deployed_ag
   node.attempt = "second";
   EXPECT_EQ(node.keep({Kind::package, "one"}).edits, "");
   EXPECT_EQ(node.reloads, 2);
+  EXPECT_EQ(node.forced_reloads, 0) << "the loader may have noticed the changed files";
+  EXPECT_EQ(node.versions.calls, (std::vector<std::string>{"install one", "expect a change", "restore one"}));
   node.attempt = "third";
   (void)node.keep({Kind::package, "one"});
   EXPECT_EQ(node.reloads, 2) << "nothing was edited";
@@ -112,6 +116,7 @@ TEST(ServiceKeeper, a_copy_that_has_used_its_epoch_is_reloaded_when_it_is_placed
   for (const unsigned epoch : {0U, 5U, 5U, 0U, 7U, 7U}) {
     node.keeper.keep({{.service = "web", .wanted = {Kind::package, "one"}, .epoch = epoch}});
     EXPECT_EQ(node.reloads, epoch == 7 ? 2 : 1);
+    EXPECT_EQ(node.forced_reloads, epoch == 7 ? 1 : 0);
   }
 }
 
@@ -158,6 +163,15 @@ TEST(ServiceKeeper, a_version_that_does_not_run_is_not_tried_again) {
   EXPECT_EQ(report.error, "main.py:12: SyntaxError: invalid syntax");
   EXPECT_EQ(node.versions.calls.size(), 1U);
   EXPECT_EQ(node.reloads, 1);
+}
+
+TEST(ServiceKeeper, a_crash_fails_the_trial_while_the_version_is_still_starting_again) {
+  KeeperNode node;
+  (void)node.keep({Kind::package, "one"}, 3s);
+  node.loaded = {.state = LoadedState::busy, .crashed_at = node.clock.now(), .crash = "it exited"};
+  const ServiceReport report = node.keep({Kind::package, "one"});
+  EXPECT_EQ(report.state, ServiceState::failed);
+  EXPECT_EQ(report.error, "it exited");
 }
 
 TEST(ServiceKeeper, a_service_that_stays_unhealthy_has_failed) {

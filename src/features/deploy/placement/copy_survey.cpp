@@ -82,7 +82,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
             service.among && node.neighbours.empty() && !service.among->matches(node.row);
         if (const ServiceReport* const own = node.report(deployment.service);
             own != nullptr && node.responds())
-          service.is_warming_up = service.is_warming_up || own->readiness() == Readiness::warming_up;
+          service.is_warming_up =
+              service.is_warming_up || own->is_recovering || own->readiness() == Readiness::warming_up;
         if (const ServiceReport* const report = node.report(deployment.service);
             report != nullptr && !report->name.empty())
           service.names.insert(report->name);

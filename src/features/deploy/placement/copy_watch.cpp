@@ -176,11 +176,23 @@ CopySite::State CopyWatch::judge_running(const Copies& copies, const Held& held,
 
 /// For a copy that does not run. It has failed if it has reported a failure for some time, lacks a lease that other nodes get, or
 /// takes too long to start. An exclusive copy gets `longest_lease_wait` more, since it may wait for its predecessor's lease.
+///
+/// A program that is only slow stays with its data, as an unhealthy copy does:
+///
+///  1. A database crashes on db-1, and needs ten minutes to replay its log.
+///  2. Its first starts run out of time. Its node reports that as a failure, but also that the limit is still growing.
+///  3. The copy stays, unless `replace_unhealthy` has passed. It fails when a start of an hour has not been enough.
 CopySite::State CopyWatch::judge_start(const Deployment& deployment, const FleetNode& node,
                                        const FleetNodes& fleet, Held& held, Instant now) {
   const Instant since = held.down_since.emplace(held.down_since.value_or(now));
   const ServiceReport* const report = node.report(deployment.service);
   const bool is_current = report != nullptr && node.heard_at > since;
+  if (report != nullptr && report->is_recovering && !held.is_untried &&
+      held.readiness != Readiness::lacks_lease) {
+    held.down_since = now;
+    const std::chrono::milliseconds limit = deployment.copies->replace_unhealthy;
+    return limit.count() > 0 && now - held.since >= limit ? State::failed : State::starting;
+  }
   if (!held.failed_at && (!node.problem.empty() || (is_current && report->state == ServiceState::failed)))
     held.failed_at = now;
   const bool is_blocked = !is_current || report->wanted.empty() || !report->error.empty();

@@ -67,6 +67,7 @@ class KeptCopies : public testing::Test {
                                             .has_failed = fails,
                                             .is_unhealthy = unhealthy_.contains(each.id),
                                             .is_cut_off_from_store = storeless_.contains(each.id)});
+    report.is_recovering = recovering_.contains(each.id);
     report.healthy_for = std::chrono::seconds(unchecked_.contains(each.id) ? 0 : 1);
     each.heard_at = now_;
   }
@@ -97,6 +98,7 @@ class KeptCopies : public testing::Test {
   RolloutWatch rollout_;
   Instant now_{};
   std::string broken_, slow_, busy_, unhealthy_, forbidden_, disabled_, unleased_, storeless_, unchecked_;
+  std::string recovering_;
 };
 
 TEST_F(KeptCopies, a_dead_node_is_replaced_unless_it_returns_and_a_new_leader_counts_afresh) {
@@ -125,6 +127,22 @@ TEST_F(KeptCopies, a_node_that_only_gossips_loses_its_copy_and_gets_none) {
   EXPECT_EQ(shortfall_of(web(), fleet_), "0 of 1 copy running; no response from a, b");
   after(4);
   EXPECT_EQ(web().select.exact_ids(), std::vector<std::string>{"c"});
+}
+
+TEST_F(KeptCopies, a_program_stays_while_the_limit_of_its_start_grows) {
+  start(1);
+  broken_ = recovering_ = "a";
+  EXPECT_EQ(after(7200), "1---");
+  recovering_.clear();
+  EXPECT_EQ(after(20), "-1--");
+}
+
+TEST_F(KeptCopies, replace_unhealthy_also_limits_a_slow_restart) {
+  ASSERT_TRUE(deploy('1', {{"copies", 1}, {"replace_unhealthy_ms", 60'000}}));
+  after(10);
+  broken_ = recovering_ = "a";
+  EXPECT_EQ(after(50), "1---");
+  EXPECT_EQ(after(20), "-1--");
 }
 
 TEST_F(KeptCopies, scaling_keeps_the_selector) {

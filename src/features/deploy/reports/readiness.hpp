@@ -29,7 +29,8 @@ struct CopyFacts {
   if (copy.lacks_variable) return Readiness::lacks_variable;
   if (copy.awaits_lease) return Readiness::lacks_lease;
   if (!copy.runs && copy.has_failed) return Readiness::failed;
-  if (!copy.runs) return copy.is_blocked ? Readiness::blocked : Readiness::starting;
+  if (!copy.runs && copy.is_blocked) return Readiness::blocked;
+  if (!copy.runs) return copy.is_warming_up ? Readiness::warming_up : Readiness::starting;
   if (copy.is_cut_off_from_store) return Readiness::lacks_store;
   if (copy.is_warming_up) return Readiness::warming_up;
   if (copy.is_unhealthy) return Readiness::unhealthy;

@@ -84,6 +84,7 @@ Value ServiceReport::to_value() const {
   if (ends_with_node) value.set("ends_with_node", true);
   if (!late_traffic.empty()) value.set("late_traffic", late_traffic);
   if (is_program) value.set("program", true);
+  if (is_recovering) value.set("recovering", true);
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
   if (fetch_progress > 0) value.set("fetch_progress", fetch_progress);
   if (waits_for_calls) value.set("waits_for_calls", true);
@@ -115,6 +116,7 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .is_stopping = value["stopping"].get<bool>(),
         .ends_with_node = value["ends_with_node"].get<bool>(),
         .is_program = value["program"].get<bool>(),
+        .is_recovering = value["recovering"].get<bool>(),
         .late_traffic = value["late_traffic"].get<std::string>().substr(0, 500)};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);

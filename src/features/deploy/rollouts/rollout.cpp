@@ -218,6 +218,7 @@ void RolloutWatch::judge_start_time(RolloutNode& node, const Deployment& deploym
   const bool knows_it = is_about_rollout(report, deployment);
   if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
   if (knows_it && report.waits_for_calls) warmed_at_[node.id] = now;  // their timeouts limit that wait
+  if (knows_it && report.is_recovering) warmed_at_[node.id] = now;    // its node limits each start
   if (knows_it && report.fetch_progress > 0 &&
       std::exchange(fetch_progress_[node.id], report.fetch_progress) != report.fetch_progress)
     warmed_at_[node.id] = now;
@@ -240,6 +241,13 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
            (progress.report.waits_for_calls || progress.report.readiness() == Readiness::warming_up);
   };
   if (std::ranges::any_of(rollout.nodes, needs_more_time)) since_ = now;
+  // The next step must not stop its copies while the program of this one is still loading its data.
+  const auto is_recovering = [&](const RolloutNode& node) {
+    const NodeProgress progress = look(node.id);
+    return node.step > rollout.kept_steps && rollout.has_reached(node.id) && progress.has_report &&
+           progress.report.is_recovering;
+  };
+  if (rollout.kept_steps > 0 && std::ranges::any_of(rollout.nodes, is_recovering)) return false;
   const bool is_late = now - since_ > longest_return + deployment.extra_time();
   if (!is_late && is_step_returning(deployment, look)) return false;
   if (rollout.kept_steps == 0) {

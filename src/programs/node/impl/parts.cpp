@@ -8,6 +8,7 @@
 #include "base/time/units.hpp"
 #include "endpoints/endpoints_feature.hpp"
 #include "framework/event_handlers.hpp"
+#include "model/method_path.hpp"
 #include "net/addresses/local_address.hpp"
 #include "net/processes/systemd.hpp"
 #include "node/quiet_point.hpp"
@@ -107,6 +108,25 @@ void P2PAdminSystem::Parts::on_redis_invalidation(const Value& message) {
       (void)invalidate_results(runner->snapshot(), &*results, *invalidation);
 }
 
+/// Release 1.4.0 kept no such file. A service that it has started has a folder in `data`.
+static void restore_start_limits(StartLimits& limits, const StateDir& state, const std::string& folder,
+                                 Log& log) {
+  const std::string file = folder + "/start_limits";
+  const Result<Secret> saved = state.read(file);
+  limits.restore(saved ? std::string(saved->reveal()) : "", [path = state.path() / file,
+                                                             &log](const std::string& text) {
+    if (const auto written = write_atomically(path, text, {.is_durable = false}); !written)
+      log.warn("Hosting",
+               "{}; after a restart of the node, a program may get only the time of a new version to start",
+               written.error().message());
+  });
+  if (saved) return;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(state.path() / folder / "data", error), end;
+       !error && entry != end; entry.increment(error))
+    if (const std::string name = entry->path().filename(); is_service_name(name)) limits.assume_has_run(name);
+}
+
 std::shared_ptr<ProgramPorts> P2PAdminSystem::Parts::make_program_ports() {
   const std::string file = node_folder(listen.port) + "/ports";
   ProgramPorts::Hooks hooks;
@@ -156,6 +176,8 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   services.emplace(
       methods, *dependencies, ServiceTimeouts{},
       [this](Job job) { after_quiet_point(loop, side_executors, std::move(job)); }, std::move(hooks));
+  // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the state directory is opened first
+  restore_start_limits(services->start_limits(), *state, node_folder(listen.port), log);
   HostingSettings settings;
   settings.services_dir = config.services_dir;
   settings.state_dir = state->path().string();

@@ -296,6 +296,10 @@ FolderListing list_folder(const UniqueFd& services, const std::string& name, con
     lister.list_recursively({}, 1);
   }
   lister.finish();
+  const std::string mark = name + '/' + std::string(deployed_mark);
+  if (::fstatat(services.get(), mark.c_str(), &facts, AT_SYMLINK_NOFOLLOW) == 0)
+    listing.installation = std::to_string(facts.st_ino) + ' ' + std::to_string(facts.st_ctim.tv_sec) + '.' +
+                           std::to_string(facts.st_ctim.tv_nsec);
   return listing;
 }
 
