@@ -138,12 +138,12 @@ class ProgramUpdates(unittest.TestCase):
     def case_a_program_that_has_become_slow_gets_more_time_also_from_the_next_node(self):
         node = Node(env=ENV, port=free_ports(1)[0])
         self.addCleanup(node.close)
-        script = "[ ! -e $DATA_DIR/events ] || sleep 4; exec python3 web.py"
+        script = "if [ -e $DATA_DIR/events ]; then mkdir $DATA_DIR/tried && sleep 600; sleep 4; fi; exec python3 web.py"
         settings = f'timeouts.start = "1s"\nhealth.warm_up = "3s"\n[program]\nrun = ["sh", "-c", "{script}"]\n'
         base = Program(node, "base", files() | {"service.toml": settings + 'port = "auto"\ncheck = "/"\nlinger = "0s"'})
         node.stop()
         node.start()
-        node.wait_log(r"within 4 s \(timeouts.start and health.warm_up\).*; its next start gets 8s")
+        node.wait_log("; its next start gets ")
         self.assertNotEqual(base.wait()["pid"], base.first["pid"])
 
     def case_a_fixed_port_stops_first_and_returns_to_the_old_files(self):

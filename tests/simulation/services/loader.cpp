@@ -27,10 +27,12 @@ bool ScriptedLoader::reload(const std::string& name) {
   return true;
 }
 
+/// The simulated disk is fast, so a slow removal of the old folder is played here. The watcher is first then.
 bool ScriptedLoader::load_installed(const std::string& name) {
   const auto found = folders_.find(name);
   if (is_stopped_ || found == folders_.end()) return false;
   found->second.is_installed = true;
+  found->second.installed_at = world_.now() + (node_.cluster.dice.one_in(3) ? 4s : 0s);
   node_.loop.post_after(node_.cluster.dice.between(1ms, 20ms), [this, name] { look(name); });
   return true;
 }
@@ -69,7 +71,7 @@ void ScriptedLoader::look(const std::string& name) {
   Folder& folder = folders_[name];
   if (std::exchange(folder.missing_since, std::nullopt)) folder.examined = "(an earlier folder)";
   const bool has_settled = std::exchange(folder.listed, script) == script;
-  if (std::exchange(folder.is_installed, false)) {
+  if (world_.now() >= folder.installed_at && std::exchange(folder.is_installed, false)) {
     if (!folder.installation_load.claim(script)) folder.is_requested = true;
     registry_.publisher().notify_changed(*registry_.find_folder(name));
   }

@@ -37,6 +37,7 @@ class ScriptedLoader final : public ServiceLoader {
     std::string listed, examined;  // its script at the last look, and at the last load
     std::optional<Instant> missing_since;
     bool is_requested = false, is_installed = false;
+    Instant installed_at{};  // when `is_installed` takes effect
     InstallationLoad installation_load;
     std::uint64_t job = 0;  // the load in progress
     std::unique_ptr<ScriptedInstance> starting;

@@ -15,8 +15,9 @@
 // 8. A bad version that was deployed while its machines were off is rolled back when they return.
 // 9. A rollout starts its version once on each machine.
 //
-// Rule 6 accepts any restart while a service is being changed or its machine has just returned. A machine that returns
-// starts the version in its folder even if that was rolled back meanwhile.
+// Rule 6 accepts any restart while a service is being changed or its machine has just returned. A rollback reloads a service that
+// is no program even if its version still runs, and a machine that returns starts the version in its folder even if that was
+// rolled back meanwhile.
 #include <algorithm>
 #include <list>
 
