@@ -67,12 +67,13 @@ void check_single_start(World& world, const Process& process) {
   const std::string& service = process.launch.service;
   const auto update = world.updating_to.find(service);
   if (update == world.updating_to.end() || update->second != process.launch.version.number ||
-      process.launch.version.is_bad())
+      process.launch.version.is_bad() || world.workload(service).reads_variables)
     return;
-  std::map<std::string, Value>& started = world.site(*process.launch.machine).started_in_update;
-  const bool is_repeated = started.contains(service) && started.at(service) == process.config();
-  started[service] = process.config();
-  if (is_repeated && !world.had_trouble_since(world.now() - time_of_consequences))
+  Site& site = world.site(*process.launch.machine);
+  const Instant before = std::exchange(site.started_in_update[service], world.now());
+  // A copy that has moved away needs longer than this to return.
+  const bool is_repeated = before != Instant{} && world.now() - before < 8s;
+  if (is_repeated && site.troubled_at < before - 10s && !site.has_planned_work)
     world.history.fail("one rollout has started " + process.title() + " twice");
 }
 

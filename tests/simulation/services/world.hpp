@@ -31,8 +31,8 @@ struct Site {
   Value saved_reboot;
   Instant troubled_at{};  ///< when a fault or planned work last affected it
   Instant cut_off_at{};   ///< when it last had no path to any coordinator
-  /// By service: the variables with which the version that a rollout is bringing has started here.
-  std::map<std::string, Value> started_in_update;
+  /// By service: when the version that a rollout is bringing has last started here.
+  std::map<std::string, Instant> started_in_update;
   std::string last_copy_taken;  ///< the service that planned work on it has left without a ready copy
   /// By service and number of the version: when it last passed a health check here.
   std::map<std::pair<std::string, int>, Instant> passed_at;
