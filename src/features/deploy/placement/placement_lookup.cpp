@@ -101,7 +101,11 @@ std::vector<Placements::Program> PlacementLookup::programs() const {
 
 bool PlacementLookup::may_be_stopping(std::string_view folder, std::string_view node) const {
   const Deployment* const deployment = table_.snapshot().find(folder);
-  if (deployment == nullptr || std::ranges::count(deployment->rollout.removes, node) == 0) return false;
+  if (deployment == nullptr) return false;
+  // A rollback takes the service from the nodes that the rollout has added, and lasts until they have stopped it.
+  if (deployment->rollout.is_rolling_back && deployment->rollout.has_reached(node))
+    return !deployment->live_programs().empty();
+  if (std::ranges::count(deployment->rollout.removes, node) == 0) return false;
   const auto age = node_.clock.wall() - read_rfc3339(deployment->at).value_or(WallTime());
   return std::ranges::any_of(deployment->programs,
                              [age](const auto& each) { return age < each.second.longest_change; });
