@@ -58,6 +58,18 @@ class Deployments(AdviceCase):
         self.assert_answers("bird", 2, self.web1)
         self.assert_answers("bird", 1, self.web2)
 
+    def test_deployed_version_missing_ends_when_the_package_is_sent_again(self):
+        self.deploy("unsent", 1, "--node", "web1,web2")
+        packages = {path for machine in (self.ctl, self.web2) for path in machine.state.rglob("packages/*.tar")}
+        with self.switched_off(self.web1):
+            folder = self.deploy("unsent", 2, "--node", "web1,web2")
+            for path in {path for machine in (self.ctl, self.web2) for path in machine.state.rglob("packages/*.tar")} - packages:
+                path.unlink()
+        advice = self.see("deployed_version_missing", "unsent")
+        self.assert_answers("unsent", 1, self.web1)
+        self.follow(advice, "deploy", FOLDER=folder)
+        self.assert_fixed("unsent", 2, self.web1, self.web2)
+
     def test_service_versions_differ_during_a_canary_ends_with_a_rollback_or_deployment(self):
         self.deploy("trial", 1, "--node", "web1,web2")
         for words, version in ("deploy rollback", 1), ("deploy FOLDER", 2):

@@ -20,7 +20,16 @@ Deployer::Deployer(World& world, const Workload& its_workload)
 
 bool Deployer::is_deployment_due() const {
   if (trial_ == Trial::must_fail) return false;
-  return !deployed_ || (is_winding_down_ && (deployed_->is_bad() || is_partial_));
+  return !deployed_ || (is_winding_down_ && (deployed_->is_bad() || is_partial_ || is_beyond_repair()));
+}
+
+/// A restore has lost the package, and no copy is left. Only a new deployment helps then, as the nodes say.
+bool Deployer::is_beyond_repair() const {
+  const Host* const writer = world_.writer();
+  if (world_.restored_at == Instant{} || writer == nullptr || !world_.serving(workload.name).empty())
+    return false;
+  const PackageStore packages(writer->node.context.state.directory("packages").value());
+  return !packages.has(pack_version(workload, world_.runtime, *deployed_).hash);
 }
 
 void Deployer::update(Behaviour behaviour) {

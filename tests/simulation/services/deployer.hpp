@@ -42,6 +42,7 @@ class Deployer {
   };
 
   [[nodiscard]] bool is_deployment_due() const;
+  [[nodiscard]] bool is_beyond_repair() const;
   Change& begin(Kind kind, const Host& writer, const std::string& what);
   void deploy(const Host& writer, Version version);
   [[nodiscard]] DeploymentRequest request_for(const PackedVersion& packed);

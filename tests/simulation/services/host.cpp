@@ -1,5 +1,7 @@
 #include "tests/simulation/services/host.hpp"
 
+#include <algorithm>
+
 #include "leases/leases_feature.hpp"
 #include "tests/simulation/services/rules.hpp"
 #include "vars/vars_feature.hpp"
@@ -85,7 +87,10 @@ const Process* Host::ready_process(const std::string& service) const {
 
 bool Host::has_failed_update(const std::string& service) const {
   const ServiceSlot* const slot = services_.find_folder(service);
-  return slot != nullptr && slot->update_reason;
+  const auto lacks_version = [&](const FeatureProblem& problem) {
+    return problem.id.is(ProblemCode::deployed_version_missing) && problem.id.scope.service == service;
+  };
+  return (slot != nullptr && slot->update_reason) || std::ranges::any_of(node.problems(), lacks_version);
 }
 
 Result<void> Host::report(const FailedWork& work) {

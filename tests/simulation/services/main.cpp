@@ -189,10 +189,11 @@ class Story {
   }
 
   /// The cluster must be as wanted for a while, because its nodes notice the last faults late. Programs may have to stop several
-  /// times in a row.
+  /// times in a row. A restore may have lost a package, for which a rollback then waits in vain.
   void settle(const std::string& failure) {
     const std::chrono::seconds time_to_notice = have_faults_ended_ ? 15s : 0s;
-    const Instant end = world_.now() + time_to_recover + 6 * world_.runtime.stop_time;
+    const std::chrono::seconds time_for_lost_package = world_.restored_at == Instant{} ? 0s : 10min;
+    const Instant end = world_.now() + time_to_recover + time_for_lost_package + 6 * world_.runtime.stop_time;
     for (Instant differed_at = world_.now(); !has_failed() && world_.now() - differed_at <= time_to_notice;) {
       step();
       const std::string text = difference();

@@ -92,6 +92,9 @@ ProblemFixes fixes_of_copies(const Problem& problem, const DeploymentOutline& de
     return {first_copy_fix(problem, {"disable", "enable"}, "if it stays after you have removed the cause")};
   if (problem.id.is(ProblemCode::deployed_files_edited))
     return {redeploy_fix(problem, deployment, "to restore the files")};
+  if (problem.id.is(ProblemCode::deployed_version_missing))
+    return {redeploy_fix(problem, deployment,
+                         "to send the package again, after you have removed any other cause")};
   ProblemFixes fixes;
   if (lists_action(problem, "reload")) {
     const std::string when = "after you have removed the cause";

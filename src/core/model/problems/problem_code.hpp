@@ -58,6 +58,7 @@ enum class ProblemCode : std::uint8_t {
   raised_problems_not_saved,
   // Deployments and stores
   deployed_files_edited,
+  deployed_version_missing,
   deployments_not_saved,
   service_runs_nowhere,
   placement_forbidden,

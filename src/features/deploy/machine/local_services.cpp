@@ -4,6 +4,15 @@
 #include "hosting/service_loader.hpp"
 
 namespace p2p {
+namespace {
+
+/// A running rollout reports such a failure itself, and so does the leader if it leaves a copy missing.
+bool lacks_deployed_version(const Deployment& deployment, const ServiceReport& report) {
+  if (deployment.is_rolling() || (deployment.copies && report.package.empty())) return false;
+  return report.state == ServiceState::failed && !report.wanted.empty() && report.package != report.wanted;
+}
+
+}  // namespace
 
 void LocalServices::keep() {
   if (const auto& rows = table_.snapshot().deployments; rows.empty() && rows.skipped.empty()) return;
@@ -67,6 +76,8 @@ void LocalServices::add_problems(std::vector<FeatureProblem>& all) const {
                                  {deployment.service, node_.facts.node_id, report.unready_reason()}));
     if (!report.edits.empty())
       all.push_back(make_problem(ProblemCode::deployed_files_edited, {deployment.service, report.edits}));
+    if (lacks_deployed_version(deployment, report))
+      all.push_back(make_problem(ProblemCode::deployed_version_missing, {deployment.service, report.error}));
   }
 }
 
