@@ -61,7 +61,10 @@ inline constexpr int var_types_level = 15;           ///< types in `vars` of ser
 inline constexpr int teams_level = 16;               ///< single sign-on, groups and the rules of auditors
 
 // Not yet released
-inline constexpr int late_calls_level = 17;  ///< promote_late_calls and start = "debug"
+inline constexpr int late_calls_level = 17;          ///< promote_late_calls and start = "debug"
+inline constexpr int rollback_batch_level = 17;      ///< `batch` and `max_failures` of a rollback
+inline constexpr int unhealthy_restarts_level = 17;  ///< restart.if_unhealthy_for
+inline constexpr int var_move_level = 17;            ///< `move` and `from` of POST /vars
 
 /// The level of the node with this row of /cluster/nodes. Nodes that announce none have level 1.
 [[nodiscard]] inline std::int64_t protocol_level_of(const Value& row) {

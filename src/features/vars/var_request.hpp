@@ -8,8 +8,6 @@
 
 namespace p2p {
 
-inline constexpr int var_move_level = 17;  ///< `move` and `from` of POST /vars
-
 struct VarRequest {
   static constexpr std::size_t max_entries = 500;
   struct Setting {

@@ -14,8 +14,6 @@
 
 namespace p2p {
 
-inline constexpr int unhealthy_restarts_level = 17;  ///< restart.if_unhealthy_for
-
 class RestartTurns {
  public:
   /// How long a turn lasts unless its claim is repeated. It is also the shortest time between the restarts of two copies.

@@ -44,8 +44,6 @@ struct DeploymentRequest {
   static const DocumentType document;
 };
 
-inline constexpr int rollback_batch_level = 17;  ///< `batch` and `max_failures` of a rollback
-
 struct DeploymentRollback {
   bool is_dry_run = false;
   std::optional<Batch> batch{}, max_failures{};

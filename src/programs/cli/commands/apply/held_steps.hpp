@@ -1,4 +1,4 @@
-// Holds back the steps that would do harm, or make no sense, while an object of the file is refused (ADR 0082).
+// Holds back the steps that would do harm, or make no sense, while an object of the file is refused (ADR 0081).
 //
 // Pure. Threads: any.
 #pragma once

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "vars/var_request.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
