@@ -144,6 +144,7 @@ class Moved(ApplyCase):
             self.write(f"shop/{name}", content)
         self.set_secret("HOST", SECRET, "--node", "web1", "--for", "shop")
         self.apply(file('nodes = ["web1"]', "web1"))
+        self.refused(file('nodes = ["web2"]', "web1"), "lacks this secret")  # it stays in use there, so it is not moving
         with self.audited() as records:
             printed = self.apply(file('nodes = ["web2"]', "web2"))
         self.assertIn("extends the secret HOST to web2", printed)

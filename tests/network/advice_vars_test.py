@@ -131,6 +131,7 @@ class Advice(NetworkCase):
         self.problem("variable_not_applied")
         self.assertIn("keeps its earlier values", self.enter("p2p_admin var set KEY --node web --for pair", "second-key"))
         self.assertEqual(self.look("pair"), {"key": "first-key", "size": 1})
+        self.assertIn("SIZE", self.enter("p2p_admin var set KEY --node web", "unused-key", code=7))
         self.enter("p2p_admin var set SIZE=2 --node web --for pair")
         self.assertEqual(self.look("pair"), {"key": "second-key", "size": 2})
         self.enter("p2p_admin var set SIZE=large --node web --force", code=7)

@@ -53,6 +53,14 @@ const ServiceSlot::Crash* crash_of_installed(DeployContext& node, const ServiceS
   return is_same ? slot.last_crash.get() : nullptr;
 }
 
+/// Why the running version is not the one in the folder; empty if it is. A restart makes the registry forget the reason.
+std::string failure_of_update(const ServiceSlot& slot) {
+  if (slot.update_reason) return line_of(*slot.update_reason, slot.folder);
+  const bool runs_previous = slot.folder_differs && slot.running != nullptr &&
+                             slot.running->instance().content_hash() != slot.offered_content;
+  return runs_previous ? "this version has failed, and the previous one was restarted" : "";
+}
+
 ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& name) {
   using State = ServiceKeeper::Loaded::State;
   const ServiceSlot* const slot = node.services.find_folder(name);
@@ -68,8 +76,7 @@ ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& nam
     return {State::failed, line_of(*failure, name)};
   if (node.loader.is_busy(name) || (slot != nullptr && !slot->is_idle())) return {.state = State::busy};
   if (slot == nullptr) return {};
-  if (slot->status == ServiceStatus::running)
-    return {State::running, slot->update_reason ? line_of(*slot->update_reason, name) : ""};
+  if (slot->status == ServiceStatus::running) return {State::running, failure_of_update(*slot)};
   if (slot->status == ServiceStatus::stopped)
     return {State::failed, "it is disabled on this node: " + slot->disabled_reason};
   if (slot->reason) return {State::failed, line_of(*slot->reason, name)};

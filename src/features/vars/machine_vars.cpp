@@ -200,7 +200,10 @@ void MachineVars::judge(NodeDone done) {
 
 std::vector<FeatureProblem> MachineVars::problems() const {
   std::vector<FeatureProblem> all;
-  if (!save_error_.empty()) all.push_back(make_problem(ProblemCode::variables_not_saved, {save_error_}));
+  if (!save_error_.empty())
+    all.push_back(make_problem(
+        ProblemCode::variables_not_saved,
+        {save_error_ + "; free space or correct the permissions there, and the node saves them by itself"}));
   for (const SkippedEntry& entry : skipped_) all.push_back(entry.problem("variable"));
   for (const auto& [key, command] : newer_)
     all.push_back(make_problem(ProblemCode::variable_change_lost, {key, command}));

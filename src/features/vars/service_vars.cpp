@@ -138,7 +138,9 @@ void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
                              : node_.health.health_of(slot->service) <= Health::healthy &&
                                    !node_.health.is_warming_up(slot->service);
     reader.is_on_trial = is_trial;
-    reader.has_lost_value = !std::ranges::includes(unfilled[folder], unfilled_keys(folder));
+    const std::set<std::string> still_unfilled = unfilled_keys(folder);
+    reader.has_regained_value =
+        still_unfilled != unfilled[folder] && std::ranges::includes(unfilled[folder], still_unfilled);
     if (reader.reload == VarReload::failed && !reader.had_failed_update)
       node_.services.forget_failed_update(folder);
     reader.reload = next_var_reload(reader.reload, names_of(folder), before, entries_);
@@ -269,7 +271,8 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   //  1. The cluster is rebuilt while a program keeps running, so its machine has none of its variables.
   //  2. The first one is set. The program still lacks the second, which is no reason to undo the first.
   //  3. The second one is set, and the program tries both.
-  if (!reader.has_lost_value && !unfilled_keys(folder).empty())
+  // A change of a value that it already had fails instead, because the old one would stay in use.
+  if (reader.has_regained_value && !unfilled_keys(folder).empty())
     return done(Value(folder + " keeps its earlier values until it has all: " + reader.refusal));
   if (slot.running != nullptr && !reader.refusal.empty())
     return done(fail(Errc::conflict, folder + ": " + reader.refusal));

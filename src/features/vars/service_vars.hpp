@@ -41,7 +41,7 @@ class ServiceVars {
     VarReload reload = VarReload::none;
     bool had_failed_update = false;  // before that reload
     bool was_working = true, lacks_value = false, is_on_trial = false;
-    bool has_lost_value = false;  // of its running version, by the change that has touched it
+    bool has_regained_value = false;  // of its running version, by the change that has touched it
   };
 
   [[nodiscard]] Result<const VarEntry*> entry_for(const std::string& folder, const std::string& name) const;

@@ -31,7 +31,11 @@ VarListing::Use describe_var_use(const VarReport::Use& use, const VarEntries& ow
                                  const std::string& machine) {
   const VarEntry* const wanted = choose_var(own, machine, use.name, use.service).value_or(nullptr);
   const bool differs = wanted == nullptr || wanted->version != use.version;
-  VarListing::Use row{.machine = machine, .service = use.service, .name = use.name, .problem = use.problem};
+  VarListing::Use row{.machine = machine,
+                      .service = use.service,
+                      .name = use.name,
+                      .problem = use.problem,
+                      .is_running = use.is_running};
   if (wanted != nullptr) row.selection = wanted->selection.text();
   if (use.version != 0) row.version = use.version;
   if (use.problem.empty() && differs) row.problem = "it uses another version than the coordinator has";
@@ -39,9 +43,14 @@ VarListing::Use describe_var_use(const VarReport::Use& use, const VarEntries& ow
 }
 
 constexpr std::array listed_var_use_fields{
-    field<&VarListing::Use::machine>("node_id"), field<&VarListing::Use::service>("service"),
-    field<&VarListing::Use::name>("name"),       field<&VarListing::Use::selection>("selection"),
-    field<&VarListing::Use::version>("version"), field<&VarListing::Use::problem>("problem")};
+    field<&VarListing::Use::machine>("node_id"),
+    field<&VarListing::Use::service>("service"),
+    field<&VarListing::Use::name>("name"),
+    field<&VarListing::Use::selection>("selection"),
+    field<&VarListing::Use::version>("version"),
+    field<&VarListing::Use::problem>("problem"),
+    field<&VarListing::Use::is_running>("running", "The copy runs, whether or not it has this variable")
+        .omit_empty()};
 
 constexpr std::array var_listing_fields{
     field<&VarListing::vars>("vars"),

@@ -13,6 +13,7 @@ struct VarListing {
     std::optional<std::string> selection{};
     std::optional<std::int64_t> version{};
     std::string problem{};
+    bool is_running = false;
     static const DocumentType document;
   };
 

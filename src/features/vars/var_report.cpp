@@ -23,7 +23,8 @@ constexpr std::array reported_var_use_fields{field<&VarReport::Use::service>("se
                                              field<&VarReport::Use::problem>("problem").required(),
                                              field<&VarReport::Use::type>("type").omit_empty(),
                                              field<&VarReport::Use::replaces>("replaces").omit_empty(),
-                                             field<&VarReport::Use::is_untried>("untried").omit_empty()};
+                                             field<&VarReport::Use::is_untried>("untried").omit_empty(),
+                                             field<&VarReport::Use::is_running>("running").omit_empty()};
 constinit const DocumentType VarReport::Use::document = document_type<Use>(reported_var_use_fields);
 
 constexpr std::array var_report_fields{field<&VarReport::table_version>("version").required(),

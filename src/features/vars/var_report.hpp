@@ -18,7 +18,7 @@ struct VarReport {
     std::string type{};        ///< the type that the service declares
     std::string replaces{};    ///< without one: the type of the boolean or number in its `[config]`
     bool is_untried = false;   ///< the service runs, and has no config_changed()
-    bool is_running = false;   ///< known only on its own machine
+    bool is_running = false;   ///< release 1.4.0 does not say
     static const DocumentType document;
   };
 

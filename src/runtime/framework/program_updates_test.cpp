@@ -140,8 +140,9 @@ struct ProgramPlay {
   [[nodiscard]] const ServiceSlot* slot() const { return node.services.find_folder("shop"); }
   [[nodiscard]] bool runs() const { return slot() != nullptr && slot()->running != nullptr; }
   [[nodiscard]] std::string files() const { return runs() ? slot()->running->instance().content_hash() : ""; }
-  void offer(const std::string& version, bool overlaps) {
+  void offer(const std::string& version, bool overlaps, milliseconds warm_up = {}) {
     ServiceSettings settings;
+    settings.health.warm_up = warm_up;
     settings.process.program = ProgramSettings{.auto_port = true};
     settings.reload = overlaps ? ReloadMode::overlap : ReloadMode::stop_first;
     settings.stop = std::chrono::seconds(30);
@@ -352,6 +353,22 @@ TEST(ProgramUpdates, neither_an_update_nor_a_restart_waits_for_a_start_that_hang
       play.offer(files, false);
     play.wait(std::chrono::seconds(40));
     EXPECT_EQ(play.files(), files);
+  }
+}
+
+TEST(ProgramUpdates, a_rollback_does_not_wait_for_the_warm_up_of_the_new_version) {
+  for (const bool overlaps : {false, true}) {
+    ProgramPlay play;
+    play.offer("good", overlaps);
+    play.wait();
+    play.world.time_to_load = std::chrono::hours(24);
+    play.offer("good 2", overlaps, std::chrono::hours(1));
+    play.wait();
+    play.world.time_to_load = {};
+    play.offer("good", overlaps);
+    play.wait();
+    EXPECT_EQ(play.files(), "good");
+    EXPECT_TRUE(play.slot()->is_idle());
   }
 }
 

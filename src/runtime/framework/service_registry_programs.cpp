@@ -36,7 +36,7 @@ void ServiceRegistry::limit_start(Slot& at) {
               "{}: this start may take {}, because this version has run before and was slow to start",
               at.service, duration_text(limit.time));
   }
-  if (at.is_recovering()) publisher_.notify_changed(at);
+  if (at.has_long_start()) publisher_.notify_changed(at);
 }
 
 /// Records how the candidate's start has ended. If it has run out of time, `failure` says what follows.
@@ -66,7 +66,7 @@ void ServiceRegistry::end_start(Slot& at, std::optional<FailureReason>& failure)
 ///   2. Other files or variables are offered. The start is cancelled, and the program gets its time to stop.
 ///   3. An offer of the same files and variables is discarded instead, since its start would repeat the same work.
 bool ServiceRegistry::recovery_takes(Slot& at, const ServiceOffer& offer) {
-  if (!at.program_start || !at.is_recovering()) return false;
+  if (!at.program_start || !at.has_long_start()) return false;
   ServiceSettings settings = offer.settings;
   if (settings_changes_.add_vars) (void)settings_changes_.add_vars(at.folder, at.service, settings);
   if (program_version(offer.instance->content_hash(), settings.config) != at.program_start->version)
@@ -126,7 +126,8 @@ bool ServiceRegistry::return_to_predecessor(Slot& at, const FailureReason& crash
   if (at.origin == Origin::folder) at.folder_differs = true;
   remember_program(at);
   at.running->instance().record_as_serving();
-  if (reads_endpoints(at.running.get())) at.running->instance().signal_endpoints_changed();
+  if (reads_endpoints(at.running.get()))
+    at.running->instance().signal_endpoints_changed(listings_.last_endpoints_change());
   publisher_.publish(at, ServiceStatus::running);
   failures_.reject(at, crash);
   log_.info("Registry", "{}: pid {} was still running, and is listed again", at.service,

@@ -193,6 +193,11 @@ struct ServiceSlot {
   [[nodiscard]] bool is_recovering() const noexcept {
     return running == nullptr && program_start && program_start->limit.has_run;
   }
+  /// Whether it is recovering, or is starting a program that declares a warm-up, which can take as long.
+  [[nodiscard]] bool has_long_start() const {
+    return is_recovering() ||
+           (program_start && is_initializing() && candidate->settings().health.warm_up.count() > 0);
+  }
   /// Of the program that is to get new requests, if it has a port. HealthChecker knows whether it is healthy.
   [[nodiscard]] std::optional<ProgramListing> listing() const;
   /// The last one, if the version that runs now has the same files and variables; otherwise null.

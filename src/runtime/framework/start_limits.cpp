@@ -75,6 +75,10 @@ void StartLimits::remember(Entry entry) {
     if (!is_dropped && kept.size() < max_entries) kept.push_back(std::move(old));
   }
   entries_ = std::move(kept);
+  save();
+}
+
+void StartLimits::save() const {
   if (!save_) return;
   std::string text;
   for (const Entry& each : entries_)

@@ -41,6 +41,8 @@ class StartLimits {
   void restore(const std::string& saved, Save save);
   /// For a folder that ran under a release which kept no such record. Its next version counts as the one that ran.
   void assume_has_run(const std::string& folder);
+  /// Every other change saves itself.
+  void save() const;
 
   [[nodiscard]] StartLimit limit_of(const std::string& folder, const std::string& version,
                                     const ServiceSettings& settings) const;

@@ -199,14 +199,11 @@ bool ServiceActions::is_busy(const std::string& folder) const {
 void ServiceActions::check_finished(const std::string& folder) {
   const auto waiting = pending_.find(folder);
   if (waiting == pending_.end() || folder_.is_busy(folder)) return;
+  // A rollback must be able to replace a version that waits for calls, for its start, or for a dependency that may never run.
   if (const ServiceSlot* slot = registry_.find_folder(folder);
       waiting->second.until == Until::long_wait && slot != nullptr &&
-      (slot->waits_for_long_calls() || slot->is_recovering()))
-    return finish(folder, registry_.describe(slot->service));
-  // A dependency may never start, and a rollback must be able to replace the version that waits for it.
-  if (const ServiceSlot* slot = registry_.find_folder(folder);
-      waiting->second.until == Until::long_wait && slot != nullptr &&
-      slot->activity == ServiceSlot::Activity::waiting)
+      (slot->waits_for_long_calls() || slot->has_long_start() ||
+       slot->activity == ServiceSlot::Activity::waiting))
     return finish(folder, registry_.describe(slot->service));
   if (is_busy(folder)) return;
   if (!waiting->second.has_started) {

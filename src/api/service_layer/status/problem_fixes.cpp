@@ -18,6 +18,7 @@ using FixedNodes = std::set<std::string>;
 /// A service's member of DeploymentReader::outlines.
 struct DeploymentOutline {
   bool exists = false, is_rolling = false, has_stopped = false, can_roll_back = false, has_copies = false;
+  bool is_rollback = false;  // its latest rollout is that of `deploy rollback`
   FixedNodes nodes{}, canaries{};
 
   static DeploymentOutline read(const Value& given) {
@@ -31,6 +32,7 @@ struct DeploymentOutline {
             .has_stopped = given["has_stopped"] == Value(true),
             .can_roll_back = given["can_roll_back"] == Value(true),
             .has_copies = given["has_copies"] == Value(true),
+            .is_rollback = given["is_rollback"] == Value(true),
             .nodes = ids("nodes"),
             .canaries = ids("canaries")};
   }
@@ -56,6 +58,14 @@ ProblemFix deploy_fix(const std::string& service, const DeploymentOutline& deplo
                       const std::string& options, std::string when) {
   if (deployment.is_rolling) return {"p2p_admin deploy watch " + service, "to wait for its rollout"};
   return {"p2p_admin deploy FOLDER " + options, std::move(when)};
+}
+
+/// While a rollback is unfinished, the plain command would undo it.
+ProblemFix rollback_fix(const std::string& service, const DeploymentOutline& deployment, std::string when) {
+  if (deployment.is_rollback && deployment.is_rolling)
+    return {"p2p_admin deploy watch " + service, "to wait for its rollback"};
+  if (deployment.is_rollback && deployment.has_stopped) when = "to undo the rollback that has stopped";
+  return {"p2p_admin deploy rollback " + service, std::move(when)};
 }
 
 /// Without a selection, `deploy` would install the service on all machines, and --same-nodes would spread a canary.
@@ -103,10 +113,9 @@ ProblemFixes fixes_of_copies(const Problem& problem, const DeploymentOutline& de
                         : first_copy_fix(problem, {"reload"}, when));
   }
   if (!lists_action(problem, "rollback") || !deployment.is_on_one_of(problem.nodes)) return fixes;
-  fixes.push_back(
-      deployment.can_roll_back
-          ? ProblemFix{"p2p_admin deploy rollback " + service, "if its last deployment is the cause"}
-          : redeploy_fix(problem, deployment, "with corrected files, if they are the cause"));
+  fixes.push_back(deployment.can_roll_back
+                      ? rollback_fix(service, deployment, "if its last deployment is the cause")
+                      : redeploy_fix(problem, deployment, "with corrected files, if they are the cause"));
   return fixes;
 }
 
@@ -122,7 +131,10 @@ ProblemFixes fixes_of_versions(const ProblemRow& row, const DeploymentOutline& d
           : deploy_fix(row.service, deployment, "--same-nodes", "to run one version on all of its machines")};
   const bool is_partial = deployment.is_rolling || deployment.has_stopped || !deployment.canaries.empty();
   if (is_partial && deployment.can_roll_back)
-    fixes.push_back({"p2p_admin deploy rollback " + row.service, "to return to the earlier version"});
+    append_fixes(fixes, {rollback_fix(row.service, deployment, "to return to the earlier version")});
+  if (deployment.is_rollback && deployment.has_stopped)
+    fixes.push_back({"p2p_admin deploy rollback " + row.service + " --max-failures 100%",
+                     "to finish the rollback, even if further copies fail"});
   return fixes;
 }
 
@@ -132,6 +144,27 @@ std::string awaited_dependency(std::string_view step) {
     if (step.starts_with(begin))
       return std::string(step.substr(begin.size(), step.find(' ', begin.size()) - begin.size()));
   return {};
+}
+
+/// The names in a report come from another node, which must not be able to put its own words into an administrator's shell.
+FixedNodes unsafe_nodes(const ProblemList& list) {
+  FixedNodes unsafe;
+  const auto check = [&unsafe](const std::vector<std::string>& ids) {
+    for (const std::string& id : ids)
+      if (id.starts_with('-') ||
+          id.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-") != std::string::npos)
+        unsafe.insert(id);
+  };
+  for (const Problem& problem : list.summary) check(problem.nodes);
+  for (const ProblemRow& row : list.problems) {
+    check(row.nodes);
+    for (const ReportedVersion& version : row.versions) check(version.nodes);
+  }
+  return unsafe;
+}
+
+bool names_unsafe_node(const ProblemFix& fix, const FixedNodes& unsafe) {
+  return std::ranges::any_of(unsafe, [&](const std::string& id) { return fix.command.contains(id); });
 }
 
 /// Finds the fixes of a problem, which may be those of the problems that cause it.
@@ -223,7 +256,11 @@ const ProblemRow* row_of_problem(const Problem& problem, const ProblemList& list
 
 void add_problem_fixes(ProblemList& list, const Value& deployments) {
   const FixFinder finder(list, deployments);
-  for (Problem& problem : list.summary) problem.fixes = finder.find(problem);
+  const FixedNodes unsafe = unsafe_nodes(list);
+  for (Problem& problem : list.summary) {
+    problem.fixes = finder.find(problem);
+    std::erase_if(problem.fixes, [&](const ProblemFix& fix) { return names_unsafe_node(fix, unsafe); });
+  }
 }
 
 }  // namespace p2p

@@ -34,6 +34,25 @@ TEST(ProblemFixes, have_no_rollback_for_copies_that_the_deployment_has_not_insta
   EXPECT_EQ(fix_commands(ProblemCode::service_unhealthy, "shop", deployment).size(), 1U);
 }
 
+TEST(ProblemFixes, do_not_undo_a_rollback_that_is_running) {
+  const Value deployment{
+      {"can_roll_back", true}, {"is_rolling", true}, {"is_rollback", true}, {"nodes", Array{Value("a")}}};
+  EXPECT_EQ(fix_commands(ProblemCode::service_unhealthy, "shop", deployment).back(),
+            "p2p_admin deploy watch shop");
+}
+
+TEST(ProblemFixes, never_contain_shell_code_from_the_name_of_a_node) {
+  for (const ProblemCode code : {ProblemCode::service_not_running, ProblemCode::node_draining})
+    for (const char* node : {"a;reboot", "$(id)", "--all", "a b"}) {
+      const ProblemIdentity id = make_problem(code, {"shop", "why"}).id;
+      ProblemList list{.problems = {{.id = id, .service = "shop", .nodes = {node}}},
+                       .summary = {{.id = id, .nodes = {node}}}};
+      add_problem_advice(list, {});
+      add_problem_fixes(list, Value::object());
+      EXPECT_TRUE(list.summary.front().fixes.empty()) << node;
+    }
+}
+
 TEST(ProblemFixes, have_no_deployment_while_a_rollout_would_refuse_it) {
   for (const ProblemCode code : {ProblemCode::deployed_files_edited, ProblemCode::copies_missing})
     EXPECT_EQ(fix_commands(code, "shop", Value{{"is_rolling", true}}),

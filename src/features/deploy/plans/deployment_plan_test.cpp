@@ -370,6 +370,16 @@ TEST(RollbackPlan, a_failure_stops_it_until_it_is_resumed_or_undone) {
   }
 }
 
+TEST(RollbackPlan, a_disabled_copy_neither_stops_it_nor_excuses_another_failure) {
+  for (const bool fails : {false, true}) {
+    PlannedCluster cluster("abc");
+    for (const char version : {'1', '2'}) cluster.run(cluster.plan(version, ""));
+    cluster.fleet[2].reports["web"].stated_readiness = Readiness::disabled;
+    if (fails) cluster.broken = {"a1"};
+    EXPECT_EQ(cluster.run(cluster.rollback()).substr(0, 2), fails ? "12" : "11");
+  }
+}
+
 TEST(RollbackPlan, it_tries_all_nodes_if_no_copy_is_ready) {
   PlannedCluster cluster("abc");
   for (const char version : {'1', '2'}) cluster.run(cluster.plan(version, ""));

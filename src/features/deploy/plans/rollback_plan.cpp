@@ -72,17 +72,13 @@ Batch default_rollback_batch(const Deployment& current, const Deployment& next, 
 }
 
 /// A failure stops a rollback, so that the copies of later batches continue to serve. If there are none to protect, it tries
-/// all nodes. A disabled copy always fails, and does not count.
+/// all nodes.
 std::size_t tolerated_failures(const Deployment& next, const NodesInPlan& chosen, std::size_t requested) {
   const auto is_later = [](const RolloutNode& node) { return node.step > 1; };
   const auto is_ready = [&](const FleetNode* node) { return node->has_ready(next.service); };
   if (std::ranges::none_of(next.rollout.nodes, is_later) || std::ranges::none_of(chosen, is_ready))
     return chosen.size();
-  const auto is_disabled = [&](const FleetNode* node) {
-    const ServiceReport* const report = node->report(next.service);
-    return !node->is_off && report != nullptr && report->readiness() == Readiness::disabled;
-  };
-  return requested + static_cast<std::size_t>(std::ranges::count_if(chosen, is_disabled));
+  return requested;
 }
 
 }  // namespace
@@ -117,6 +113,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
       .removes = nodes_losing_service(current, next, fleet),
       .batch = current.rollout.batch,
       .is_rollback = true};
+  skip_disabled_copies(next, fleet);
   next.rollout.max_failures =
       tolerated_failures(next, chosen, request.max_failures.value_or(Batch()).limit(live));
   // Undoing canaries leaves the deployment's own nodes as they are.

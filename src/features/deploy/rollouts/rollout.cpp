@@ -241,13 +241,6 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
            (progress.report.waits_for_calls || progress.report.readiness() == Readiness::warming_up);
   };
   if (std::ranges::any_of(rollout.nodes, needs_more_time)) since_ = now;
-  // The next step must not stop its copies while the program of this one is still loading its data.
-  const auto is_recovering = [&](const RolloutNode& node) {
-    const NodeProgress progress = look(node.id);
-    return node.step > rollout.kept_steps && rollout.has_reached(node.id) && progress.has_report &&
-           progress.report.is_recovering;
-  };
-  if (rollout.kept_steps > 0 && std::ranges::any_of(rollout.nodes, is_recovering)) return false;
   const bool is_late = now - since_ > longest_return + deployment.extra_time();
   if (!is_late && is_step_returning(deployment, look)) return false;
   if (rollout.kept_steps == 0) {

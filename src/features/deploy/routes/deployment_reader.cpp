@@ -39,6 +39,7 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
     all.emplace_back(deployment.service,
                      Value{{"is_rolling", deployment.is_rolling()},
                            {"has_stopped", deployment.rollout.status == RolloutStatus::failed},
+                           {"is_rollback", deployment.rollout.is_rollback},
                            {"can_roll_back", can_roll_back(deployment)},
                            {"has_copies", deployment.copies.has_value()},
                            {"nodes", std::move(placed)},

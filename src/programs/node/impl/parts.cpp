@@ -125,6 +125,8 @@ static void restore_start_limits(StartLimits& limits, const StateDir& state, con
   for (std::filesystem::directory_iterator entry(state.path() / folder / "data", error), end;
        !error && entry != end; entry.increment(error))
     if (const std::string name = entry->path().filename(); is_service_name(name)) limits.assume_has_run(name);
+  // Otherwise the next start would assume the same of a program that has never passed its check.
+  if (!error) limits.save();
 }
 
 std::shared_ptr<ProgramPorts> P2PAdminSystem::Parts::make_program_ports() {

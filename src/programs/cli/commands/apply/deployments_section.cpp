@@ -127,7 +127,10 @@ class DeploymentsSection final : public FileSection {
       input.now.services.insert(service);
       input.future.services.insert(service);
     }
-    for (const DeploymentEntry& entry : entries_) input.future.services.insert(entry.request.service);
+    for (const DeploymentEntry& entry : entries_) {
+      input.future.services.insert(entry.request.service);
+      input.future.selectors[entry.request.service] = entry.request.select;
+    }
   }
 
   void preview(const ApplyConnection& connection, const PlanInput& input) override {

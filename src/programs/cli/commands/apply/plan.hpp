@@ -4,11 +4,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "bridge/node_selector.hpp"
 #include "model/differences.hpp"
 #include "model/documents/document.hpp"
 #include "model/node_row.hpp"
@@ -104,6 +106,8 @@ struct ClusterModel {
   std::vector<Variable> variables{};
   std::vector<Grant> rules{};
   std::set<std::string> runbooks{}, services{};
+  std::map<std::string, NodeSelector>
+      selectors{};                         ///< of the file's deployments, by service; only for the future
   std::set<std::string> event_runbooks{};  ///< those that a receiver can use
 
   /// Null if it has not joined.

@@ -89,7 +89,7 @@ KnownVariables KnownVariables::of(const Value& listing) {
   for (std::size_t i = 0; i < listing["uses"].size(); ++i) {
     const Value& use = listing["uses"][i];
     if (const std::string problem = string_or_empty(use["problem"]);
-        !problem.empty() && !use["version"].is_null())
+        !problem.empty() && (!use["version"].is_null() || use["running"] == Value(true)))
       known.unapplied[string_or_empty(use["name"])].push_back(
           {Remainder::Kind::differs, "variable " + string_or_empty(use["name"]),
            fmt::format("{} on {} has not applied it: {}", string_or_empty(use["service"]),

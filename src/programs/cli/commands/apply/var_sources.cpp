@@ -23,6 +23,20 @@ bool have_common_machine(const VarEntry& source, const VarEntry& target, const P
   });
 }
 
+/// A secret that a service still reads on its own machines is not moving, but belongs to another environment.
+bool stays_in_use(const VarEntry& source, const PlanInput& input) {
+  const ClusterModel& future = input.future;
+  for (const NodeRow* row : machines_of_var(source, input.now))
+    for (const std::string& service : source.services) {
+      const auto listed = future.selectors.find(service);
+      if (listed == future.selectors.end()
+              ? future.services.contains(service)
+              : indexed_selector(listed->second).matches(*future.find_machine(row->id)))
+        return true;
+    }
+  return false;
+}
+
 bool is_only_pairing(const VarPairing& pairing, const std::vector<VarPairing>& all) {
   return std::ranges::none_of(all, [&](const VarPairing& other) {
     const bool competes = (other.source == pairing.source) != (other.target == pairing.target);
@@ -49,8 +63,9 @@ VarSources secret_sources(const ListedVariable& listed, const VarEntries& stored
   }
   VarSources sources;
   for (const VarPairing& pairing : pairings)
-    if (is_only_pairing(pairing, pairings) && unjoined_machines(*pairing.target, input.future).empty() &&
-        can_move_vars(input.now))
+    if (is_only_pairing(pairing, pairings) &&
+        (pairing.shares_machine || !stays_in_use(*pairing.source, input)) &&
+        unjoined_machines(*pairing.target, input.future).empty() && can_move_vars(input.now))
       sources.emplace(pairing.target->key(), *pairing.source);
   return sources;
 }

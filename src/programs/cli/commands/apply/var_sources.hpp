@@ -16,6 +16,7 @@ using VarSources = std::map<std::string, VarEntry>;
 
 /// A source is a secret that the file no longer lists, and that has a service in common with the listed one, or none at all like
 /// it. Each of the two must be the other's only such partner, or the only one with which it also has a machine in common.
+/// Without a machine in common, its services must also be leaving its machines.
 [[nodiscard]] VarSources secret_sources(const ListedVariable& listed, const VarEntries& stored,
                                         const PlanInput& input);
 

@@ -219,13 +219,18 @@ std::string missing_var_reason(const VarEntry& entry, const ListedVariable& list
          "; if it is a stored one with other selectors, choose that with `var move` instead of setting it";
 }
 
-void warn_of_moved_secrets(const VarTransition& change, const ClusterModel& future, ApplyPlan& plan) {
+void warn_of_moved_secrets(const VarTransition& change, const PlanInput& input, ApplyPlan& plan) {
   if (change.sources.empty()) return;
   std::vector<RuleMachine> machines;
-  for (const NodeRow& row : future.machines) machines.push_back({row.id, row.labels});
-  for (const auto& [key, source] : change.sources)
+  for (const NodeRow& row : input.future.machines) machines.push_back({row.id, row.labels});
+  for (auto [key, source] : change.sources) {
+    // The file may change the labels by which the source has selected its machines.
+    std::vector<std::string> holders;
+    for (const NodeRow* row : machines_of_var(source, input.now)) holders.push_back(row->id);
+    if (!holders.empty()) source.selection = {.nodes = std::move(holders)};
     std::ranges::move(moved_secret_warnings(source, change.listed.entries.at(key).entry, machines),
                       std::back_inserter(plan.warnings));
+  }
 }
 
 Result<void> plan_listed_variable(const std::string& name, const ListedVariable& listed,
@@ -243,7 +248,7 @@ Result<void> plan_listed_variable(const std::string& name, const ListedVariable&
       !missing_var_secrets(name, listed, known, input).empty())
     return {};
   if (!moves) return fail(moves.error());
-  warn_of_moved_secrets(change, input.future, plan);
+  warn_of_moved_secrets(change, input, plan);
   requests.add(listed, stored, *moves);
   if (const auto stale = known.unapplied.find(name); moves->empty() && stale != known.unapplied.end())
     plan.remainders.insert(plan.remainders.end(), stale->second.begin(), stale->second.end());
