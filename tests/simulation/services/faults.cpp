@@ -20,7 +20,7 @@ void Faults::cause_one() {
   Machine& machine = draw_machine();
   switch (dice_.below(12)) {
     case 0: return freeze(machine);
-    case 1: return isolate(machine);
+    case 1: return isolate(machine, dice_.between(3s, 60s));
     case 2: return cut_from_writer(dice_.one_in(3) ? machine : cluster_.machine(world_.last_lease_holder));
     case 3: return slow_down(machine);
     case 4:
@@ -94,12 +94,12 @@ void Faults::repair_network() {
   cluster_.repair_network();
 }
 
-void Faults::isolate(Machine& machine) {
+void Faults::isolate(Machine& machine, std::chrono::microseconds length) {
   if (std::exchange(has_cuts_, true)) return;
   cluster_.isolate(machine);
   note_cut_off(machine);
-  lasting_.push_back({world_.now() + dice_.between(3s, 60s), [this, &machine] { note_cut_off(machine); },
-                      [this] { repair_network(); }});
+  lasting_.push_back(
+      {world_.now() + length, [this, &machine] { note_cut_off(machine); }, [this] { repair_network(); }});
 }
 
 /// Another coordinator relays the worker's requests, if there is one.

@@ -15,6 +15,8 @@ class Faults {
   /// Takes the backup from which the only coordinator may be restored later.
   void take_backup();
   void restore();
+  /// Does nothing while another cut lasts.
+  void isolate(Machine& machine, std::chrono::microseconds length);
   void cause_one();
   void tick();
   void repair_all();
@@ -29,7 +31,6 @@ class Faults {
   [[nodiscard]] Machine& draw_machine();
   void take_down(Machine& machine);
   void freeze(Machine& machine);
-  void isolate(Machine& machine);
   void cut_from_writer(Machine& machine);
   void slow_down(Machine& machine);
   void break_service(const std::vector<Machine*>& machines);

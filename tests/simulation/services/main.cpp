@@ -70,6 +70,7 @@ class Story {
     if (world_.runtime.are_programs && !has_failed()) stop_programs();
     if (seed_ % 4 == 1 && !has_failed()) roll_back_update();
     if (seed_ % 4 == 2 && !has_failed()) deploy_to_absent_machines();
+    if (seed_ % 8 == 3 && !has_failed()) isolate_lease_holder();
     cluster.set_random_faults(cluster.dice.one_in(3));
   }
 
@@ -116,6 +117,12 @@ class Story {
     agent().update(world_.cluster.dice.pick<Behaviour>(
         {Behaviour::fails_to_start, Behaviour::unhealthy, Behaviour::crashes}));
     settle("the cluster does not settle after its machines have returned");
+  }
+
+  /// Random faults rarely hit the holder for longer than its lease.
+  void isolate_lease_holder() {
+    faults_.isolate(world_.cluster.machine(world_.last_lease_holder), 45s);
+    pass(45s);
   }
 
   void step() {
