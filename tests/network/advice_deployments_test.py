@@ -92,6 +92,49 @@ class Deployments(AdviceCase):
         self.follow(advice, "deploy", FOLDER=folder)
         self.assert_fixed("mixed", 1, self.web1, self.web2)
 
+    def test_a_disabled_copy_has_no_other_version_and_plans_and_fixes_enable_it_first(self):
+        self.deploy("paused", 1, "--node", "web1,web2")
+        self.ctl.run("service", "disable", "paused", "--node", "web2", "--yes")
+        folder = self.folder("paused", 2)
+        (file := folder.with_name("paused.toml")).write_text(
+            'format = 1\n[deployments.paused]\nfolder = "paused"\nselect = { nodes = ["web1", "web2"] }\nhealthy_for_ms = 1\n')
+        applied = self.ctl.ran("apply", file, "--yes")
+        self.assertNotIn("will fail", applied.stdout + applied.stderr)
+        self.assert_answers("paused", 2, self.web1)
+        self.see("service_not_running", "paused", "service enable")
+        self.assertEqual([row.code for row in self.listed("paused")], ["service_not_running"])
+
+        again = self.ctl.ran("deploy", folder, "--same-nodes", "--healthy-for", "0s", "--batch", "1")
+        self.assertEqual(again.returncode, 7, again)
+        self.assertIn("fail there and be rolled back; enable it first with `p2p_admin service enable paused --node web2`",
+                      again.stderr)
+        self.assertNotRegex(again.stdout, "rolled back on 0|not rolled back")
+
+        (self.web1.home / "services/paused/extra.py").touch()
+        self.follow(self.see("deployed_files_edited", "paused"), "deploy", FOLDER=folder)
+        self.assert_fixed("paused", 2, self.web1, self.web2)
+
+    def test_undoing_a_rollback_that_has_stopped_shows_only_the_undo(self):
+        for version in 1, 2:
+            self.deploy("undone", version, "--node", "web1,web2", settings=GIVES_UP)
+        self.cause("start", "undone")
+        self.assertIn("rollout stopped", self.ctl.ran("deploy", "rollback", "undone", "--batch", "1").stdout)
+        self.assertRegex(self.ctl.run("deploy", "rollback", "undone"), r"\Aundo undone .*\nrolled back on 1 node: .*\n\Z")
+        self.assert_fixed("undone", 2, self.web1, self.web2)
+
+    def test_a_service_whose_machine_has_lost_a_label_gets_no_fix_and_starts_with_the_label(self):
+        self.ctl.run("label", "web1", "tier=front")
+        self.ctl.run("var", "set", "WORD=1", "--label", "tier=front", "--for", "needy", "--healthy-for", "0s")
+        self.deploy("needy", 1, "--node", "web1", settings='vars = { word = "WORD" }\n')
+        self.ctl.run("label", "web1", "tier-")
+        self.assertEqual(self.see("variable_not_applied", "needy", shows="WORD").fixes, [])
+        self.web1.stop()
+        self.web1.start("worker")
+        self.assertRegex(self.see("service_not_running", "needy", "has no value").text, "`var ls`.*`label`.*`var move`")
+        self.assertEqual([fix for row in self.listed("needy") for fix in row.fixes], [])
+        self.ctl.run("label", "web1", "tier=front")
+        self.assert_fixed("needy", 1, self.web1)
+
     def test_services_folder_invalid_ends_when_the_file_is_moved(self):
         self.web1.serve("Tidy", self.files("tidy"))
         self.shell(self.see("services_folder_invalid", "Tidy", "on web1").text.partition("run: ")[2], self.web1)

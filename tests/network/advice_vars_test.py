@@ -207,7 +207,10 @@ class Advice(NetworkCase):
         printed = self.enter(f"{command} {option}", "fresh-word", code=7)
         self.assertIn("waiting for db: server is loading or applying the value", printed)
         [failed] = re.findall(r"app: failed: (\w+):", printed)
-        self.enter(f"p2p_admin service reload {failed} --node app --yes")
+        self.problem("variable_not_applied")
+        [fix] = re.findall(r"fix: (.*)  #", self.ctl.ran("status").stdout)
+        self.assertEqual(fix, f"p2p_admin service reload {failed} --node app")
+        self.enter(fix)
         self.ends("variable_not_applied")
         self.assertEqual((file.read_text(), self.look("client", "app")["word"]), ("fresh-word", "fresh-word"))
 

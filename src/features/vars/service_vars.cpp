@@ -9,6 +9,7 @@
 #include "framework/health_checker.hpp"
 #include "framework/program_times.hpp"
 #include "hosting/service_loader.hpp"
+#include "model/problems/var_advice.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_commands.hpp"
 
@@ -245,8 +246,8 @@ std::vector<VarReport::Use> ServiceVars::uses() const {
       else if (!is_busy(folder))
         use.problem = reader.refusal;
       if (value && runs && !use.problem.empty() && unfilled_keys(folder).empty())
-        use.problem += "; correct the service and reload it, or set another value with `" +
-                       var_repeat_command(**entry) + '`';
+        use.problem += fmt::format("; {}, or set another value with `{}`", var_reload_advice,
+                                   var_repeat_command(**entry));
     }
   }
   return all;

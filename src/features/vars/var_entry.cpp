@@ -173,10 +173,11 @@ Result<const VarEntry*> choose_var(const VarEntries& entries, const std::string&
   for (const VarEntry& entry : vars_named(entries, name))
     if (best == nullptr && !entry.is_removed) return fail(unshared_var_error(entry, service));
   if (best == nullptr || (best->is_withheld && rival == nullptr))
-    return fail(
-        Errc::not_found,
-        fmt::format("the variable {0} has no value on {1}; set it with `p2p_admin var set {0} --node {1}{2}`",
-                    name, machine, service.empty() ? "" : " --for " + service));
+    return fail(Errc::not_found,
+                fmt::format("the variable {0} has no value on {1}; if `var ls` lists it for other machines, "
+                            "add {1} with `label` or "
+                            "`var move`; otherwise set it with `p2p_admin var set {0} --node {1}{2}`",
+                            name, machine, service.empty() ? "" : " --for " + service));
   if (rival != nullptr) return fail(ambiguous_var_error(entries, *best, *rival, machine, service));
   return best;
 }

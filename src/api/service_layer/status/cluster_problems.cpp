@@ -28,6 +28,13 @@ void add_problem_node(ProblemRow& merged, const ProblemRow& reported, const std:
   merged.nodes.push_back(node);
 }
 
+/// A stopped copy reports the files that it last loaded, but loads the present ones when it is enabled.
+bool reports_stopped_copy(const ProblemReport& report, const std::string& service) {
+  return std::ranges::any_of(report.problems, [&](const ProblemRow& row) {
+    return row.service == service && row.state.status == "stopped";
+  });
+}
+
 }  // namespace
 
 void ClusterProblems::add(const std::string& node, const ProblemReport& report) {
@@ -35,6 +42,7 @@ void ClusterProblems::add(const std::string& node, const ProblemReport& report) 
     add_problem_node(problems_.try_emplace(problem_row_key(row), row).first->second, row, node);
   for (const ProblemRow& row : report.warnings) add_warning(node, row);
   for (const auto& [service, program] : report.programs) {
+    if (reports_stopped_copy(report, service)) continue;
     add_version(programs_[service], program, node);
     if (!report.running && program.version) running_on_older_.insert(service);
   }

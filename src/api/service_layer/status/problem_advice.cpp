@@ -1,6 +1,7 @@
 #include "service_layer/status/problem_advice.hpp"
 
 #include "model/problems/problem_table.hpp"
+#include "model/problems/var_advice.hpp"
 #include "service_layer/status/problem_fixes.hpp"
 
 namespace p2p {
@@ -13,6 +14,18 @@ void advise_on_stopped_copies(Problem& problem, const ProblemList& list) {
   problem.actions.clear();
   if (const auto& failure = row->state.reason.failure; !failure || failure->step != "standby")
     problem.actions.emplace_back("enable");
+}
+
+/// A reload helps only if the machine has all of the service's variables. A service that lacks one starts when it gets it.
+void advise_on_variables(Problem& problem, const ProblemList& list) {
+  const ProblemRow* const row = row_of_problem(problem, list);
+  if (row == nullptr) return;
+  if (problem.id.is(ProblemCode::service_not_running) && is_lack_of_variable(row->state.reason))
+    problem.actions.clear();
+  if (is_lack_of_variable(row->state.update.reason)) std::erase(problem.actions, "reload");
+  if (problem.id.is(ProblemCode::variable_not_applied) &&
+      row->state.reason.sentence.contains(var_reload_advice))
+    problem.actions.emplace_back("reload");
 }
 
 void add_mute_advice(Problem& problem, const Value& mutes) {
@@ -32,6 +45,7 @@ void add_problem_advice(ProblemList& list, const Value& mutes) {
       problem.actions.assign(type->actions.begin(), type->actions.end());
     }
     advise_on_stopped_copies(problem, list);
+    advise_on_variables(problem, list);
     add_mute_advice(problem, mutes);
   }
 }

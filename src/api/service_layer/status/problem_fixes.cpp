@@ -173,6 +173,20 @@ class FixFinder {
   FixFinder(const ProblemList& list, const Value& deployments) : list_(list), deployments_(deployments) {}
 
   [[nodiscard]] ProblemFixes find(const Problem& problem) const {
+    ProblemFixes fixes = of_problem(problem);
+    const std::string& service = problem.id.scope.service;
+    const FixedNodes disabled = disabled_copies(service);
+    if (disabled.empty()) return fixes;
+    // A deployment fails on a disabled copy. It follows even if enabling fails, since its files may remove `enabled = false`.
+    for (ProblemFix& fix : fixes)
+      if (fix.command.ends_with(" --same-nodes") || fix.command.ends_with(" --replace"))
+        fix.command =
+            fmt::format("p2p_admin service enable {} {}; {}", service, node_option(disabled), fix.command);
+    return fixes;
+  }
+
+ private:
+  [[nodiscard]] ProblemFixes of_problem(const Problem& problem) const {
     if (problem.id.is(ProblemCode::node_draining)) return {resume_fix(problem.nodes)};
     const std::string& service = problem.id.scope.service;
     if (!is_service_name(service)) return {};  // another node has reported it, and a shell will read it
@@ -191,9 +205,28 @@ class FixFinder {
     return fixes;
   }
 
- private:
   [[nodiscard]] DeploymentOutline outline(const std::string& service) const {
     return DeploymentOutline::read(deployments_[service]);
+  }
+
+  /// The nodes of the service's deployment on which it is disabled.
+  [[nodiscard]] FixedNodes disabled_copies(const std::string& service) const {
+    FixedNodes nodes;
+    for (const Problem& other : list_.summary)
+      if (other.id.scope.service == service && lists_action(other, "enable"))
+        nodes.insert(other.nodes.begin(), other.nodes.end());
+    if (nodes.empty()) return nodes;
+    const FixedNodes deployed = outline(service).nodes;
+    std::erase_if(nodes, [&](const std::string& id) { return !deployed.contains(id); });
+    return nodes;
+  }
+
+  [[nodiscard]] bool lacks_variable_on(const std::string& service, const FixedNodes& nodes) const {
+    const auto is_wanted = [&](const std::string& id) { return nodes.contains(id); };
+    return std::ranges::any_of(list_.problems, [&](const ProblemRow& row) {
+      return row.service == service && is_lack_of_variable(row.state.reason) &&
+             std::ranges::any_of(row.nodes, is_wanted);
+    });
   }
 
   /// For the copies of the service on these nodes that do not run.
@@ -212,6 +245,7 @@ class FixFinder {
     if (!is_service_name(name)) return {};
     FixedNodes nodes(waiting.nodes.begin(), waiting.nodes.end());
     if (ProblemFixes fixes = of_stopped_copies(name, nodes); !fixes.empty()) return fixes;
+    if (lacks_variable_on(name, nodes)) return {};
     const DeploymentOutline dependency = outline(name);
     if (std::ranges::includes(dependency.nodes, nodes)) return {};  // it is starting, or is waiting too
     // A deployment removes the service from the machines that it does not select.
@@ -231,7 +265,7 @@ class FixFinder {
         for (const std::string& id : other.nodes)
           if (deployment.nodes.contains(id)) drained.push_back(id);
     if (!drained.empty()) fixes.push_back(resume_fix(drained));
-    if (!fixes.empty()) return fixes;
+    if (!fixes.empty() || lacks_variable_on(service, deployment.nodes)) return fixes;
     fixes.push_back(deploy_fix(service, deployment, "--node NODES",
                                "to select other machines, if you cannot start or add matching ones"));
     if (deployment.is_rolling) return fixes;
@@ -252,6 +286,10 @@ const ProblemRow* row_of_problem(const Problem& problem, const ProblemList& list
     return row.id == problem.id && row.nodes == problem.nodes;
   });
   return found == list.problems.end() ? nullptr : &*found;
+}
+
+bool is_lack_of_variable(const ProblemReason& reason) {
+  return reason.failure && reason.failure->step == "vars";
 }
 
 void add_problem_fixes(ProblemList& list, const Value& deployments) {

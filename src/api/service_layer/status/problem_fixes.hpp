@@ -11,6 +11,9 @@ namespace p2p {
 /// The row of `list.problems` from which `problem` was worded; null if there is none.
 [[nodiscard]] const ProblemRow* row_of_problem(const Problem& problem, const ProblemList& list);
 
+/// Whether the service has failed to load because its machine has no usable value for one of its variables.
+[[nodiscard]] bool is_lack_of_variable(const ProblemReason& reason);
+
 /// Sets `fixes` in `list.summary`, whose `actions` must be set. `deployments`: DeploymentReader::outlines.
 void add_problem_fixes(ProblemList& list, const Value& deployments);
 

@@ -5,6 +5,9 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "deploy/changes/change_checks.hpp"
 #include "deploy/changes/missing_variables.hpp"
 #include "deploy/plans/deployment_plan.hpp"
@@ -36,6 +39,28 @@ DeploymentChanges::Done with_more_warnings(std::vector<std::string> more, Deploy
     }
     done(std::move(page));
   };
+}
+
+/// `apply` and rollbacks skip disabled copies in their plans. Those that remain in a rollout count as failures.
+std::optional<std::string> disabled_copies_warning(const Deployment& next, const FleetNodes& nodes) {
+  const Rollout& rollout = next.rollout;
+  if (!next.is_rolling() || rollout.is_rolling_back || rollout.package.empty()) return std::nullopt;
+  std::vector<std::string> disabled;
+  for (const RolloutNode& part : rollout.nodes) {
+    const FleetNode* const node = find_node(nodes, part.id);
+    const ServiceReport* const report = node == nullptr ? nullptr : node->report(next.service);
+    if (part.outcome == RolloutNode::Outcome::open && report != nullptr &&
+        report->readiness() == Readiness::disabled)
+      disabled.push_back(part.id);
+  }
+  if (disabled.empty()) return std::nullopt;
+  const bool stops =
+      disabled.size() > rollout.max_failures || disabled.size() == rollout.count(RolloutNode::Outcome::open);
+  const char* const ending = rollout.may_roll_back ? " and be rolled back" : " and stop";
+  return fmt::format(
+      "{0} is disabled on {1}; if it stays so, the rollout will fail there{2}; enable it first with "
+      "`p2p_admin service enable {0} --node {3}`",
+      next.service, fmt::join(disabled, ", "), stops ? ending : "", fmt::join(disabled, ","));
 }
 
 }  // namespace
@@ -255,6 +280,7 @@ std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& nex
   reservations_.mark(claimed, node_.clock.now());
   const Deployment* const current = table_.snapshot().find(next.service);
   std::vector<std::string> all;
+  if (auto disabled = disabled_copies_warning(next, nodes)) all.push_back(*std::move(disabled));
   if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));
   std::ranges::move(program_warnings(current, next, claimed), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));

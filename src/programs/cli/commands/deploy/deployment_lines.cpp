@@ -211,6 +211,38 @@ std::string step_text(const Value& deployment, std::int64_t number, bool is_stop
          program_output_text(deployment, number);
 }
 
+/// For a rollback after which no node runs anything else than before it.
+std::string no_return_text(const Value& deployment) {
+  const std::string service = cell_text(deployment["service"]), version = short_hash(deployment["package"]);
+  if (deployment["package"].is_null())
+    return fmt::format("the deployment is rolled back: {} is no longer deployed\n", service);
+  if (deployment["package"] == deployment["rollout"]["package"])
+    return fmt::format("no version to roll back: {} {} was already deployed\n", service, version);
+  return fmt::format("the deployment is rolled back to {}, but no node has returned to that version\n",
+                     version);
+}
+
+/// A node that has failed with the version that it already had has nothing to return to.
+std::string not_returned_text(const Value& deployment) {
+  const Value& tried = deployment["rollout"]["package"];
+  const auto unchanged = nodes_where(deployment, [&](const Value& node) {
+    return node["state"] == Value("failed") && node["before"] == tried && node["wanted"] == tried;
+  });
+  std::vector<std::string> behind, failing;
+  for (std::string& name : not_rolled_back(deployment)) {
+    std::vector<std::string>& names = std::ranges::count(unchanged, name) > 0 ? failing : behind;
+    names.push_back(std::move(name));
+  }
+  std::string text;
+  if (!behind.empty())
+    text += fmt::format("not rolled back on {}; to see which version runs there: p2p_admin deploy ls\n",
+                        counted_nodes(behind));
+  if (!failing.empty())
+    text += fmt::format("it has failed on {}; to see its state there: p2p_admin deploy ls\n",
+                        counted_nodes(failing));
+  return text;
+}
+
 std::string rolled_back_text(const Value& deployment) {
   const auto returned =
       nodes_where(deployment, [](const Value& node) { return node["state"] == Value("rolled_back"); });
@@ -223,14 +255,14 @@ std::string rolled_back_text(const Value& deployment) {
   });
   const bool is_one = returned.size() == 1;
   std::string text =
-      fmt::format("rolled back on {}: {}\n", quantity(returned.size(), "node"),
-                  returned.empty() ? std::string("the rejected version is no longer wanted")
-                  : returned != on_package || !edited.empty() || deployment["package"].is_null()
-                      ? std::string("the previous state is restored")
-                      : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
-  if (const auto behind = not_rolled_back(deployment); !behind.empty())
-    text += fmt::format("not rolled back on {}; to see which version runs there: p2p_admin deploy ls\n",
-                        counted_nodes(behind));
+      returned.empty()
+          ? no_return_text(deployment)
+          : fmt::format(
+                "rolled back on {}: {}\n", quantity(returned.size(), "node"),
+                returned != on_package || !edited.empty() || deployment["package"].is_null()
+                    ? std::string("the previous state is restored")
+                    : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
+  text += not_returned_text(deployment);
   if (const auto kept = listed_names(deployment["rollout"]["kept_nodes"]); !kept.empty())
     text += fmt::format(
         "the previous version has failed, so the working copies on {} stay, as canaries; to roll them back "
@@ -391,7 +423,7 @@ bool is_rolling(const Value& deployment) { return deployment["rollout"]["status"
 std::string DeploymentLines::plan(const Value& deployment) {
   const Value& rollout = deployment["rollout"];
   if (rollout["rolling_back"] != Value(true)) return plan_ = plan_text(deployment);
-  has_begun_ = true;
+  has_begun_ = is_undo_ = true;
   shown_steps_ = number_at(rollout, "step") - 1;
   const auto reached = nodes_where(deployment, [&](const Value& node) {
     return number_at(node, "step") > 0 && number_at(node, "step") <= number_at(rollout, "step");
@@ -417,8 +449,11 @@ std::string DeploymentLines::update(const Value& deployment) {
     if (!line.empty()) explained_step_ = step;
     text += line;
   }
+  const std::int64_t failed = number_at(rollout, "failed_count");
+  // The rollout may have ended between the plan and the request, which then has started a rollback that can fail too.
+  const bool is_undone = rollout["rolling_back"] == Value(true) || rollout["status"] == Value("rolled_back");
+  if (is_undo_ && is_undone && failed > 0) has_stopped_ = true;
   if (is_stopped && !std::exchange(has_stopped_, true)) {
-    const std::int64_t failed = number_at(rollout, "failed_count");
     if (failed > 0) text += step_text(deployment, step, true);
     if (failed > number_at(rollout, "max_failures"))
       text += fmt::format("rollout stopped: {} of {} nodes failed (--max-failures {})\n", failed,

@@ -29,6 +29,7 @@ class DeploymentLines {
  private:
   std::int64_t explained_step_ = 0;  // the last step whose delay was explained
   std::string plan_;
+  bool is_undo_ = false;  // the plan undoes a rollout, whose own failure is no news
   bool has_begun_ = false, has_stopped_ = false, has_ended_ = false;
   std::int64_t shown_steps_ = 0;
 };

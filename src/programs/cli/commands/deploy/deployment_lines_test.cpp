@@ -123,6 +123,20 @@ TEST(DeploymentLines, a_rollback_that_has_kept_working_copies_names_them_and_is_
   EXPECT_TRUE(DeploymentLines().update(ended).contains("the working copies on a stay"));
 }
 
+TEST(DeploymentLines, say_what_is_deployed_when_no_node_has_returned) {
+  Value ended =
+      deployment("rolled_back", 1,
+                 Value::array({deployed_node("a", 1, "failed", new_package).set("before", new_package)}));
+  EXPECT_TRUE(DeploymentLines().update(ended).ends_with(
+      "no version to roll back: web_check 7f3a91c was already deployed\n"
+      "it has failed on 1 node: a; to see its state there: p2p_admin deploy ls\n"));
+  ended.set("package", old_package)
+      .set("nodes", Value::array({deployed_node("a", 1, "failed", new_package)}));
+  EXPECT_TRUE(
+      DeploymentLines().update(ended).contains("the deployment is rolled back to 2b90d14, but no node has "
+                                               "returned to that version\nnot rolled back on 1"));
+}
+
 TEST(DeploymentLines, tell_why_a_node_was_left_out) {
   const Value last = deployment("done", 2,
                                 Value::array({deployed_node("a", 1, "waiting", old_package, older_program),
