@@ -140,6 +140,27 @@ class Deploy(ClusterCase):
         self.program("deploy", "rollback", "greeter/")
         self.wait_versions("one", "one", "one")
 
+    def test_a_service_can_be_deployed_again_while_its_removed_copy_still_stops(self):
+        stopping, released = self.folders.path / "stopping", self.folders.path / "released"
+        slow = SOURCE.format(word="one") + f"""
+    async def cleanup(self):
+        import asyncio, pathlib
+        pathlib.Path("{stopping}").touch()
+        while not pathlib.Path("{released}").exists():
+            await asyncio.sleep(0.05)
+"""
+        (self.folder(slow) / "service.toml").write_text('[timeouts]\nstop = "60s"\n')
+        self.program("deploy", self.folder(slow), "--node", "w1", "--healthy-for", "0s")
+        removal = self.start_program("deploy", "rm", "greeter", "--yes")
+        self.addCleanup(removal.communicate, timeout=180)
+        until(stopping.exists, self.nodes[1].log, 60)
+        again = self.start_program("deploy", self.folder(SOURCE.format(word="two")), "--node", "w1", "--healthy-for", "0s")
+        until(lambda: self.nodes[1].log().count(" is installed") == 2, self.nodes[1].log, 60)
+        released.touch()
+        printed = again.communicate(timeout=180)
+        self.assertEqual(again.returncode, 0, printed)
+        self.wait_version(self.nodes[1], "two")
+
     def test_widening_is_confirmed_on_a_terminal_warned_of_elsewhere_and_avoided_by_same_nodes(self):
         self.deploy("one", "--node", "w1")
         wider = ("deploy", self.folder(SOURCE.format(word="two")), "--batch", "100%", "--healthy-for", "100ms")

@@ -152,7 +152,8 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) 
 void load_deployed(DeployContext& node, const std::string& name, ServiceKeeper::Load what,
                    ServiceKeeper::Done done) {
   const ServiceSlot* const slot = node.services.find_folder(name);
-  if (slot == nullptr) {
+  // To the loader, a folder that returns while its removed service is still stopping is a new one.
+  if (slot == nullptr || slot->order == ServiceSlot::Order::remove) {
     (void)node.loader.load_installed(name);  // if this fails, the next scan finds the new folder
     return done({});
   }

@@ -75,7 +75,7 @@ class World {
   Instant bad_value_at{};  ///< when a variable may last have had a value that breaks its readers
   Instant moved_at{};      ///< when a process last began to start or to stop
   std::map<std::string, Instant> changed_at;  ///< by service: when a deployment or a variable last changed it
-  std::map<std::string, int> updating_to;  ///< by service: the version that a rollout is bringing
+  std::map<std::string, int> updating_to;     ///< by service: the version that a rollout is bringing
   std::set<std::string> changing;  ///< the services whose working version is being updated or rolled back
   /// By service: when a start last gave it all of its copies, perhaps only between two steps.
   std::map<std::string, Instant> complete_at;
