@@ -156,18 +156,52 @@ class Advice(NetworkCase):
         self.assertEqual(self.look(), before)
         self.assertEqual([row["nodes"] for row in self.ctl.json("var", "ls")["vars"]], [["web"]])
 
-    def test_a_move_that_a_restore_has_lost_is_repeated(self):
-        self.start_shop("web")
+    def lose(self, command, value=""):
+        """Makes a change, and restores the coordinator from a backup that lacks it."""
         self.ctl.run("backup", "state.tar.gz")
-        self.enter("p2p_admin var set PASSWORD --from-node web --node web,ctl", "second-password")
+        self.enter(command, value)
         self.ctl.forget_state()
         self.ctl.run("restore", "state.tar.gz")
         self.ctl.start("coordinator", ready=False)
-        for _ in "the removal", "the new entry":
-            command = self.follow("variable_change_lost", "third-password")
-            until(lambda c=command: f"`{c}`" not in str(self.problems()), self.problems)
+        self.problem("variable_change_lost")
+
+    def lose_move_from_label(self):
+        self.start("web")
+        self.enter("p2p_admin label web tier=web")
+        self.enter("p2p_admin var set PASSWORD --label tier=web --for shop", "first-password")
+        self.net["web"].serve("shop", SHOP)
+        self.has("password", "first-password")
+        self.lose("p2p_admin var move PASSWORD --node web --node ctl")
+
+    def test_a_move_with_a_new_value_that_a_restore_has_lost_is_repeated(self):
+        self.start_shop("web")
+        self.lose("p2p_admin var set PASSWORD --from-node web --node web,ctl", "second-password")
+        self.assertIn("lacks its latest value", self.enter("p2p_admin var move PASSWORD --node web,ctl", code=1))
+        self.assertIn("var set PASSWORD --from-node web", self.follow("variable_change_lost", "third-password"))
         self.ends("variable_change_lost", "variable_not_applied")
         self.has("password", "third-password")
+
+    def test_a_move_that_a_restore_has_lost_is_repeated_without_the_value(self):
+        self.lose_move_from_label()
+        self.assertIn("var move", self.follow("variable_change_lost"))
+        self.ends("variable_change_lost", "variable_not_applied")
+        self.has("password", "first-password")
+        self.assertEqual([row["nodes"] for row in self.ctl.json("var", "ls")["vars"]], [["ctl", "web"]])
+        for action, second in ("move", "ctl"), ("move", "web-2"), ("rm", "ctl"), ("set", "ctl"):
+            ran = self.ctl.ran("var", action, "PASSWORD", "--node", "web", second)
+            self.assertNotEqual(ran.returncode, 0)
+            self.assertIn("repeat --node or use commas", ran.stderr)
+
+    def test_a_value_that_a_lost_entry_hides_is_not_reported_as_applied(self):
+        self.lose_move_from_label()
+        self.enter("p2p_admin var rm PASSWORD --label tier=web")
+        for option in "", " --force":
+            printed = self.enter("p2p_admin var set PASSWORD --label tier=web --for shop" + option, "hidden-password", code=7)
+            self.assertIn("that the coordinator has lost", printed)
+            self.assertEqual(self.look()["password"], "first-password")
+        self.enter(re.search(r"starting with `(p2p_admin [^`]+)`", printed)[1], "second-password")
+        self.ends("variable_change_lost", "variable_not_applied")
+        self.has("password", "second-password")
 
     def test_variables_and_their_change_are_saved_once_the_named_folder_is_writable(self):
         self.start_shop("web")

@@ -60,7 +60,8 @@ VarProgress ClusterVars::progress_of(const VarReports& reports, const std::strin
           instance,
           report.may_read(table.changes.back().entries),
           report.extra_time,
-          report.stops_first};
+          report.stops_first,
+          report.is_about_service};
 }
 
 void ClusterVars::advance(const VarReports& reports) {

@@ -20,6 +20,17 @@ constexpr std::array own_vars_fields{
     field<&OwnVars::is_trial>("trial"),          field<&OwnVars::is_changing>("changing"),
     field<&OwnVars::entries>("vars").required(), field<&OwnVars::skipped>("skipped").omit_empty()};
 
+/// Whether a service does not get the writer's `changed` entry because the machine uses `kept` instead of `sent`.
+bool is_var_hidden(const VarEntry& changed, const VarEntries& sent, const VarEntries& kept,
+                   const std::string& machine) {
+  return !changed.is_removed && std::ranges::any_of(changed.services, [&](const std::string& service) {
+    const VarEntry* const used = choose_var(kept, machine, changed.name, service).value_or(nullptr);
+    if (used == nullptr) return true;
+    return choose_var(sent, machine, changed.name, service).value_or(nullptr) == &changed &&
+           (used->selection != changed.selection || used->stamp != changed.stamp);
+  });
+}
+
 }  // namespace
 
 constinit const DocumentType OwnVars::document = document_type<OwnVars>(own_vars_fields);
@@ -48,7 +59,9 @@ MachineVars::MachineVars(VarsContext& node, Serve serve)
 
 void MachineVars::erase() {
   settled_.clear();
-  newer_.clear();
+  lost_.clear();
+  advice_.clear();
+  hidden_change_.clear();
   skipped_.clear();
   situation_.clear();
   save();
@@ -126,40 +139,55 @@ Result<void> MachineVars::take(const Value& response, const RuleMachine& self) {
   skipped_ = skipped_entries(*own);
   is_change_skipped_ = std::ranges::any_of(
       own->entries.skipped, [&](const KeptValue& row) { return row.value["version"] == Value(own->change); });
-  keep_newer(entries, own->skipped, self);
+  const VarEntries sent = entries, lost = keep_newer(entries, own->skipped, self);
+  note_lost(lost, sent, self.id);
+  hidden_change_.clear();
+  for (const VarEntry& entry : sent)
+    if (entry.version == own->change && std::ranges::count(lost, entry.name, &VarEntry::name) > 0 &&
+        is_var_hidden(entry, sent, entries, self.id))
+      hidden_change_ = fmt::format(
+          "its services do not get the value, because it keeps a change of {} that the coordinator has lost; "
+          "repeat that change as `status` says, starting with {}",
+          entry.name, lost_var_advice(entry.name, lost, sent, self.id));
   if (!own->is_trial) {
     settled_ = entries;
     save();
   }
   const bool has_readers =
       std::ranges::any_of(entries, [](const VarEntry& entry) { return !entry.services.empty(); });
-  if (!own->is_changing && newer_.empty())
+  if (!own->is_changing && lost_.empty())
     fetch_at_ = node_.clock.now() + var_poll_interval * (has_readers ? 1 : 10);
   services_.use(std::move(entries), own->change, own->is_trial);
   return {};
 }
 
 /// A writer that has lost a removal also withholds the value that applies in its place, so that is kept too.
-void MachineVars::keep_newer(VarEntries& entries, const std::vector<std::string>& skipped,
-                             const RuleMachine& self) {
+VarEntries MachineVars::keep_newer(VarEntries& entries, const std::vector<std::string>& skipped,
+                                   const RuleMachine& self) const {
   std::set<std::string> names;
-  newer_.clear();
+  VarEntries lost;
   for (const VarEntry& own : settled_) {
     const VarEntry* const sent = find_var(entries, own);
     if (!own.selection.selects(self) || (sent != nullptr && sent->stamp >= own.stamp)) continue;
-    if (!is_var_skipped(skipped, own.name)) newer_[own.key()] = var_repeat_command(own);
+    if (!is_var_skipped(skipped, own.name)) put_var(lost, own);
     names.insert(own.name);
     put_var(entries, own);
   }
-  // The removal of a lost move is repeated first, or the writer would have two entries of equal rank.
-  for (const VarEntry& own : settled_)
-    if (own.is_removed && newer_.contains(own.key()))
-      for (auto& [key, command] : newer_)
-        if (key.starts_with(own.name + ' ')) command = var_repeat_command(own);
   for (VarEntry& sent : entries)
     if (const VarEntry* const own = names.contains(sent.name) ? find_var(settled_, sent) : nullptr;
         own != nullptr && sent.is_withheld && own->stamp == sent.stamp)
       sent = *own;
+  return lost;
+}
+
+void MachineVars::note_lost(const VarEntries& lost, const VarEntries& sent, const std::string& machine) {
+  lost_.clear();
+  advice_.clear();
+  for (const VarEntry& entry : lost) {
+    const VarEntry* const source = lost_move_source(entry, lost, sent);
+    lost_.push_back({entry.key(), entry.stamp, source == nullptr ? "" : source->key()});
+    advice_[entry.key()] = lost_var_advice(entry.name, lost, sent, machine);
+  }
 }
 
 Value MachineVars::report_with(VarProgress progress) const {
@@ -169,8 +197,10 @@ Value MachineVars::report_with(VarProgress progress) const {
                    .note = std::move(progress.note),
                    .uses = services_.uses(),
                    .extra_time = progress.extra_time,
-                   .stops_first = progress.stops_first};
-  for (const auto& [key, command] : newer_) report.newer.push_back(key);
+                   .stops_first = progress.stops_first,
+                   .is_about_service = progress.is_about_service,
+                   .lost = lost_};
+  for (const VarReport::Lost& entry : lost_) report.newer.push_back(entry.key);
   for (const VarEntry& entry : settled_) report.newest_stamp = std::max(report.newest_stamp, entry.stamp);
   return to_response(report);
 }
@@ -192,6 +222,7 @@ void MachineVars::judge(NodeDone done) {
     if (!save_error_.empty()) return (*reply)(report_with({Kind::failed, save_error_}));
     if (is_change_skipped_)
       return (*reply)(report_with({Kind::failed, "its release cannot read the new entry"}));
+    if (!hidden_change_.empty()) return (*reply)(report_with({Kind::failed, hidden_change_}));
     services_.judge([this, reply, version](const VarProgress& progress) {
       (*reply)(report_with(version == table_version_ ? progress : VarProgress()));
     });
@@ -205,8 +236,8 @@ std::vector<FeatureProblem> MachineVars::problems() const {
         ProblemCode::variables_not_saved,
         {save_error_ + "; free space or correct the permissions there, and the node saves them by itself"}));
   for (const SkippedEntry& entry : skipped_) all.push_back(entry.problem("variable"));
-  for (const auto& [key, command] : newer_)
-    all.push_back(make_problem(ProblemCode::variable_change_lost, {key, command}));
+  for (const auto& [key, advice] : advice_)
+    all.push_back(make_problem(ProblemCode::variable_change_lost, {key, advice}));
   for (const VarReport::Use& use : services_.uses())
     if (use.is_running && !use.problem.empty())
       all.push_back(make_problem(ProblemCode::variable_not_applied,

@@ -52,7 +52,10 @@ class MachineVars {
   void load();
   void fetch(Job done);
   [[nodiscard]] Result<void> take(const Value& response, const RuleMachine& self);
-  void keep_newer(VarEntries& entries, const std::vector<std::string>& skipped, const RuleMachine& self);
+  /// Returns those that the writer has lost.
+  [[nodiscard]] VarEntries keep_newer(VarEntries& entries, const std::vector<std::string>& skipped,
+                                      const RuleMachine& self) const;
+  void note_lost(const VarEntries& lost, const VarEntries& sent, const std::string& machine);
   void judge(NodeDone done);
   void save();
   [[nodiscard]] Value report_with(VarProgress progress) const;
@@ -63,11 +66,12 @@ class MachineVars {
   ServiceVars services_;
   VarEntries settled_;  // the entries without those of a change that is still being tried
   std::string saved_ = "[]", save_error_, fetch_error_;
-  std::map<std::string, std::string>
-      newer_;                          // by key: the command that repeats a change that the writer has lost
-  std::vector<SkippedEntry> skipped_;  // the entries that only the writer can read
-  bool is_change_skipped_ = false;     // the latest change has set one of them
-  std::string situation_;              // differs when this machine may have missed a change
+  std::vector<VarReport::Lost> lost_;          // the entries that are newer than the writer's
+  std::map<std::string, std::string> advice_;  // by their keys: how to repeat the change
+  std::string hidden_change_;                  // why they keep the latest change from a service
+  std::vector<SkippedEntry> skipped_;          // the entries that only the writer can read
+  bool is_change_skipped_ = false;             // the latest change has set one of them
+  std::string situation_;                      // differs when this machine may have missed a change
   std::int64_t table_version_ = 0;
   Instant fetch_at_{};
   std::vector<Job> waiting_;  // for the running fetch

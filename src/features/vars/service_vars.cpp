@@ -314,7 +314,8 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
     if (is_busy(folder))
       return done({.note = busy_var_note(folder, node_.services.find_folder(folder)),
                    .extra_time = readers_.contains(folder) ? readers_.at(folder).extra_time
-                                                           : std::chrono::milliseconds()});
+                                                           : std::chrono::milliseconds(),
+                   .is_about_service = true});
   const bool stops_first = std::ranges::any_of(touched, [this](const std::string& folder) {
     const auto& running = node_.services.find_folder(folder)->running;
     return running != nullptr && running->settings().process.program &&
@@ -326,7 +327,8 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
       [stops_first, done = std::move(done)](const std::vector<FanOutRow>& rows) {
         std::vector<std::string> remarks;
         for (const FanOutRow& row : rows) {
-          if (row.error) return done({Kind::failed, row.error->message()});
+          if (row.error)
+            return done({.kind = Kind::failed, .note = row.error->message(), .is_about_service = true});
           if (row.result.is_string()) remarks.push_back(row.result.as_string());
         }
         done({.kind = Kind::fine, .note = names_text(remarks), .stops_first = stops_first});

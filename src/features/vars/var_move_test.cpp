@@ -122,7 +122,10 @@ TEST_F(VarMoves, a_shared_value_that_fails_names_the_way_to_change_it_and_a_slow
   ASSERT_TRUE(plan(R"({"set": [{"name": "KEY", "value": "Fresh-42"}], "nodes": ["a", "b"]})"));
   VarRollout rollout;
   const auto advance = [&](int seconds, VarProgress::Kind kind) {
-    const auto look = [&](const std::string&) { return VarProgress{kind, "shop logs in", "1", true}; };
+    const auto look = [&](const std::string&) {
+      return VarProgress{
+          .kind = kind, .note = "shop logs in", .instance = "1", .may_read = true, .is_about_service = true};
+    };
     return rollout.advance(table, look, Instant() + std::chrono::seconds(seconds));
   };
   ASSERT_TRUE(advance(0, VarProgress::Kind::fine));
@@ -132,6 +135,47 @@ TEST_F(VarMoves, a_shared_value_that_fails_names_the_way_to_change_it_and_a_slow
   EXPECT_EQ(rollout.waits_for(), "a: shop logs in");
   ASSERT_TRUE(advance(5, VarProgress::Kind::failed));
   EXPECT_THAT(table.changes.back().error, HasSubstr("--force"));
+}
+
+TEST_F(VarMoves, a_fault_of_the_machine_is_no_reason_to_force_a_shared_value) {
+  ASSERT_TRUE(plan(R"({"set": [{"name": "KEY", "value": "Fresh-42"}], "nodes": ["a", "b"]})"));
+  VarRollout rollout;
+  for (const auto kind : {VarProgress::Kind::fine, VarProgress::Kind::failed})
+    ASSERT_TRUE(rollout.advance(
+        table, [&](const std::string&) { return VarProgress{kind, "disk full", "1", true}; }, {}));
+  EXPECT_EQ(table.changes.back().error, "a: disk full");
+}
+
+TEST_F(VarMoves, a_lost_move_is_repeated_only_if_the_latest_value_is_the_stored_one) {
+  const std::string from = table.entries.front().key();
+  const std::string to = VarEntry{.name = "KEY", .selection = {.nodes = {"b", "c"}}}.key();
+  const char* const move = R"({"move": ["KEY"], "nodes": ["b", "c"]})";
+  VarReport &b = *cluster.reports.at("b"), &c = *cluster.reports.at("c");
+  b.newer = {from, to};
+  b.lost = {{from, 7}, {to, 7}};
+  EXPECT_FALSE(plan(move));
+  b.lost.back().source = from;
+  c.newer = {to};
+  EXPECT_FALSE(plan(move));
+  c.lost = {{to, 8}};
+  EXPECT_FALSE(plan(move));
+  c.lost = {{to, 7}};
+  ASSERT_TRUE(plan(move));
+  end({});
+  EXPECT_EQ(values(), "none Hunter-42 Hunter-42 ");
+}
+
+TEST(VarCommands, the_advice_after_a_lost_move_keeps_the_stored_value) {
+  const VarEntry old{.name = "KEY", .selection = {.labels = {"env=prod"}}, .value = "one", .is_secret = true};
+  const VarEntry removal{.name = "KEY", .selection = old.selection, .is_removed = true};
+  VarEntry moved{.name = "KEY", .selection = {.nodes = {"a"}}, .value = "one", .is_secret = true};
+  EXPECT_EQ(lost_var_advice("KEY", {removal, moved}, {old}, "a"),
+            "`p2p_admin var move KEY --from-label env=prod --node a`");
+  moved.value = "two";
+  EXPECT_EQ(lost_var_advice("KEY", {removal, moved}, {old}, "a"),
+            "`p2p_admin var set KEY --from-label env=prod --node a`");
+  EXPECT_EQ(lost_var_advice("KEY", {moved}, {removal}, "a"), "`p2p_admin var set KEY --node a`");
+  EXPECT_THAT(lost_var_advice("KEY", {removal}, {old}, "b"), HasSubstr("run that instead"));
 }
 
 TEST(VarCommands, withdrawing_a_name_never_widens_an_entry_or_collides_with_another) {

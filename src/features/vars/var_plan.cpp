@@ -36,6 +36,23 @@ bool is_lost_var(const VarEntry& entry, const VarReports& reports) {
   });
 }
 
+/// Whether a machine has found that its lost `entry` has the value of `source`, and no machine has a later version of either.
+bool repeats_lost_move(const VarEntry& entry, const VarEntry& source, const VarReports& reports) {
+  const std::string to = entry.key(), from = source.key();
+  std::int64_t confirmed = 0, latest = 0;
+  for (const auto& [id, report] : reports) {
+    if (!report) continue;
+    for (const std::string& key : {to, from}) {
+      if (std::ranges::count(report->newer, key) == 0) continue;
+      const auto lost = std::ranges::find(report->lost, key, &VarReport::Lost::key);
+      if (lost == report->lost.end()) return false;
+      latest = std::max(latest, lost->stamp);
+      if (key == to && lost->source == from) confirmed = std::max(confirmed, lost->stamp);
+    }
+  }
+  return confirmed > 0 && confirmed == latest;
+}
+
 /// A move must not destroy the value of another entry.
 Result<void> check_var_target_is_free(const VarEntry& entry, const VarEntries& all) {
   if (const VarEntry* const other = find_var(all, entry); other == nullptr || other->is_removed) return {};
@@ -185,7 +202,8 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
     if (!was_skipped) return fail(was_skipped.error());
     const bool is_lost = *was_skipped || is_lost_var(entry, cluster.reports) ||
                          (source != nullptr && is_lost_var(*source, cluster.reports));
-    if (auto kept = keeps(entry.name) ? take_stored_value(entry, found, is_lost) : Result<void>(); !kept)
+    const bool is_outdated = is_lost && (*was_skipped || !repeats_lost_move(entry, old, cluster.reports));
+    if (auto kept = keeps(entry.name) ? take_stored_value(entry, found, is_outdated) : Result<void>(); !kept)
       return fail(kept.error());
     if (auto valid = check_var_replacement(entry, found, is_lost); !valid) return fail(valid.error());
     if (auto valid =

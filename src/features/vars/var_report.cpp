@@ -27,6 +27,11 @@ constexpr std::array reported_var_use_fields{field<&VarReport::Use::service>("se
                                              field<&VarReport::Use::is_running>("running").omit_empty()};
 constinit const DocumentType VarReport::Use::document = document_type<Use>(reported_var_use_fields);
 
+constexpr std::array lost_var_fields{field<&VarReport::Lost::key>("key").required(),
+                                     field<&VarReport::Lost::stamp>("stamp").required(),
+                                     field<&VarReport::Lost::source>("source").omit_empty()};
+constinit const DocumentType VarReport::Lost::document = document_type<Lost>(lost_var_fields);
+
 constexpr std::array var_report_fields{field<&VarReport::table_version>("version").required(),
                                        field<&VarReport::newest_stamp>("stamp").required(),
                                        field<&VarReport::is_busy>("busy").required(),
@@ -35,7 +40,9 @@ constexpr std::array var_report_fields{field<&VarReport::table_version>("version
                                        field<&VarReport::newer>("newer").required(),
                                        field<&VarReport::uses>("uses").required(),
                                        field<&VarReport::extra_time>("extra_time_ms").omit_empty(),
-                                       field<&VarReport::stops_first>("stops_first").omit_empty()};
+                                       field<&VarReport::stops_first>("stops_first").omit_empty(),
+                                       field<&VarReport::is_about_service>("about_service").omit_empty(),
+                                       field<&VarReport::lost>("lost").omit_empty()};
 constinit const DocumentType VarReport::document = document_type<VarReport>(var_report_fields);
 
 Result<VarReport> VarReport::read(const Value& received) {

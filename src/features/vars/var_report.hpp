@@ -22,6 +22,15 @@ struct VarReport {
     static const DocumentType document;
   };
 
+  /// An entry of the machine that the writer has lost.
+  struct Lost {
+    std::string key{};
+    std::int64_t stamp = 0;
+    std::string
+        source{};  ///< the key of the writer's entry that has the same value, and that it has replaced
+    static const DocumentType document;
+  };
+
   std::int64_t table_version = 0;  ///< the version that the machine has last fetched
   std::int64_t newest_stamp = 0;
   bool is_busy = true, has_failed = false;  ///< with the latest change
@@ -30,6 +39,8 @@ struct VarReport {
   std::vector<std::string> newer{};        ///< the keys of its entries that the writer has lost
   std::chrono::milliseconds extra_time{};  ///< as in VarProgress
   bool stops_first = false;                ///< likewise
+  bool is_about_service = false;           ///< likewise
+  std::vector<Lost> lost{};                ///< details of `newer`, which release 1.4.0 does not send
 
   /// The variables of a service that is still loading are unknown.
   [[nodiscard]] bool may_read(const VarEntries& entries) const;

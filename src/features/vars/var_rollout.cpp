@@ -89,6 +89,7 @@ bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
     if (progress.kind == Kind::fine) machine.stops_first = progress.stops_first;
     if (error.empty() && (is_late || progress.kind == Kind::failed)) {
       error = id + ": " + (is_late ? late_var_note(progress) : progress.note);
+      if (progress.is_about_service) error += shared_var_advice(table);
       machine.stops_first = false;  // so that it is restored first
     }
     if (progress.kind != Kind::fine) fine_since_.erase(id);
@@ -98,7 +99,7 @@ bool VarRollout::try_batch(VarTable& table, const Look& look, Instant now) {
       has_passed = false;
   }
   if (error.empty()) return has_passed && start_batch(table, look, now);
-  table.decide(error + shared_var_advice(table));
+  table.decide(error);
   return true;
 }
 

@@ -21,6 +21,7 @@ struct VarProgress {
   std::optional<bool> may_read{};          ///< a changed variable; unknown without a report
   std::chrono::milliseconds extra_time{};  ///< that its programs may need beyond `time_to_apply`
   bool stops_first = false;  ///< a program runs with the value, and has to stop before it can take another
+  bool is_about_service = false;  ///< the note is about a service that tries the value, not about the machine
 };
 
 class VarRollout {

@@ -275,8 +275,8 @@ constexpr ProblemType all[]{
     {.code = variable_change_lost, .name = "variable_change_lost", .kind = "variable", .is_of_cluster = true,
      .subject = "the coordinator has lost a change of the variable {0}",
      .text = "the coordinator has lost a change of the variable {0}, as after a restore; services keep the newer "
-         "value, and jobs get none; set or remove it again, starting with `{1}`",
-     .meaning = "A node has a newer value than the coordinator.", .remedy = "Set or remove the variable again."},
+         "value, and jobs get none; repeat the change, starting with {1}",
+     .meaning = "A node has a newer value than the coordinator.", .remedy = "Move, set or remove the variable again."},
     {.code = variable_not_applied, .name = "variable_not_applied", .kind = "variable", .names = &ProblemScope::service,
      .subject = "service {0} still uses version of {2}", .text = "service {0} still uses version {1} of {2}: {3}",
      .meaning = "A service still uses an earlier value.", .remedy = "Correct the value or the service."},

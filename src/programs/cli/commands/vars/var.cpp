@@ -18,13 +18,22 @@
 namespace p2p {
 namespace {
 
+/// In `--node a b`, the second machine is taken for the name of a variable.
+Error with_node_list_hint(Error error, const Invocation& args) {
+  if (!args.has("node")) return error;
+  return std::move(error).with("hint",
+                               "to select several machines, repeat --node or use commas: --node web-1,web-2");
+}
+
 Result<Value> vars_to_set(const Invocation& args, CliContext& cli) {
   const std::vector<std::string>& words = args.all("NAME[=VALUE]");
   // In `var set NAME VALUE` the second word is a secret, so it must not be shown or taken as a name.
   if (std::ranges::count_if(words, [](const std::string& word) { return !word.contains('='); }) > 1)
-    return fail(Errc::invalid_params,
-                "var set: only one value can be read from standard input; write NAME for a secret, or "
-                "NAME=VALUE for a plain value");
+    return fail(with_node_list_hint(
+        {Errc::invalid_params,
+         "var set: only one value can be read from standard input; write NAME for a secret, or "
+         "NAME=VALUE for a plain value"},
+        args));
   Value all = Value::array();
   for (const std::string& word : words) {
     const std::string name = word.substr(0, word.find('='));
@@ -88,6 +97,16 @@ Error explain_unknown_var_field(Error error) {
   return error;
 }
 
+/// Whether the node may have refused one of several words as the name of a variable.
+bool is_var_word_refused(const Error& error, const Value& body) {
+  const Value& names = body[body["move"].is_array() ? "move" : "remove"];
+  if (names.size() < 2) return false;
+  return error.code() == Errc::not_found || (error.code() == Errc::invalid_params &&
+                                             std::ranges::any_of(names.as_array(), [](const Value& name) {
+                                               return !is_var_name(name.as_string());
+                                             }));
+}
+
 Result<int> submit_vars(const Invocation& args, CliContext& cli,
                         Result<Value> (*read)(const Invocation&, CliContext&)) {
   if (!args.has("node") && !args.has("label"))  // before anyone types a password
@@ -116,6 +135,8 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
       return fail(agreed.error());
   if (!session.deadline()) session.client().set_timeout(session.timeout());
   const Result<Value> change = session.client().post("/vars", *body);
+  if (!change && is_var_word_refused(change.error(), *body))
+    return fail(with_node_list_hint(change.error(), args));
   if (!change) return fail(explain_unknown_var_field(change.error()));
   return follow_var_change(cli, session, *change, args.has("dry-run") ? "planned" : "done");
 }
