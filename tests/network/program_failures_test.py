@@ -102,7 +102,7 @@ class ProgramFailures(NetworkCase):
         said = self.deploy("late", program_files(AUTO, top='vars.COLOUR = "COLOUR"'), "--node", "web1", status=7)
         self.assertRegex(said, "error: proxies on web2 .*the node is stopped")
         for fails, *words in ((True, "service", "restart", "late", "--node", "web1"),
-                              (False, "var", "set", "COLOUR=blue", *for_late), (False, "drain", "web1")):
+                              (True, "var", "set", "COLOUR=blue", *for_late), (False, "drain", "web1")):
             ran = self.ctl.ran(*words)
             self.assertIn("proxies on web2 and 1 more have outdated endpoints", ran.stdout + ran.stderr, words)
             self.assertEqual(ran.returncode != 0, fails, ran)

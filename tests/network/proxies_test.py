@@ -155,5 +155,54 @@ class Proxies(NetworkCase):
         until(lambda: "endpoints_not_saved" not in self.status(), self.status)
 
 
+class RefusedReload(NetworkCase):
+    """nginx keeps the ports that it had before its configuration broke."""
+
+    def test_a_change_stops_before_the_copies_that_nginx_still_uses(self):
+        workers = ("web1", "web2", "web3")
+        self.ctl = ctl = self.enterContext(cluster("ctl", *workers))["ctl"]
+        self.enterContext(network_of(ctl))
+        self.options = ("--node", ",".join(workers), "--healthy-for", "0s")
+        ctl.run("var", "set", "COLOUR=red", "--for", "shop", *self.options)
+        self.deploy_shop(1, 0)
+        self.deploy("edge", EDGE, 0, "--node", "ctl", "--healthy-for", "0s")
+        until(lambda: request(NGINX)["status"] == 200, ctl.text, 30)
+        config, = ctl.state.glob("**/edge/nginx.conf")
+        config.write_text(config.read_text() + "garbage;")
+
+        with Requester(NGINX) as requests:
+            said = self.deploy_shop(2, 7)
+            self.assertRegex(said, "--batch 100% or --max-failures.*proxies on ctl .*no new workers.*error log")
+            self.assertNotIn("use SIGHUP", said)
+            said = self.exits(7, "var", "set", "COLOUR=blue", *self.options)
+            self.assertRegex(said, "error: the next batch .*--batch 100%.*proxies on ctl")
+            self.assertEqual(self.colour(), "red")
+        self.assertEqual((requests.failures, requests.seen("version")), ([], ["1"]))
+
+        said = self.exits(7, "var", "set", "COLOUR=green", "--batch", "100%", *self.options)
+        self.assertRegex(said, "error: the change is stored, .*shop works, but proxies on ctl .*no new workers")
+        self.assertEqual((self.colour(), request(NGINX)["status"]), ("green", 502))
+        self.deploy("edge", {"repaired": ""}, 0, "--node", "ctl", "--healthy-for", "0s")
+        until(lambda: request(NGINX)["status"] == 200, ctl.text, 30)
+
+    def exits(self, status, *words):
+        ran = self.ctl.ran(*words)
+        self.assertEqual(ran.returncode, status, ran)
+        return ran.stdout + ran.stderr
+
+    def deploy(self, name, files, status, *options):
+        (self.ctl.home / name).mkdir(exist_ok=True)
+        for file, text in files.items():
+            (self.ctl.home / name / file).write_text(text)
+        return self.exits(status, "deploy", name, *options)
+
+    def deploy_shop(self, version, status):
+        files = program_files('port = "auto"\ncheck = "/health"\nlinger = 0', 'vars.COLOUR = "COLOUR"', version=version)
+        return self.deploy("shop", files, status, *self.options)
+
+    def colour(self):
+        return json.loads(self.ctl.run("var", "ls", "-o", "json"))["vars"][0]["value"]
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -104,6 +104,7 @@ void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeep
   if (slot.running == nullptr) return;
   loaded.program_digest = slot.program;
   if (node.loader.has_stopping_unit(slot.folder)) loaded.is_stopping = true;
+  loaded.proxy_failure = node.services.program_listings().proxy_failure(slot.service);
   loaded.ends_with_node = !slot.running->instance().outlives_node();
   if (slot.running->is_unlisted()) loaded.facts.runs = false;
   if (node.health.health_of(slot.service) == Health::healthy &&

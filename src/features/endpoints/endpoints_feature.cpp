@@ -45,6 +45,7 @@ class EndpointsFeature final : public Feature {
     if (!std::exchange(has_ticked_, true)) {
       node_.placements->on_change([this] { schedule_update(); });
       node_.services.program_listings().stale_proxies = [this] { return stale_proxies(); };
+      node_.services.program_listings().failed_proxies = [this] { return exchange_.failed_writers(); };
     }
     update();
     if (writes()) nginx_.retry();
@@ -83,7 +84,9 @@ class EndpointsFeature final : public Feature {
   [[nodiscard]] ProgramListings::StaleProxies stale_proxies() {
     ProgramListings::StaleProxies all;
     for (const std::string& id : exchange_.overdue_writers())
-      all[id] = "the node has not confirmed a change within 30 s; see the log of " + node_.peers.self();
+      all[id] =
+          "the node has not confirmed a change within 30 s; see its log and that of " + node_.peers.self();
+    for (const auto& [id, cause] : exchange_.failed_writers()) all[id] = cause;
     for (const std::string& id : exchange_.stopped_writers())
       all[id] = "the node is stopped; start it, or ignore this if its machine is off";
     if (std::string problem = own_problem(); !problem.empty()) all[node_.peers.self()] = std::move(problem);
@@ -120,7 +123,7 @@ class EndpointsFeature final : public Feature {
     poll_until(node_.loop, is_decided, [this, have_loaded, done = std::move(done)]() mutable {
       const bool is_loaded = have_loaded();  // first, since a reload also finishes by failing
       if (const std::string problem = own_problem(); !problem.empty())
-        return done(fail(Errc::unavailable, problem));
+        return done(fail(ReportExchange::proxy_failure, problem));
       if (!is_loaded) return done(fail(Errc::unavailable, "its proxies have not loaded the list yet"));
       old_workers_.find([done = std::move(done)](std::optional<std::chrono::milliseconds> age) mutable {
         done(ReportExchange::confirmation(age));

@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::size_t max_reported_copies = 10'000;  // as many services as a catalogue has
 constexpr std::size_t max_running_reports = 16;      // each needs a connection
+constexpr std::size_t max_proxy_failure = 500;       // bytes of another node's message
 constexpr std::chrono::milliseconds report_retry_pause{500};
 constexpr const char* old_workers_member = "old_workers_age_ms";
 
@@ -122,6 +123,17 @@ std::vector<std::string> ReportExchange::overdue_writers() {
   return ids;
 }
 
+std::map<std::string, std::string> ReportExchange::failed_writers() {
+  const auto has_failed = [this](const Delivery& each) {
+    return each.has_proxy_failed && each.confirmed < last_change_;
+  };
+  if (std::ranges::none_of(deliveries_, [&](const auto& each) { return has_failed(each.second); })) return {};
+  std::map<std::string, std::string> causes;
+  for (const std::string& id : writers())
+    if (has_failed(deliveries_[id])) causes[id] = deliveries_[id].error.substr(0, max_proxy_failure);
+  return causes;
+}
+
 std::vector<std::string> ReportExchange::stopped_writers() {
   std::vector<std::string> ids;
   const ClusterViewPtr members = node_.peers.members();
@@ -176,6 +188,7 @@ void ReportExchange::send(const std::string& id) {
       delivery.is_running = false;
       delivery.next = node_.clock.now() + report_retry_pause;
       delivery.error = response.error().message();
+      delivery.has_proxy_failed = response.error().code() == proxy_failure;
     }
     node_.loop.post([this] { deliver(); });
   };

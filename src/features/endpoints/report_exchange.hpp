@@ -22,6 +22,8 @@ class ReportExchange {
   static constexpr std::chrono::seconds longest_confirmation = longest_listing_confirmation;
   /// Runs `done` when this node's files, if it writes any, and its proxies follow `reports`.
   using Apply = std::function<void(NodeDone done)>;
+  /// The code with which `done` says that the proxies have failed, and are not merely slow.
+  static constexpr Errc proxy_failure = Errc::method_failed;
   /// The response for `done`, with the result of OldWorkers::find.
   [[nodiscard]] static Value confirmation(std::optional<std::chrono::milliseconds> old_workers_age);
 
@@ -39,6 +41,8 @@ class ReportExchange {
   void await_old_workers(const std::string& service, std::chrono::milliseconds limit, Job done);
   /// The writers for which `confirm` has given up, and which have not confirmed since.
   [[nodiscard]] std::vector<std::string> overdue_writers();
+  /// The writers whose latest response was a `proxy_failure`, with its message.
+  [[nodiscard]] std::map<std::string, std::string> failed_writers();
   /// The writers that were stopped before they had this node's last change. Their proxies may still be serving.
   [[nodiscard]] std::vector<std::string> stopped_writers();
 
@@ -48,6 +52,7 @@ class ReportExchange {
     Instant next{};
     bool is_running = false;
     std::string error{};
+    bool has_proxy_failed = false;  // according to `error`
     bool is_overdue = false;
     Instant asked_at = Instant::min();             // when the last confirmed request was sent
     std::optional<Instant> workers_replaced_at{};  // none: it has no old workers

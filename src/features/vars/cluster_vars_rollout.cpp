@@ -61,7 +61,8 @@ VarProgress ClusterVars::progress_of(const VarReports& reports, const std::strin
           report.may_read(table.changes.back().entries),
           report.extra_time,
           report.stops_first,
-          report.is_about_service};
+          report.is_about_service,
+          report.proxy_failure};
 }
 
 void ClusterVars::advance(const VarReports& reports) {

@@ -199,6 +199,7 @@ Value MachineVars::report_with(VarProgress progress) const {
                    .extra_time = progress.extra_time,
                    .stops_first = progress.stops_first,
                    .is_about_service = progress.is_about_service,
+                   .proxy_failure = std::move(progress.proxy_failure),
                    .lost = lost_};
   for (const VarReport::Lost& entry : lost_) report.newer.push_back(entry.key);
   for (const VarEntry& entry : settled_) report.newest_stamp = std::max(report.newest_stamp, entry.stamp);

@@ -281,9 +281,12 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
     return done(Value(folder + " has not started: it must " + slot.step));
   auto conclude = [this, folder, was_working = reader.was_working,
                    stale = node_.services.program_listings().proxy_problem(slot.service),
-                   is_excused = is_trial_ || reader.lacks_value,
+                   is_trial = is_trial_, is_excused = is_trial_ || reader.lacks_value,
                    done = std::move(done)](const Result<void>& works) mutable {
-    if (works) return done(stale.empty() ? Value() : Value(folder + " works, but " + stale));
+    if (works && stale.empty()) return done(Value());
+    // The value is not at fault, so it passes its trial. The change then ends as incomplete.
+    if (const std::string remark = folder + " works, but " + stale; works)
+      return done(is_trial ? Result<Value>(remark) : fail(Errc::conflict, remark));
     const std::string text = folder + (was_working ? " no longer works: " : " still does not work: ") +
                              first_line(node_.log.masked(works.error().message()));
     done(was_working || !is_excused ? fail(Errc::conflict, text) : Result<Value>(text));
@@ -321,17 +324,26 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
     return running != nullptr && running->settings().process.program &&
            running->settings().reload == ReloadMode::stop_first;
   });
+  std::string proxy_failure;
+  for (const std::string& folder : touched)
+    if (const ServiceSlot& slot = *node_.services.find_folder(folder);
+        proxy_failure.empty() && slot.running != nullptr && slot.running->program() != nullptr &&
+        slot.running->program()->auto_port)
+      proxy_failure = node_.services.program_listings().proxy_failure(slot.service);
   fan_out(
       node_.loop, std::move(touched), {.batch = {100, true}},
       [this](std::size_t, const std::string& folder, NodeDone reply) { judge_one(folder, std::move(reply)); },
-      [stops_first, done = std::move(done)](const std::vector<FanOutRow>& rows) {
+      [stops_first, proxy_failure, done = std::move(done)](const std::vector<FanOutRow>& rows) {
         std::vector<std::string> remarks;
         for (const FanOutRow& row : rows) {
           if (row.error)
             return done({.kind = Kind::failed, .note = row.error->message(), .is_about_service = true});
           if (row.result.is_string()) remarks.push_back(row.result.as_string());
         }
-        done({.kind = Kind::fine, .note = names_text(remarks), .stops_first = stops_first});
+        done({.kind = Kind::fine,
+              .note = names_text(remarks),
+              .stops_first = stops_first,
+              .proxy_failure = proxy_failure});
       });
 }
 

@@ -42,6 +42,7 @@ constexpr std::array var_report_fields{field<&VarReport::table_version>("version
                                        field<&VarReport::extra_time>("extra_time_ms").omit_empty(),
                                        field<&VarReport::stops_first>("stops_first").omit_empty(),
                                        field<&VarReport::is_about_service>("about_service").omit_empty(),
+                                       field<&VarReport::proxy_failure>("proxy_failure").omit_empty(),
                                        field<&VarReport::lost>("lost").omit_empty()};
 constinit const DocumentType VarReport::document = document_type<VarReport>(var_report_fields);
 
@@ -52,7 +53,8 @@ Result<VarReport> VarReport::read(const Value& received) {
   if (!report) return fail(Errc::parse_error, "its report on variables is malformed");
   report->newest_stamp = std::min(report->newest_stamp, max_stamp);
   report->extra_time = std::clamp<std::chrono::milliseconds>(report->extra_time, {}, std::chrono::days(1));
-  if (report->note.size() > max_note) report->note.replace(max_note, std::string::npos, "...");
+  for (std::string* text : {&report->note, &report->proxy_failure})
+    if (text->size() > max_note) text->replace(max_note, std::string::npos, "...");
   return report;
 }
 

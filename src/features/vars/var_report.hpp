@@ -40,6 +40,7 @@ struct VarReport {
   std::chrono::milliseconds extra_time{};  ///< as in VarProgress
   bool stops_first = false;                ///< likewise
   bool is_about_service = false;           ///< likewise
+  std::string proxy_failure{};             ///< likewise
   std::vector<Lost> lost{};                ///< details of `newer`, which release 1.4.0 does not send
 
   /// The variables of a service that is still loading are unknown.

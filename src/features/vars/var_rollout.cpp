@@ -36,6 +36,17 @@ std::string shared_var_advice(const VarTable& table) {
   return {};
 }
 
+/// Why no further batch may begin; usually empty. A proxy that cannot load its list reaches only the copies that still have
+/// their old ports.
+std::string proxy_obstacle(const VarChange& change, const VarRollout::Look& look) {
+  for (const std::string& id : VarRollout::watched(change))
+    if (const std::string failure = look(id).proxy_failure; !failure.empty())
+      return "the next batch would stop copies that a proxy still uses (repair it, or continue anyway with "
+             "--batch 100%): " +
+             failure;
+  return {};
+}
+
 void undo_next_batch(VarChange& change) {
   std::size_t count = 0;
   for (VarChange::Machine& machine : change.machines)
@@ -120,6 +131,10 @@ bool VarRollout::start_batch(VarTable& table, const Look& look, Instant now) {
     if (!seeks_since_) seeks_since_ = now;
     if (!unanswered.empty() && now - *seeks_since_ < time_to_apply) return false;
     table.decide(unanswered);
+    return true;
+  }
+  if (std::string obstacle = proxy_obstacle(change, look); !obstacle.empty()) {
+    table.decide(std::move(obstacle));
     return true;
   }
   for (VarChange::Machine& machine : change.machines)

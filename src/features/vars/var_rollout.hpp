@@ -22,6 +22,7 @@ struct VarProgress {
   std::chrono::milliseconds extra_time{};  ///< that its programs may need beyond `time_to_apply`
   bool stops_first = false;  ///< a program runs with the value, and has to stop before it can take another
   bool is_about_service = false;  ///< the note is about a service that tries the value, not about the machine
+  std::string proxy_failure{};    ///< as in ProgramListings, if the value has given a program a new port
 };
 
 class VarRollout {

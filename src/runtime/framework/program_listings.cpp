@@ -8,6 +8,13 @@ namespace {
 
 constexpr std::chrono::milliseconds longest_traffic_watch{10'000};
 
+std::string outdated_proxies_text(const ProgramListings::StaleProxies& stale) {
+  if (stale.empty()) return {};
+  const auto& [node, cause] = *stale.begin();
+  const std::string others = stale.size() == 1 ? "" : " and " + std::to_string(stale.size() - 1) + " more";
+  return "proxies on " + node + others + " have outdated endpoints: " + cause;
+}
+
 }  // namespace
 
 bool reads_endpoints(const LiveService* live) {
@@ -80,12 +87,12 @@ std::string ProgramListings::proxy_problem(std::string_view service) const {
   return at == nullptr || !at->listing() ? "" : stale_proxies_text();
 }
 
-std::string ProgramListings::stale_proxies_text() const {
-  const StaleProxies stale = stale_proxies();
-  if (stale.empty()) return {};
-  const auto& [node, cause] = *stale.begin();
-  const std::string others = stale.size() == 1 ? "" : " and " + std::to_string(stale.size() - 1) + " more";
-  return "proxies on " + node + others + " have outdated endpoints: " + cause;
+std::string ProgramListings::stale_proxies_text() const { return outdated_proxies_text(stale_proxies()); }
+
+std::string ProgramListings::proxy_failure(std::string_view service) const {
+  const ServiceSlot* const at = slots_.of_service(service);
+  if (at == nullptr || !at->listing() || reads_endpoints(at->running.get())) return {};
+  return outdated_proxies_text(failed_proxies());
 }
 
 void ProgramListings::signal_endpoints_changed() {

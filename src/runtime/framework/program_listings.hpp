@@ -46,6 +46,10 @@ class ProgramListings {
   [[nodiscard]] std::string stale_proxies_text() const;
   /// The same, but also empty unless `service` is a listed program.
   [[nodiscard]] std::string proxy_problem(std::string_view service) const;
+  /// Those of the stale proxies whose live node has answered that they could not load this node's listings.
+  std::function<StaleProxies()> failed_proxies = [] { return StaleProxies(); };
+  /// Names them, if `service` is a listed program. Empty for a proxy, whose change may be the repair.
+  [[nodiscard]] std::string proxy_failure(std::string_view service) const;
 
   /// Sends each program its `endpoints_signal`. One that is starting gets it when it is ready.
   void signal_endpoints_changed();

@@ -104,7 +104,8 @@ void ReloadSignal::check_effect(const Sent& sent) {
   if (is_in_signal_set(process_file(pid_, "status"), "\nShdPnd:\t", number_))
     problem = "the program has not taken the signal, because it blocks it or hangs; restart the program";
   else if (sent.nginx_workers && !has_replaced_workers(pid_, *sent.nginx_workers))
-    problem = "nginx has started no new workers, so it keeps its old list; see its error log, and use SIGHUP";
+    problem = fmt::format("nginx has started no new workers, so it keeps its old list; {}",
+                          number_ == SIGHUP ? "see its error log" : "use SIGHUP");
   if (!problem.empty() && loop_.clock().now() - sent.at < longest_reload) return;
   const std::int64_t change = sent.change;
   sent_.reset();

@@ -251,6 +251,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.is_program = loaded.is_program;
   report.is_stopping = loaded.is_stopping;
   report.ends_with_node = loaded.ends_with_node;
+  report.proxy_failure = loaded.proxy_failure;
   report.is_recovering = loaded.is_recovering;
   report.attempt = service.attempt;
   const auto state = [&] {

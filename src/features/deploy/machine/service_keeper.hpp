@@ -59,6 +59,7 @@ class ServiceKeeper final : public StoreProblems {
     std::string crash{};   ///< its cause; for a program, followed by the last lines
     // Only of programs.
     bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
+    std::string proxy_failure{};                                           ///< likewise
     bool is_recovering = false;                                            ///< as in ServiceReport
     std::string output{};          ///< the last lines that belong to `error`
     Instant healthy_since{};       ///< by its periodic checks

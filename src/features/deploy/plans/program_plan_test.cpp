@@ -80,6 +80,43 @@ TEST_F(DeployedPrograms, copies_with_a_fixed_port_are_updated_and_rolled_back_on
   EXPECT_EQ(run(plan_rollback(web(), fleet_, {}).value()), "331 311 111");
 }
 
+TEST_F(DeployedPrograms, a_proxy_that_cannot_load_its_list_keeps_the_copies_whose_ports_it_knows) {
+  run(plan('1', "port = 'auto'", 3));
+  run(plan('2', "port = 'auto'", 3));
+  for (FleetNode& node : fleet_) node.reports["web"].proxy_failure = "nginx refuses";
+  EXPECT_EQ(run(plan('3', "port = 'auto'", 3)), "322 222");
+  EXPECT_THAT(web().rollout.error, testing::ContainsRegex("--batch 100%.*nginx refuses"));
+  EXPECT_EQ(run(plan('3', "port = 8080", 3)), "322 222");
+  EXPECT_EQ(run(plan_rollback(web(), fleet_, {}).value()), "122");
+  EXPECT_EQ(web().rollout.status, RolloutStatus::failed);
+}
+
+TEST_F(DeployedPrograms, a_failed_proxy_stops_only_changes_of_port_and_can_be_overruled) {
+  for (FleetNode& node : fleet_) node.reports["web"].proxy_failure = "nginx refuses";
+  EXPECT_EQ(run(plan('1', "port = 8080", 3)), "1-- 11- 111");
+  EXPECT_EQ(run(plan('2', "port = 8080", 3)), "211 221 222");
+  Deployment tolerant = plan('3', "port = 'auto'", 3);
+  tolerant.rollout.max_failures = 2;
+  EXPECT_EQ(run(tolerant), "322 332 333");
+  EXPECT_EQ(web().rollout.status, RolloutStatus::done);
+}
+
+TEST_F(DeployedPrograms, an_automatic_rollback_spares_the_copies_that_a_failed_proxy_still_uses) {
+  run(plan('1', "port = 'auto'", 3));
+  fleet_[1].reports["web"].proxy_failure = "nginx refuses";
+  EXPECT_EQ(run(plan('2', "port = 'auto'", 3)), "211 221 211");
+  EXPECT_EQ(step(), "211");
+  EXPECT_THAT(web().rollout.error, testing::EndsWith("was not restored on a"));
+}
+
+TEST_F(DeployedPrograms, a_first_deployment_warns_only_of_the_gap_in_later_updates) {
+  const Deployment first = plan('1', "port = 8080", 1);
+  EXPECT_THAT(gap_warning(nullptr, first, fleet_).value(), testing::HasSubstr("each later update"));
+  run(first);
+  EXPECT_THAT(gap_warning(&web(), plan('2', "port = 8080", 1), fleet_).value(),
+              testing::HasSubstr("its old version stops"));
+}
+
 TEST_F(DeployedPrograms, the_last_ready_copy_with_a_fixed_port_is_updated_last) {
   run(plan('1', "port = 8080", 2));
   fleet_[1].reports["web"].state = ServiceState::failed;

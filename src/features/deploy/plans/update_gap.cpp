@@ -12,18 +12,24 @@
 namespace p2p {
 namespace {
 
-/// `program` is null for other services.
-std::string one_batch_warning(const Deployment& next, const ProgramFacts* program, bool is_single) {
+/// `program` is null for other services. Without an old version, only later updates have the gap.
+std::string one_batch_warning(const Deployment& next, const ProgramFacts* program, bool is_single,
+                              bool has_old_version) {
   if (next.is_exclusive())
     return next.service + " is unavailable during each update, because it is exclusive";
   const bool has_port = program != nullptr && program->has_port;
   const char* cause = "reload = \"stop-first\"";
   if (program != nullptr) cause = has_port ? "a fixed port" : "no port";
+  const char* const other_port = has_port ? "port = \"auto\" or " : "";
+  if (!has_old_version)
+    return fmt::format(
+        "{} has {} and a single copy, so each later update leaves a gap; to avoid that, use {}a second copy",
+        next.service, cause, other_port);
   return fmt::format(
       "{} has {}, so its old version stops before the new one starts, and {} leaves a gap; "
       "to avoid that, use {}{}",
-      next.service, cause, is_single ? "updating its only copy" : "updating all copies at once",
-      has_port ? "port = \"auto\" or " : "", is_single ? "a second copy" : "a smaller --batch");
+      next.service, cause, is_single ? "updating its only copy" : "updating all copies at once", other_port,
+      is_single ? "a second copy" : "a smaller --batch");
 }
 
 /// Null unless the change restarts the node's copy. Undoing a rollout concerns only the nodes that it has reached.
@@ -74,7 +80,7 @@ std::optional<std::string> gap_warning(const Deployment* current, const Deployme
   // The first deployment of a program also warns of its later updates, since a setting can avoid their gaps.
   if (program == nullptr && std::ranges::none_of(rollout.nodes, gets_other_version)) return std::nullopt;
   if (is_in_one_batch(next, fleet) && (is_single || !is_first))
-    return one_batch_warning(next, program, is_single);
+    return one_batch_warning(next, program, is_single, !is_first);
   const std::vector<std::string> last = last_ready_copies(next, fleet);
   if (last.empty()) return std::nullopt;
   return fmt::format(

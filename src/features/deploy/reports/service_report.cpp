@@ -83,6 +83,7 @@ Value ServiceReport::to_value() const {
   if (is_stopping) value.set("stopping", true);
   if (ends_with_node) value.set("ends_with_node", true);
   if (!late_traffic.empty()) value.set("late_traffic", late_traffic);
+  if (!proxy_failure.empty()) value.set("proxy_failure", proxy_failure);
   if (is_program) value.set("program", true);
   if (is_recovering) value.set("recovering", true);
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
@@ -117,7 +118,8 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .ends_with_node = value["ends_with_node"].get<bool>(),
         .is_program = value["program"].get<bool>(),
         .is_recovering = value["recovering"].get<bool>(),
-        .late_traffic = value["late_traffic"].get<std::string>().substr(0, 500)};
+        .late_traffic = value["late_traffic"].get<std::string>().substr(0, 500),
+        .proxy_failure = value["proxy_failure"].get<std::string>().substr(0, 500)};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

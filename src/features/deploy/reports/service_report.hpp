@@ -55,8 +55,9 @@ struct ServiceReport {
   bool is_stopping = false;     ///< some version still lingers or stops
   bool ends_with_node = false;  ///< it runs, and would not survive a restart of its node
   bool is_program = false;
-  bool is_recovering = false;  ///< it is starting a version that has run there before, with a growing limit
-  std::string late_traffic{};  ///< a warning about a version that was replaced since this deployment began
+  bool is_recovering = false;   ///< it is starting a version that has run there before, with a growing limit
+  std::string late_traffic{};   ///< a warning about a version that was replaced since this deployment began
+  std::string proxy_failure{};  ///< as in ProgramListings
 
   /// For an earlier release, as far as its other members tell.
   [[nodiscard]] Readiness readiness() const;

@@ -77,6 +77,18 @@ const RolloutNode* node_that_stops_return(const Deployment& deployment, const Ro
   return rollout.kept_steps == 1 && !has_other_copy && deployment.stops_first() ? failed : nullptr;
 }
 
+/// Why the remaining steps must not return; usually empty. A proxy that cannot load its list would lose their copies.
+std::string reason_to_stop_return(const Deployment& deployment, const RolloutWatch::Look& look) {
+  if (const RolloutNode* const failed = node_that_stops_return(deployment, look))
+    return "the previous version does not work on " + failed->id + ", so it was not restored";
+  const Rollout& rollout = deployment.rollout;
+  for (const RolloutNode& node : rollout.nodes)
+    if (is_released(rollout, node) && !look(node.id).report.proxy_failure.empty() &&
+        changes_port(deployment, rollout.package, package_for(deployment, node.id)))
+      return "a proxy cannot load its list, so the previous version was not restored";
+  return {};
+}
+
 }  // namespace
 
 void set_return_order(Rollout& rollout, const std::vector<RolloutNode>& order) {
@@ -116,8 +128,8 @@ bool is_step_returning(const Deployment& deployment, const RolloutWatch::Look& l
 
 void keep_working_copies(Deployment& deployment, const RolloutWatch::Look& look) {
   Rollout& rollout = deployment.rollout;
-  const RolloutNode* const failed = node_that_stops_return(deployment, look);
-  if (failed == nullptr) return;
+  const std::string reason = reason_to_stop_return(deployment, look);
+  if (reason.empty()) return;
   for (const RolloutNode& node : rollout.nodes) {
     if (node.step > rollout.kept_steps) continue;
     const NodeProgress progress = look(node.id);
@@ -129,8 +141,7 @@ void keep_working_copies(Deployment& deployment, const RolloutWatch::Look& look)
   }
   if (rollout.kept_nodes.empty()) return;
   rollout.kept_steps = 0;
-  rollout.error += fmt::format("; the previous version does not work on {}, so it was not restored on {}",
-                               failed->id, names_text(rollout.kept_nodes));
+  rollout.error += fmt::format("; {} on {}", reason, names_text(rollout.kept_nodes));
 }
 
 }  // namespace p2p

@@ -18,8 +18,27 @@ void end_node(RolloutNode& node, Outcome outcome, std::string error = {}) {
   node.error = std::move(error);
 }
 
+/// A proxy that cannot load its list reaches only the copies that have not been replaced:
+///
+///  1. web-1 starts the new version on a new port. nginx refuses its reload, and keeps the old ports.
+///  2. The old version stops on web-1, and nginx uses web-2 and web-3.
+///  3. If their steps followed, it would reach no copy. So web-1 counts as failed.
+bool would_cut_off_proxy(const Deployment& deployment, const ServiceReport& report) {
+  const Rollout& rollout = deployment.rollout;
+  return !report.proxy_failure.empty() && std::ranges::any_of(rollout.nodes, [&](const RolloutNode& later) {
+    return later.step > rollout.step && later.outcome == Outcome::open &&
+           changes_port(deployment, later.before, rollout.package);
+  });
+}
+
 /// A program fails if the table has no facts about it, because its address would never be listed for proxies.
 void end_running_node(RolloutNode& node, const Deployment& deployment, const ServiceReport& report) {
+  if (would_cut_off_proxy(deployment, report))
+    return end_node(
+        node, Outcome::failed,
+        "the next batch would stop copies that a proxy still uses (repair it, or continue anyway with "
+        "--batch 100% or --max-failures): " +
+            report.proxy_failure);
   if (!report.is_program || deployment.programs.contains(report.package))
     return end_node(node, Outcome::good);
   end_node(node, Outcome::failed,
@@ -95,6 +114,13 @@ bool replaces_trial(const Deployment& current, const Deployment& next) {
 bool is_about_rollout(const ServiceReport& report, const Deployment& deployment) {
   return report.wanted == deployment.rollout.package &&
          (report.attempt.empty() || report.attempt == deployment.at);
+}
+
+bool changes_port(const Deployment& deployment, const std::string& from, const std::string& to) {
+  const auto old = deployment.programs.find(from), next = deployment.programs.find(to);
+  if (from == to || old == deployment.programs.end() || !old->second.has_port) return false;
+  return old->second.fixed_port == 0 || next == deployment.programs.end() ||
+         next->second.fixed_port != old->second.fixed_port;
 }
 
 /// A rollout to four nodes in batches of two, with `max_failures` 0:

@@ -4,6 +4,7 @@
 //   good      all nodes of the step are good or could not be reached: the next step begins
 //   failed    more than `max_failures` nodes failed, or all that were tried: the nodes go back to what was wanted before
 //             (`may_roll_back`), step by step, and no node loses the service
+//             a node also fails if a proxy could not load its list, and later steps would stop the copies that it still uses
 //   done      if no node has tried the version, it stays on trial (trial_watch.hpp)
 //
 // All that must survive a restart is in the Deployment; another node, or the same one after a restart, continues it.
@@ -76,6 +77,9 @@ class RolloutWatch {
 
 /// False if the report is about the previous version, or about an earlier attempt with this one.
 [[nodiscard]] bool is_about_rollout(const ServiceReport& report, const Deployment& deployment);
+
+/// Whether proxies need a new list when a copy of version `from` is replaced by `to`. Either may be empty.
+[[nodiscard]] bool changes_port(const Deployment& deployment, const std::string& from, const std::string& to);
 
 struct NodeToPlan {
   std::string id;

@@ -180,9 +180,15 @@ Result<int> follow_var_change(CliContext& cli, NodeSession& session, Value chang
   const bool is_wanted = cell_text(change["status"]) == wanted;
   if (!is_wanted && !string_or_empty(change["error"]).empty())
     cli.terminal.err("error: " + cell_text(change["error"]) + '\n');
+  std::map<std::string, std::vector<std::string>> failed;  // by cause
   for (std::size_t i = 0; i < change["nodes"].size(); ++i)
-    if (change["nodes"][i]["state"] == Value("failed")) return exit_partial;
-  return is_wanted ? 0 : exit_partial;
+    if (const Value& row = change["nodes"][i]; row["state"] == Value("failed"))
+      failed[cell_text(row["note"])].push_back(cell_text(row["node_id"]));
+  if (change["status"] == Value("incomplete"))
+    for (const auto& [cause, ids] : failed)
+      cli.terminal.err(
+          fmt::format("error: the change is stored, but has failed on {}: {}\n", names_text(ids), cause));
+  return is_wanted && failed.empty() ? 0 : exit_partial;
 }
 
 }  // namespace p2p
