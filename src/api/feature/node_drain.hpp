@@ -35,7 +35,8 @@ class NodeDrain {
     std::string waits_for{};
     std::string refusal{};  ///< why the drain was given up; the node accepts calls
     std::vector<std::string> warnings{};
-    bool is_lingering = false;  ///< the node is drained, and its programs finish their requests
+    bool is_lingering = false;        ///< the node is drained, and its programs finish their requests
+    bool has_failed_proxies = false;  ///< they still send requests here; a warning names them
   };
   /// Refuses or accepts calls at once.
   virtual void set_drained(bool is_drained) = 0;

@@ -20,6 +20,9 @@ constexpr std::array node_detail_fields{
         .omit_empty(),
     field<&NodeDetail::waits_for>("waits_for", "Why a drain has not begun yet").omit_empty(),
     field<&NodeDetail::warnings>("warnings", "What a drain does to services").omit_empty(),
+    field<&NodeDetail::has_failed_proxies>(
+        "proxies_failed", "A proxy has failed to reload, and still sends requests to the drained node")
+        .omit_empty(),
     field<&NodeDetail::running_calls>("running_calls", "The calls that it is running").omit_empty(),
     field<&NodeDetail::ready_checks>("ready_checks", "Only of the node that responds").omit_empty(),
     field<&NodeDetail::service_details>("service_details", "Its services by name; omitted in lists")

@@ -38,6 +38,7 @@ struct NodeDetail {
   std::vector<ReadyCheck> ready_checks{};
   std::optional<Value> service_details{}, service_losses{};  ///< documents that other routes share
   bool is_dry_run = false, is_forgotten = false;
+  bool has_failed_proxies = false;
 
   static const DocumentType document;
 };

@@ -25,6 +25,7 @@ NodeDetail row_with_moves(const ControlContext& node) {
   const NodeDrain::DrainStatus status = node.drain->drain_status();
   if (status.is_asking || status.is_lingering) detail.waits_for = status.waits_for;
   detail.warnings = status.warnings;
+  detail.has_failed_proxies = status.has_failed_proxies;
   return detail;
 }
 

@@ -67,6 +67,9 @@ NodeDrain::DrainStatus Drainer::drain_status() const {
   }
   if (std::string stale = node_.services.program_listings().stale_proxies_text(); !stale.empty())
     status.warnings.push_back(std::move(stale));
+  const bool had_programs =
+      !node_.services.program_listings().all().empty() || std::ranges::any_of(moves(), &Move::is_program);
+  status.has_failed_proxies = had_programs && !node_.services.program_listings().failed_proxies().empty();
   return status;
 }
 

@@ -135,8 +135,8 @@ Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSessio
                                    ':' + cell_text((*row)["port"])}});
     if (!client.wait(between_looks)) return fail(interrupted_error());
     row = client.get(node);
-    for (const char* member : {"copies", "warnings"})
-      if (row && first[member].is_array()) row->set(member, first[member]);
+    for (const char* member : {"copies", "warnings", "proxies_failed"})
+      if (row && !first[member].is_null()) row->set(member, first[member]);
   }
   if (row && (*row)["state"] != Value("draining"))
     return fail(Errc::conflict, name +
@@ -192,7 +192,11 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
         "warning: the copy of {} cannot move: {}; it gets no method calls until it moves or you resume {}\n",
         cell_text(copy["service"]), cell_text(copy["reason"]), name));
   print_drain_warnings(cli, *row);
-  return stuck.empty() ? 0 : exit_partial;
+  const bool has_failed_proxies = (*row)["proxies_failed"] == Value(true);
+  if (has_failed_proxies)
+    cli.terminal.err("error: a proxy still sends requests to " + cell_text(name) +
+                     "; repair it before you stop the machine\n");
+  return stuck.empty() && !has_failed_proxies ? 0 : exit_partial;
 }
 
 Result<int> preview_resume(const Invocation& args, CliContext& cli, NodeSession& session) {
