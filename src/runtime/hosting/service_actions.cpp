@@ -36,6 +36,21 @@ bool loads_folder(ServiceAction action, const ServiceSlot& slot) {
          (action == ServiceAction::restart && slot.running == nullptr && slot.is_idle());
 }
 
+/// A service that stops first is started again when its successor fails, so its old version has not kept running.
+ServiceActions::Done naming_restart(const ServiceRegistry& registry, const ServiceSlot& slot,
+                                    ServiceActions::Done done) {
+  const std::uint64_t before = slot.running == nullptr ? 0 : slot.running->number();
+  return [&registry, folder = slot.folder, before, done = std::move(done)](Result<Value> result) mutable {
+    const ServiceSlot* const now = registry.find_folder(folder);
+    const bool has_failed = !result && !result.error().detail()["reason"].is_null();
+    if (has_failed && now != nullptr && now->update_reason && now->running != nullptr &&
+        now->running->number() != before)
+      result = fail(
+          failure_error("the old version was restarted, because the new one failed: ", *now->update_reason));
+    done(std::move(result));
+  };
+}
+
 }  // namespace
 
 std::string_view action_name(ServiceAction action) noexcept {
@@ -87,6 +102,7 @@ void ServiceActions::run(ServiceAction action, std::string_view service, std::ch
   const ServiceSlot* slot = *found;
   const std::string folder = slot->folder;
   const bool later = begins_later(action, *slot);
+  done = naming_restart(registry_, *slot, std::move(done));
   if (!later)
     if (auto begun = begin(action, *slot); !begun) return done(fail(std::move(begun.error())));
   wait_for(folder, {action, until, std::string(service), std::move(done), 0, !later}, limit);
@@ -230,8 +246,10 @@ Result<Value> ServiceActions::outcome(ServiceAction action, const std::string& f
   if (slot == nullptr) return fail(Errc::service_not_found, "the folder " + folder + " was removed");
   if (action != ServiceAction::disable) {
     if (slot->update_reason)
-      return fail(
-          failure_error("the old version is still running, the new one failed: ", *slot->update_reason));
+      return fail(failure_error(slot->running != nullptr
+                                    ? "the old version is still running, the new one failed: "
+                                    : "the old version is not running, and the new one failed: ",
+                                *slot->update_reason));
     if (slot->status == ServiceStatus::stopped)
       return fail(Errc::conflict, slot->service + " is stopped: " + slot->disabled_reason);
     if (slot->status != ServiceStatus::running && slot->reason)
