@@ -41,6 +41,14 @@ void add_limit_row(const std::string& name, const Value& limits, ProblemReport& 
       make_problem(ProblemCode::limit_without_controller, {name, fmt::format("{}", fmt::join(weak, ", "))})));
 }
 
+/// Not while it waits for something else, or is being reloaded while its calls wait.
+bool is_starting_unaided(const Value& service) {
+  const bool is_reload =
+      service["kind"] != Value("program") && service["loaded_at"].is_string() && service["reason"].is_null();
+  return service["status"] == Value("starting") && !is_reload && service["waits_long"] != Value(true) &&
+         service["problem"].is_null();
+}
+
 /// A copy that is skipped gets too few calls to notice by itself that they fail.
 ProblemRow failing_copy_row(const LoadBalancer::FailingCopy& copy) {
   const std::size_t slash = copy.path.find('/');
@@ -70,6 +78,9 @@ Value OwnProblems::document() const {
     add_health_rows(name, service["health"], report);
     add_limit_row(name, service["confinement"]["limits"], report);
     if (service["status"] == Value("running")) running.push_back(plain_text(service["folder"]));
+    if (is_starting_unaided(service))
+      report.starting[plain_text(service["folder"])] =
+          service["step"].is_string() ? service["step"].as_string() : "";
     if (!service["program"].is_string()) continue;
     ReportedVersion& loaded = report.programs[name];
     loaded.program = service["program"].as_string();

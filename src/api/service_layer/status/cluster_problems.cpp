@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include <fmt/format.h>
+
 #include "base/json/json.hpp"
 
 namespace p2p {
@@ -35,6 +37,15 @@ bool reports_stopped_copy(const ProblemReport& report, const std::string& servic
   });
 }
 
+/// " yet: it is starting on web-1 (initialize, attempt 2, for up to 1m) and 2 more"
+std::string starting_copies_text(const std::map<std::string, std::string>& steps) {
+  const auto& [node, step] = *steps.begin();
+  std::string text = " yet: it is starting on " + node;
+  if (!step.empty()) text += " (" + step + ')';
+  if (steps.size() > 1) text += fmt::format(" and {} more", steps.size() - 1);
+  return text;
+}
+
 }  // namespace
 
 void ClusterProblems::add(const std::string& node, const ProblemReport& report) {
@@ -47,6 +58,7 @@ void ClusterProblems::add(const std::string& node, const ProblemReport& report) 
     if (!report.running && program.version) running_on_older_.insert(service);
   }
   if (report.running) running_.insert(report.running->begin(), report.running->end());
+  for (const auto& [folder, step] : report.starting) starting_[folder][node] = step;
 }
 
 /// A warning with `about` concerns that node, and several nodes may report it.
@@ -64,12 +76,21 @@ void ClusterProblems::expect_running(const Value& folders, const Value& rows) {
   const char* const doubt = std::ranges::includes(expected, running_on_older_)
                                 ? ""
                                 : ", unless a node of an earlier release runs it under another name";
-  for (const Value& row : rows.as_array())  // of nodes that have not answered, and during a reload
-    if (row["status"] == Value("alive")) insert_names(running_, row["services"]);
+  for (const Value& row : rows.as_array()) {  // of nodes that have not answered, and during a reload
+    if (row["status"] != Value("alive")) continue;
+    std::set<std::string> offered;
+    insert_names(offered, row["services"]);
+    // A node's own answer is more recent, and the catalogue keeps a stopped program until its successor has started.
+    for (const auto& [folder, steps] : starting_)
+      if (steps.contains(row["node_id"].as_string())) offered.erase(folder);
+    running_.merge(offered);
+  }
   for (const std::string& folder : expected) {
     if (running_.contains(folder)) continue;
+    const auto starting = starting_.find(folder);
+    const std::string remark = starting == starting_.end() ? doubt : starting_copies_text(starting->second);
     const ProblemRow row =
-        ProblemRow::of_service(make_problem(ProblemCode::service_runs_nowhere, {folder, doubt}));
+        ProblemRow::of_service(make_problem(ProblemCode::service_runs_nowhere, {folder, remark}));
     problems_.emplace(problem_row_key(row), row);
   }
 }
@@ -96,6 +117,7 @@ void ClusterProblems::append_difference(ProblemList& list, Versions versions, co
 
 ProblemList ClusterProblems::take(const Value& rows) {
   ProblemList list;
+  for (const auto& [folder, steps] : starting_) list.starting.push_back(folder);
   for (auto& [key, row] : problems_) list.problems.push_back(std::move(row));
   for (auto& [key, row] : warnings_) list.warnings.push_back(std::move(row));
   // Nodes respond in any order, but `status` should name the same first copy each time.

@@ -30,9 +30,10 @@ class ClusterProblems {
   static void append_difference(ProblemList& list, Versions versions, const std::string& service);
 
   std::map<std::string, ProblemRow> problems_, warnings_;
-  std::map<std::string, Versions> programs_;              // by service
-  std::set<std::pair<std::string, std::string>> warned_;  // the key of a warning, and its node
-  std::set<std::string> running_;                         // folders
+  std::map<std::string, Versions> programs_;                            // by service
+  std::set<std::pair<std::string, std::string>> warned_;                // the key of a warning, and its node
+  std::set<std::string> running_;                                       // folders
+  std::map<std::string, std::map<std::string, std::string>> starting_;  // steps, by folder and node
   std::set<std::string> running_on_older_;  // names of services, on nodes that do not report folders
 };
 

@@ -266,6 +266,8 @@ class FixFinder {
           if (deployment.nodes.contains(id)) drained.push_back(id);
     if (!drained.empty()) fixes.push_back(resume_fix(drained));
     if (!fixes.empty() || lacks_variable_on(service, deployment.nodes)) return fixes;
+    // A copy that is starting may be loading its data, which a move or a removal would leave behind.
+    if (std::ranges::count(list_.starting, service) > 0) return fixes;
     fixes.push_back(deploy_fix(service, deployment, "--node NODES",
                                "to select other machines, if you cannot start or add matching ones"));
     if (deployment.is_rolling) return fixes;

@@ -127,7 +127,8 @@ constinit const DocumentType Problem::document =
 
 constexpr std::array problem_report_fields{
     field<&ProblemReport::problems>("problems"), field<&ProblemReport::programs>("programs"),
-    field<&ProblemReport::warnings>("warnings"), field<&ProblemReport::running>("running")};
+    field<&ProblemReport::warnings>("warnings"), field<&ProblemReport::running>("running"),
+    field<&ProblemReport::starting>("starting").omit_empty()};
 constinit const DocumentType ProblemReport::document = document_type<ProblemReport>(problem_report_fields);
 
 constexpr std::array problem_list_fields{
@@ -184,6 +185,9 @@ ProblemReport ProblemReport::read(const Value& given) {
     std::vector<std::string>& folders = report.running.emplace();
     for (const Value& folder : given["running"].as_array()) folders.push_back(plain_text(folder));
   }
+  if (given["starting"].is_object())
+    for (const auto& [folder, step] : given["starting"].as_object())
+      report.starting.emplace(folder, plain_text(step));
   return report;
 }
 

@@ -103,6 +103,7 @@ struct ProblemReport {
   std::vector<ProblemRow> problems{}, warnings{};
   std::map<std::string, ReportedVersion> programs{};  ///< by service
   std::optional<std::vector<std::string>> running{};  ///< folders; earlier releases do not report them
+  std::map<std::string, std::string> starting{};      ///< the step of each folder whose service is starting
 
   [[nodiscard]] static ProblemReport read(const Value& given);
   static const DocumentType document;
@@ -112,6 +113,7 @@ struct ProblemList {
   std::vector<ProblemRow> problems{}, warnings{};
   Array nodes{};  ///< as `read_nodes` gives them
   std::vector<Problem> summary{};
+  std::vector<std::string> starting{};  ///< folders of which some copy is starting; not in the document
 
   [[nodiscard]] static ProblemList read(const Value& given);
   static const DocumentType document;
