@@ -11,7 +11,8 @@ import unittest
 from testbed.local.cluster_kit import QUICK, ClusterCase
 from testbed.local.deployed_service import BROKEN, SOURCE
 from testbed.local.node import PROGRAM, Node, environment
-from testbed.wire import LOOP, expect_status, until
+from testbed.local.programs import program_files
+from testbed.wire import LOOP, expect_status, free_ports, until
 
 
 class Deploy(ClusterCase):
@@ -272,6 +273,67 @@ class Deploy(ClusterCase):
         until(lambda: self.deployment()["rollout"]["status"] == "rolled_back", self.deployment, 60)
         self.wait_versions(None, None, "one")
         self.assertRegex(self.program("deploy", "ls"), "greeter on w2: rolled_back: .*nothing_of_this_name")
+
+    def deploy_program(self, port, prelude="", start="3s"):
+        """Deploys to w2 a server that runs the shell commands of `prelude` first."""
+        folder = self.folders.path / "work/greeter"
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / "web.py").write_text(program_files()["web.py"])
+        (folder / "run.sh").write_text(f"{prelude}\nexec python3 web.py\n")
+        (folder / "service.toml").write_text(
+            f'timeouts.start = "{start}"\ntimeouts.stop = "3s"\n'
+            f'[program]\nrun = ["sh", "run.sh"]\nport = {port}\ncheck = "/"\nlinger = "0s"\n')
+        return self.program("deploy", folder, "--node", "w2", "--healthy-for", "0s")
+
+    def stop_w2(self):
+        self.nodes[2].stop()
+        self.wait_status(self.first, self.nodes[2], "left")
+
+    def start_w2(self):
+        self.nodes[2] = self.node("worker", "w2", "--coord", f"{LOOP}:{self.first.port}", port=self.nodes[2].port)
+
+    def status(self):
+        return self.start_program("status").communicate(timeout=60)[0]
+
+    def test_the_first_failed_start_ends_a_trial_also_after_another_restart_of_its_node(self):
+        port, = free_ports(1)
+        self.deploy_program(port)
+        self.stop_w2()
+        starts = self.folders.path / "starts"
+        self.assertIn("is on trial", self.deploy_program(port, f"trap '' TERM; echo >>{starts}; exec sleep 60", "5s"))
+        self.start_w2()
+        until(starts.exists, self.deployment, 60)
+        self.assertIn("greeter: it is deployed, but runs on no node", self.status())
+        self.kill(self.nodes[2])
+        self.start_w2()
+        until(lambda: "greeter: it is deployed, but runs on no node" in self.status(), self.status, 30)
+        until(lambda: self.deployment()["rollout"]["status"] == "rolled_back", self.deployment, 90)
+        self.assertEqual(self.nodes[2].service("greeter")["status"], "running")
+        self.assertEqual(starts.read_text().count("\n"), 2, "one start by each process of the node")
+
+    def test_status_recommends_no_command_for_a_program_that_needs_longer_to_load(self):
+        port, = free_ports(1)
+        loading = self.folders.path / "loading"
+        self.deploy_program(port, f"while [ -e {loading} ]; do sleep 0.1; done")
+        self.stop_w2()
+        loading.touch()
+        self.start_w2()
+        text = "runs on no node yet: it is starting on w2 (initialize, attempt 3, for up to "
+        self.assertNotIn("fix:", until(lambda: text in (page := self.status()) and page, self.status, 60))
+        loading.unlink()
+        until(lambda: self.nodes[2].service("greeter")["status"] == "running", self.status, 60)
+        self.assertNotIn("service_restarting", self.status())
+
+    def test_a_restart_that_fails_says_that_the_old_version_was_restarted(self):
+        port, = free_ports(1)
+        once = self.folders.path / "once"
+        self.deploy_program(port, f"if rm {once}; then exit 1; fi")
+        before = self.nodes[2].service("greeter")["process"]["pid"]
+        once.touch()
+        restart = self.start_program("service", "restart", "greeter", "--node", "w2")
+        self.assertIn("the old version was restarted, because", "".join(restart.communicate(timeout=60)))
+        self.assertNotEqual(restart.returncode, 0)
+        self.assertNotEqual(self.nodes[2].service("greeter")["process"]["pid"], before)
 
     def test_a_machine_that_was_shut_down_is_pending(self):
         self.nodes[2].stop()

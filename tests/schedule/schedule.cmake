@@ -22,7 +22,8 @@ takes(15 api.broadcast api.lists api.routes cli.call cli.facts cli.history cli.l
 takes(10 api.host_python api.metrics api.privilege api.trace_export cli.patch_clients cli.python_client cli.selection cli.terminal
   guide.cluster guide.service-health guide.services-in-other-languages network.revocation)
 
-slow(200 api.deploy browser.dashboard network.quorum)
+slow(200 browser.dashboard network.quorum)
+slow(240 api.deploy)
 slow(15 choose_tests passed_parts check_tidy)   # they test the tools, not the program
 slow(15 docs phrases shellcheck sdk_budget)      # and these the repository
 slow(100 host.python_sdk)

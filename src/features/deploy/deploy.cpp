@@ -45,11 +45,13 @@ const FailureReason* failure_behind_recovery(DeployContext& node, const ServiceS
   return is_previous && slot.update_reason ? &*slot.update_reason : nullptr;
 }
 
-/// The last crash of the version in the folder. One with other variables than the running copy has does not count.
+/// The last crash or failed first start of the version in the folder. One with other variables than the running copy has does not count.
 const ServiceSlot::Crash* crash_of_installed(DeployContext& node, const ServiceSlot& slot) {
   if (slot.running != nullptr) return slot.crash_of_running_version();
-  const bool is_same = slot.last_crash != nullptr && slot.last_crash->content == slot.offered_content &&
-                       !node.loader.is_busy(slot.folder);
+  const bool is_same =
+      slot.last_crash != nullptr && slot.last_crash->content == slot.offered_content &&
+      (slot.candidate == nullptr || slot.candidate->settings().config == slot.last_crash->config) &&
+      !node.loader.is_busy(slot.folder);
   return is_same ? slot.last_crash.get() : nullptr;
 }
 

@@ -356,6 +356,26 @@ TEST(ProgramUpdates, neither_an_update_nor_a_restart_waits_for_a_start_that_hang
   }
 }
 
+TEST(ProgramUpdates, other_files_cancel_the_start_of_a_new_version_only_if_it_has_failed_before) {
+  ProgramPlay play;
+  play.world.time_to_load = std::chrono::hours(24);
+  play.offer("good 2", false);
+  play.wait(std::chrono::seconds(40));
+  EXPECT_EQ(play.node.retries, Events{}) << "a rollback gets time to arrive";
+  play.wait(std::chrono::seconds(6));
+  EXPECT_EQ(play.node.retries, Events{"shop"});
+  for (const std::string files : {"good 2", "good 3", "good"}) {
+    play.offer(files, false);
+    const bool is_cancelled = play.slot()->candidate->interruption() == Stop::cancelled;
+    EXPECT_EQ(is_cancelled, files == "good 3");
+    for (int step = 0; is_cancelled && step < 60 && play.slot()->queued != nullptr; ++step)
+      play.wait(std::chrono::seconds(1));
+    for (int step = 0; step < 60 && !play.slot()->is_initializing(); ++step)
+      play.wait(std::chrono::seconds(1));
+    play.wait(std::chrono::seconds(1));
+  }
+}
+
 TEST(ProgramUpdates, a_rollback_does_not_wait_for_the_warm_up_of_the_new_version) {
   for (const bool overlaps : {false, true}) {
     ProgramPlay play;

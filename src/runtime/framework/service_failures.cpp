@@ -14,6 +14,8 @@ constexpr Backoff transient_retries{std::chrono::seconds(1), std::chrono::second
 constexpr Backoff restart_pauses{std::chrono::seconds(1), std::chrono::seconds(30)};
 constexpr std::chrono::seconds slow_retry_pause{30};
 constexpr std::chrono::milliseconds quick_restart_pause{100};
+/// A new version that has run out of time may also take all of `timeouts.stop` to end. Its rollback gets here first.
+constexpr std::chrono::seconds pause_for_rollback{15};
 /// A program that has run this long is not in a crash loop.
 constexpr std::chrono::seconds steady_run_time{10};
 
@@ -86,7 +88,9 @@ void ServiceFailures::schedule_restart(ServiceSlot& at, FailureReason reason) {
     at.has_given_up = true;
     return reject(at, std::move(reason));
   }
-  const auto pause = quick.value_or(restart_pauses.pause(at.failures.size() - 1));
+  auto pause = quick.value_or(restart_pauses.pause(at.failures.size() - 1));
+  if (at.program_start && !at.program_start->limit.has_run && pause < pause_for_rollback)
+    pause = pause_for_rollback;
   log_.error("Hosting", "{}: {}", at.service,
              with_remark(at, reason.text(), fmt::format("; retrying in {:g} s", seconds(pause))));
   at.reason = std::move(reason);

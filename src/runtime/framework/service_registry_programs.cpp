@@ -1,6 +1,8 @@
 // The part of ServiceRegistry for a program that needs long to start, or exits soon after an update.
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/time/units.hpp"
 #include "framework/service_registry.hpp"
 
@@ -12,8 +14,27 @@ void add_to_cause(FailureReason& failure, const std::string& remark) {
   failure.message.insert(std::min(failure.message.find('\n'), failure.message.size()), remark);
 }
 
-std::string start_step(const StartLimit& limit) {
+/// Counts the starts since the program last ran.
+std::ptrdiff_t start_attempt(const ServiceSlot& at) {
+  const auto failures =
+      std::ranges::count_if(at.failures, [&](Instant when) { return when > at.running_since; });
+  const bool includes_crash =
+      failures > 0 && at.is_recovering() && at.last_crash != nullptr && at.last_crash->at > at.running_since;
+  return includes_crash ? failures : failures + 1;
+}
+
+std::string start_step(const ServiceSlot& at) {
+  const StartLimit& limit = at.program_start->limit;
+  if (at.running == nullptr)
+    return fmt::format("initialize, attempt {}, for up to {}", start_attempt(at), duration_text(limit.time));
   return limit.is_extended ? "initialize, for up to " + duration_text(limit.time) : "initialize";
+}
+
+/// Whether nothing serves, and the candidate has failed before with the same files and variables.
+bool repeats_failed_start(const ServiceSlot& at) {
+  return at.running == nullptr && at.is_initializing() && at.last_crash != nullptr &&
+         at.last_crash->content == at.candidate->instance().content_hash() &&
+         at.last_crash->config == at.candidate->settings().config;
 }
 
 }  // namespace
@@ -30,7 +51,7 @@ void ServiceRegistry::limit_start(Slot& at) {
   next.set_start_limit(limit);
   at.start_timeout = limit.time;
   at.program_start = {content, version, limit, executor_.clock().now()};
-  at.step = start_step(limit);
+  at.step = start_step(at);
   if (limit.is_extended) {
     log_.info("Registry",
               "{}: this start may take {}, because this version has run before and was slow to start",
@@ -47,11 +68,24 @@ void ServiceRegistry::end_start(Slot& at, std::optional<FailureReason>& failure)
     auto took = std::chrono::duration_cast<std::chrono::milliseconds>(executor_.clock().now() - start->began);
     // An adopted program was running already, so its limit stays as it is.
     if (!at.candidate->instance().has_loaded_code() && start->limit.is_extended) took = start->limit.time / 2;
+    if (!start->limit.has_run) at.last_crash.reset();
+    // The earlier attempts only lacked time, so this is no crash loop.
+    if (start->limit.is_extended && at.reason && at.reason->step != "run") at.failures.clear();
     return start_limits_.note_start(at.folder, start->version, took);
   }
-  if (at.candidate->interruption() != Stop::timeout) return;
-  if (!start->limit.has_run)
-    return add_to_cause(*failure, "; if a new version needs longer, raise health.warm_up in service.toml");
+  const bool is_late = at.candidate->interruption() == Stop::timeout;
+  if (!start->limit.has_run) {
+    if (is_late)
+      add_to_cause(*failure, "; if a new version needs longer, raise health.warm_up in service.toml");
+    const bool is_tried_again = at.running == nullptr && at.halted == nullptr && at.last_good == nullptr;
+    if (!is_tried_again || at.candidate->interruption() == Stop::cancelled) return;
+    // A rollout or a trial must see this failure even if it looks during the next attempt.
+    at.last_crash = std::make_unique<Slot::Crash>(executor_.clock().now(), failure->message, start->content,
+                                                  at.candidate->settings().config);
+    if (is_late) at.program_start = start;
+    return;
+  }
+  if (!is_late) return;
   const auto next = start_limits_.note_timeout(at.folder, start->version, start->limit.time);
   if (next == start->limit.time)
     return add_to_cause(*failure,
@@ -62,11 +96,11 @@ void ServiceRegistry::end_start(Slot& at, std::optional<FailureReason>& failure)
 }
 
 /// Returns whether the start that is in progress makes the offer needless. A fix must not wait for the start that it fixes:
-///   1. A program hangs while it starts, and its limit has grown to an hour.
+///   1. A program hangs while it starts. Its limit has grown to an hour, or it is a new version that has failed before.
 ///   2. Other files or variables are offered. The start is cancelled, and the program gets its time to stop.
 ///   3. An offer of the same files and variables is discarded instead, since its start would repeat the same work.
 bool ServiceRegistry::recovery_takes(Slot& at, const ServiceOffer& offer) {
-  if (!at.program_start || !at.has_long_start()) return false;
+  if (!at.program_start || !(at.has_long_start() || repeats_failed_start(at))) return false;
   ServiceSettings settings = offer.settings;
   if (settings_changes_.add_vars) (void)settings_changes_.add_vars(at.folder, at.service, settings);
   if (program_version(offer.instance->content_hash(), settings.config) != at.program_start->version)
@@ -81,7 +115,7 @@ bool ServiceRegistry::recovery_takes(Slot& at, const ServiceOffer& offer) {
   offer.instance->unload();
   at.update_reason.reset();
   at.folder_differs = false;
-  at.step = start_step(at.program_start->limit);
+  at.step = start_step(at);
   publisher_.notify_changed(at);
   return true;
 }

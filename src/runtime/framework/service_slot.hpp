@@ -142,7 +142,8 @@ struct ServiceSlot {
     std::string message, content;  ///< the content hash of its version
     Value config;
   };
-  std::unique_ptr<Crash> last_crash;  ///< also of other services in a process of their own
+  /// Also of other services in a process of their own, and the failed start of a program that has never run.
+  std::unique_ptr<Crash> last_crash;
   /// The version that `running` has replaced. It serves again if `running` exits while it lingers.
   struct Predecessor {
     std::uint64_t number = 0;
@@ -151,7 +152,7 @@ struct ServiceSlot {
     std::function<void(const FailureReason&)> on_refusal;  ///< of that update
   };
   std::optional<Predecessor> predecessor;
-  /// The start of a program. It is kept until the next attempt if that gets more time.
+  /// The start of a program. It is kept until the next attempt if it has run out of time.
   struct Start {
     std::string content, version;  ///< its content hash, and its program_version
     StartLimit limit;
