@@ -103,7 +103,8 @@ class Variables(ApplyCase):
         for name, content in SHOP.items():
             self.write(f"shop/{name}", content)
         deployed = '[deployments.shop]\nfolder = "shop"\nselect = { nodes = ["web"] }\nhealthy_for_ms = 0\n'
-        self.assertIn("shop cannot start on web", self.dry_run(deployed))
+        self.assertIn("shop cannot start on web", self.dry_run(deployed, code=REMAINS))
+        self.assertIn("deploy shop", self.plan(host(PROD, "db-1", ["own_name"]) + deployed)["steps"])
         self.assertNotIn("cannot start", self.apply(host(PROD, "db-1") + deployed))
         until(lambda: "db-1" in value(), value, 60)
 

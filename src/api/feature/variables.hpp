@@ -3,6 +3,7 @@
 // Threads: the main loop.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ class Variables {
   /// Warnings about the services that lose a variable if these machines get the labels of their rows.
   [[nodiscard]] virtual std::vector<std::string> warn_of_labels(
       const std::vector<NodeRow>& relabelled) const = 0;
+  /// Fetches this machine's own values after its labels have changed. `done` may run inside the call.
+  virtual void follow_labels(std::function<void(Result<void>)> done) = 0;
   /// Deletes this machine's own values. Call it when the machine learns that it was removed from the cluster.
   virtual void erase_own() = 0;
 

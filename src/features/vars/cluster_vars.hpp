@@ -45,6 +45,7 @@ class ClusterVars final : public Variables {
                                const std::string& name) const override;
   [[nodiscard]] std::vector<std::string> warn_of_labels(
       const std::vector<NodeRow>& relabelled) const override;
+  void follow_labels(std::function<void(Result<void>)> done) override { own_.follow_labels(std::move(done)); }
   void erase_own() override { own_.erase(); }
 
  private:

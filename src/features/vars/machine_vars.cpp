@@ -109,6 +109,21 @@ void MachineVars::tick() {
   if (std::exchange(situation_, situation) != situation || node_.clock.now() >= fetch_at_) fetch([] {});
 }
 
+void MachineVars::follow_labels(std::function<void(Result<void>)> done) {
+  const ClusterViewPtr machines = node_.peers.machines();
+  if (const ClusterMember* const writer = node_.leadership.coordinator_in(*machines);
+      writer != nullptr && !writer->is_self && writer->level() < vars_level)
+    return done({});
+  auto fetch_again = [this, done = std::move(done)] {
+    fetch([this, done] {
+      if (fetch_error_.empty()) return done({});
+      done(fail(Errc::conflict, "it has its labels, but " + fetch_error_));
+    });
+  };
+  if (waiting_.empty()) return fetch_again();
+  waiting_.emplace_back(std::move(fetch_again));  // the running fetch may have sent the earlier labels
+}
+
 void MachineVars::fetch(Job done) {
   const ClusterViewPtr machines = node_.peers.machines();
   const ClusterMember* const self = machines->find(node_.facts.node_id);

@@ -42,6 +42,8 @@ class MachineVars {
 
   /// Call it once a second.
   void tick();
+  /// As in Variables.
+  void follow_labels(std::function<void(Result<void>)> done);
   /// Deletes all values, on disk and for the services.
   void erase();
   /// A VarReport. With the `version` of a table it first fetches that, and checks the services.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -44,9 +45,20 @@ LabelChange label_change_of(const LabelRequest& request) {
   return change;
 }
 
+/// A machine confirms its labels only once it has the variables that they select:
+///
+///  1. A label gives web-1 the secret that its service lacks, and the command returns.
+///  2. The next command deploys the service, which fails if web-1 has not fetched the secret yet.
+void confirm_with_variables(AccessContext& node, NodeDone done) {
+  node.vars->follow_labels(
+      [reply = std::make_shared<NodeDone>(std::move(done))](const Result<void>& fetched) {
+        (*reply)(fetched ? Result<Value>(Value::object()) : fail(fetched.error()));
+      });
+}
+
 void notify_machine(AccessContext& node, const InventorySync& inventory, const std::string& id,
                     Instant deadline, NodeDone done) {
-  if (id == node.facts.node_id) return done(Value());
+  if (id == node.facts.node_id) return confirm_with_variables(node, std::move(done));
   const ClusterViewPtr members = node.peers.members();
   const ClusterMember* const member = members->find(id);
   const Machine* const machine = inventory.inventory().find(id);
@@ -171,10 +183,11 @@ void change_labels(AccessContext& node, InventorySync* inventory,
 }  // namespace
 
 void add_label_routes(AccessContext& node, InventorySync* inventory) {
-  node.peers.handle(label_notice, [inventory](const PeerCall& call, NodeDone reply) {
+  node.peers.handle(label_notice, [&node, inventory](const PeerCall& call, NodeDone reply) {
     const Result<void> taken =
         inventory == nullptr ? fail(no_labels()) : inventory->take_own_labels(call.body);
-    reply(taken ? Result<Value>(Value::object()) : fail(taken.error()));
+    if (!taken) return reply(fail(taken.error()));
+    confirm_with_variables(node, std::move(reply));
   });
   const RouteCheck writes = [&node, inventory](ApiContext&, const Request&) {
     return inventory == nullptr ? fail(no_labels()) : node.leadership.check_may_write();

@@ -188,9 +188,13 @@ Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool 
   if (auto same = check_cluster(*facts); !same) return fail(same.error());
   connection.is_networked = facts->is_networked;
   PlanInput input{.now = {facts->machines}, .future = {facts->machines}, .caller = facts->caller};
+  std::vector<const FileSection*> described;
   for (const auto& section : sections_) {
     if (!has(*section) && !section->informs_others()) continue;
     if (auto fetched = section->fetch(connection, facts->machines); !fetched) return fail(fetched.error());
+    described.insert(section->is_described_first() ? described.begin() : described.end(), section.get());
+  }
+  for (const FileSection* section : described) {
     input.prunes = prunes && has(*section);
     section->describe(input);
   }

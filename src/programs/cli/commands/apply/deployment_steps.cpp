@@ -9,9 +9,11 @@
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
+#include "cli/commands/apply/var_readers.hpp"
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/toml_files.hpp"
+#include "deploy/plans/new_settings.hpp"
 #include "deploy/routes/deployment_responses.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "model/definition_digest.hpp"
@@ -44,14 +46,14 @@ bool is_left_alone(const std::string& service, const KnownDeployments& known, Ap
 
 /// `leaving`: the machines that will no longer have the service.
 void warn_of_lost_copies(const Value& page, const DeployedIds& leaving, const ClusterModel& now,
-                         ApplyPlan& plan) {
+                         std::vector<StepWarning>& warnings) {
   const DeployedIds ready = machines_with_ready_copy(page, now);
   DeployedIds lost;
   std::ranges::set_intersection(ready, leaving, std::back_inserter(lost));
   if (!lost.empty())
-    plan.warnings.push_back(fmt::format("{}: would lose {} of its {} ready {}, on {}",
-                                        string_or_empty(page["service"]), lost.size(), ready.size(),
-                                        ready.size() == 1 ? "copy" : "copies", names_text(lost, all_names)));
+    warnings.push_back({fmt::format("{}: would lose {} of its {} ready {}, on {}",
+                                    string_or_empty(page["service"]), lost.size(), ready.size(),
+                                    ready.size() == 1 ? "copy" : "copies", names_text(lost, all_names))});
 }
 
 /// Deploying the same package again restores edited files, and gives a copy that has failed another try.
@@ -106,18 +108,20 @@ class DeploymentPlanner {
     differences.compare(entry_.object(), page_["definition"], deployment_definition(entry_.request));
     compare_machines(differences);
     if (differences.empty()) add_copy_repairs(entry_.object(), page_, differences, plan_);
-    if (differences.empty()) {
+    DeployedIds leaving = ids_without(deployed_machines(page_, input_.now, false), wanted_);
+    std::string why = lack_of_variable(leaving);
+    if (why.empty() && differences.empty()) {
       add_placement_remainders();
       return {};
     }
-    DeployedIds leaving = ids_without(deployed_machines(page_, input_.now, false), wanted_);
-    if (const std::string why = obstacle(leaving); !why.empty()) {
+    if (why.empty()) why = obstacle(leaving);
+    if (!why.empty()) {
       plan_.remainders.push_back({Remainder::Kind::differs, entry_.object(), why});
       plan_.refused.push_back({entry_.object(), dependencies()});
       return {};
     }
     if (auto accepted = use_preview(leaving); !accepted) return accepted;
-    warn_of_lost_copies(page_, leaving, input_.now, plan_);
+    warn_of_lost_copies(page_, leaving, input_.now, warnings_);
     for (const std::string& warning : entry_.warnings) warn(warning);
     plan_.steps.push_back(
         {.phase = ApplyPhase::deployments,
@@ -127,13 +131,14 @@ class DeploymentPlanner {
          .object = entry_.object(),
          .digest = page_["digest"].is_string() ? page_["digest"].as_string() : std::string(absent_digest),
          .differences = std::move(differences),
-         .dependencies = dependencies()});
+         .dependencies = dependencies(),
+         .warnings = std::move(warnings_)});
     return {};
   }
 
  private:
   void warn(const std::string& text) {
-    plan_.warnings.push_back(fmt::format("deploy {}: {}", entry_.request.service, text));
+    warnings_.push_back({fmt::format("deploy {}: {}", entry_.request.service, text)});
   }
 
   /// Resolving a name searches all machines, so ids are spared that.
@@ -148,7 +153,8 @@ class DeploymentPlanner {
     });
     for (const NodeSelector::Unmatched& each : select_.unmatched(future.machines)) {
       if (each.term.starts_with('!'))
-        warn(fmt::format("select: the {} {} excludes nothing", each.kind, each.term));
+        plan_.warnings.push_back(fmt::format("deploy {}: select: the {} {} excludes nothing",
+                                             entry_.request.service, each.kind, each.term));
       else if (!is_pattern(each.term))
         add_absent_machine(each.term, nullptr, plan_);
     }
@@ -210,13 +216,90 @@ class DeploymentPlanner {
     StepDependencies all{.needs = relabelled.all(), .guards = relabelled.leaving};
     all.guards.merge(RelabelledMachines::of(candidates_selector(page_), input_).all());
     const std::string& service = entry_.request.service;
+    std::set<std::string> names;
     for (const ClusterModel* model : {&input_.now, &input_.future})
-      for (const ClusterModel::Variable& variable : model->variables) {
-        if (std::ranges::count(variable.services, service) == 0) continue;
-        all.needs.insert(variable_dependency(variable.name));
-        if (input_.now.services.contains(service)) all.guards.insert(variable_dependency(variable.name));
-      }
+      for (const ClusterModel::Variable& variable : model->variables)
+        if (std::ranges::count(variable.services, service) > 0) names.insert(variable.name);
+    const DeployedIds present = deployed_machines(page_, input_.now, true);
+    for (const std::string& name : names) {
+      all.needs.insert(variable_dependency(name));
+      if (input_.now.services.contains(service)) all.guards.insert(variable_dependency(name));
+      const ReadVariable stored(input_.now, name, service), listed(input_.future, name, service);
+      for (const std::string& id : wanted_)
+        if (listed.follows_labels_of(id, input_)) all.needs.insert(labels_dependency(id));
+      for (const std::string& id : present)
+        if (stored.follows_labels_of(id, input_) && !stored.is_missing_on(*input_.now.find_machine(id)))
+          all.guards.insert(labels_dependency(id));
+    }
     return all;
+  }
+
+  /// The files of a pinned package are not at hand. Its copies report what it reads, and a dry run what it would miss today.
+  [[nodiscard]] std::set<std::string> read_variables() const {
+    std::set<std::string> names;
+    if (!entry_.folder.empty()) {
+      for (std::string& name : variables_of(string_or_empty(entry_.body["service_toml"])))
+        names.insert(std::move(name));
+      return names;
+    }
+    const std::string& service = entry_.request.service;
+    if (const auto read = input_.now.read_variables.find(service); read != input_.now.read_variables.end())
+      names = read->second;
+    // Another version is taken to read those for which the file still names the service.
+    if (page_["package"] != Value(entry_.request.package))
+      std::erase_if(names, [&](const std::string& name) {
+        return std::ranges::none_of(input_.future.variables, [&](const ClusterModel::Variable& each) {
+          return each.name == name && std::ranges::count(each.services, service) > 0;
+        });
+      });
+    if (const auto found = known_.previews.find(service); found != known_.previews.end() && found->second) {
+      const Value& missing = (*found->second)["missing_vars"];
+      for (std::size_t i = 0; i < missing.size(); ++i) names.insert(string_or_empty(missing[i]["name"]));
+    }
+    return names;
+  }
+
+  /// The code of a service that is no program may declare another name than its deployment has, and `for` may use that.
+  [[nodiscard]] std::vector<ReadVariable> under_other_names(const std::string& name) const {
+    if (entry_.body.find("program") != nullptr) return {};
+    std::set<std::string> services;
+    for (const ClusterModel::Variable& each : input_.future.variables)
+      if (each.name == name) services.insert(each.services.begin(), each.services.end());
+    std::vector<ReadVariable> all;
+    for (const std::string& service : services)
+      if (!input_.future.services.contains(service)) all.emplace_back(input_.future, name, service);
+    return all;
+  }
+
+  /// Why a copy could not start, or not start again, once the file is applied. The writer prefers machines that have the variables,
+  /// so a number of copies needs them only on enough machines.
+  [[nodiscard]] std::string lack_of_variable(const DeployedIds& leaving) const {
+    const std::string& service = entry_.request.service;
+    const std::size_t count = entry_.request.copies.value_or(WantedCopies()).count;
+    const DeployedIds reached = ids_without(rollout_machines(leaving), machines_with_disabled_copy(page_));
+    const DeployedIds holders = deployed_machines(page_, input_.now, false);
+    for (const std::string& name : read_variables()) {
+      const ReadVariable variable(input_.future, name, service);
+      const std::vector<ReadVariable> others = under_other_names(name);
+      DeployedIds lacking;
+      bool is_due_to_labels = false;
+      for (const std::string& id : reached) {
+        const auto is_missing = [&](const ReadVariable& each) {
+          return each.is_missing_on(*input_.future.find_machine(id));
+        };
+        if (!is_missing(variable) || !std::ranges::all_of(others, is_missing)) continue;
+        lacking.push_back(id);
+        is_due_to_labels = is_due_to_labels || variable.follows_labels_of(id, input_);
+      }
+      const bool can_avoid_them =
+          count > 0 && reached.size() - lacking.size() >= count && ids_without(lacking, holders) == lacking;
+      if (lacking.empty() || can_avoid_them) continue;
+      return fmt::format(
+          "{} cannot start on {} without the variable {}, {}", service, names_text(lacking), name,
+          is_due_to_labels ? "which the file's labels would take away; check their spelling"
+                           : "which would have no value there; add or correct its entry in the file");
+    }
+    return {};
   }
 
   /// The machines that the rollout would reach. A number of copies stays where it is, if it can.
@@ -263,13 +346,10 @@ class DeploymentPlanner {
     for (std::size_t i = 0; i < preview["missing_vars"].size(); ++i) {
       MissingVariable missing = readable_part<MissingVariable>(preview["missing_vars"][i]);
       std::erase(warnings, missing.warning(service));
+      const ReadVariable variable(input_.future, missing.name, service);
       std::erase_if(missing.nodes, [&](const std::string& id) {
         const NodeRow* const row = input_.future.find_machine(id);
-        return row == nullptr ||
-               std::ranges::any_of(input_.future.variables, [&](const ClusterModel::Variable& each) {
-                 return each.name == missing.name && std::ranges::count(each.services, service) > 0 &&
-                        each.selection.selects({id, row->labels});
-               });
+        return row == nullptr || !variable.is_missing_on(*row);
       });
       if (!missing.nodes.empty()) warnings.push_back(missing.warning(service));
     }
@@ -309,6 +389,7 @@ class DeploymentPlanner {
   const Value& page_;
   NodeSelector select_;
   DeployedIds wanted_;
+  std::vector<StepWarning> warnings_;
 };
 
 void plan_deployment_removal(const std::string& service, const Value& page, const PlanInput& input,
@@ -325,7 +406,7 @@ void plan_deployment_removal(const std::string& service, const Value& page, cons
   }
   step.differences.compare(step.object, page["definition"], Value());
   const DeployedIds holders = deployed_machines(page, now, false);
-  warn_of_lost_copies(page, holders, now, plan);
+  warn_of_lost_copies(page, holders, now, step.warnings);
   step.dependencies.guards = RelabelledMachines::of(candidates_selector(page), input).leaving;
   step.removes_ready_copies = !machines_with_ready_copy(page, now).empty();
   add_machines_that_are_off(holders, now, plan);

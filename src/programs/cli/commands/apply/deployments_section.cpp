@@ -117,6 +117,9 @@ class DeploymentsSection final : public FileSection {
     return {};
   }
 
+  /// Whether a secret moves depends on where its services will be.
+  [[nodiscard]] bool is_described_first() const override { return true; }
+
   void describe(PlanInput& input) const override {
     for (const auto& [service, page] : known_.pages) {
       if (!page["definition"].is_object()) continue;

@@ -45,6 +45,8 @@ class FileSection {
   [[nodiscard]] virtual bool informs_others() const { return false; }
   /// Replaces what it has fetched before. `machines`: as in ClusterModel.
   [[nodiscard]] virtual Result<void> fetch(const ApplyConnection& connection, const NodeRows& machines) = 0;
+  /// Whether the `describe` of an earlier section needs this one's objects.
+  [[nodiscard]] virtual bool is_described_first() const { return false; }
   /// Adds its objects to both models. `input.prunes` is false if the file lacks the section.
   virtual void describe(PlanInput& /*input*/) const {}
   /// Only if the file has the section. Asks the node for the dry runs that `plan` needs.

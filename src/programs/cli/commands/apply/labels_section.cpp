@@ -28,24 +28,16 @@ std::set<std::string> granted_by_labels(const ClusterModel& model, const RuleMac
   return granted;
 }
 
-/// Collects, for each secret or right, the machines that gain or lose it by their new labels.
-class LabelEffects {
- public:
-  void add(const ClusterModel& model, const std::string& id, const Labels& before, const Labels& after) {
-    const std::set<std::string> had = granted_by_labels(model, {id, before}),
-                                has = granted_by_labels(model, {id, after});
-    for (const std::string& what : has)
-      if (!had.contains(what)) machines_["labels extend " + what + " to "].push_back(id);
-    for (const std::string& what : had)
-      if (!has.contains(what)) machines_["labels withdraw " + what + " from "].push_back(id);
-  }
-  void report(ApplyPlan& plan) const {
-    for (const auto& [text, ids] : machines_) plan.warnings.push_back(text + names_text(ids, all_names));
-  }
-
- private:
-  std::map<std::string, std::vector<std::string>> machines_;
-};
+/// Names the secrets and rights that the machine gains or loses by its new labels.
+void warn_of_label_effects(const std::string& id, const PlanInput& input, ApplyStep& step) {
+  const std::set<std::string> had = granted_by_labels(input.future, {id, input.now.find_machine(id)->labels}),
+                              has = granted_by_labels(input.future,
+                                                      {id, input.future.find_machine(id)->labels});
+  for (const std::string& what : has)
+    if (!had.contains(what)) step.warnings.push_back({"labels extend " + what + " to ", {id}});
+  for (const std::string& what : had)
+    if (!has.contains(what)) step.warnings.push_back({"labels withdraw " + what + " from ", {id}});
+}
 
 ApplyStep relabelling(const std::vector<std::string>& ids, const Labels& before, const Labels& after) {
   Array removed;
@@ -120,17 +112,16 @@ class LabelsSection final : public FileSection {
   /// Machines with the same old and new labels share a request.
   [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
     std::map<std::pair<Labels, Labels>, std::vector<std::string>> changes;
-    LabelEffects effects;
     for (const auto& [id, labels] : wanted_) {
       const NodeRow* const machine = input.now.find_machine(id);
       if (machine == nullptr || machine->is_off()) add_absent_machine(id, machine, plan);
       if (machine == nullptr || machine->labels == labels) continue;
       changes[{machine->labels, labels}].push_back(id);
-      effects.add(input.future, id, machine->labels, labels);
     }
-    for (const auto& [labels, ids] : changes)
+    for (const auto& [labels, ids] : changes) {
       plan.steps.push_back(relabelling(ids, labels.first, labels.second));
-    effects.report(plan);
+      for (const std::string& id : ids) warn_of_label_effects(id, input, plan.steps.back());
+    }
     return {};
   }
 

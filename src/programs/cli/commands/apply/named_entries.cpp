@@ -33,6 +33,7 @@ void add_missing_secret(const TomlNode& node, const std::string& object, const s
   if (plan.missing_secret) return;
   std::string hint =
       "set all that is missing, and repeat the command; each prompts, or reads standard input:";
+  if (input.secret_commands.empty()) hint = "correct the file, and repeat the command";
   for (const std::string& command : input.secret_commands) hint += '\n' + command;
   plan.missing_secret = invalid_with_hint(node, object + ": " + reason, hint).error();
 }

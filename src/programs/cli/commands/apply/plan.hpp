@@ -45,6 +45,12 @@ struct StepDependencies {
   std::set<std::string> guards{};  ///< these must stay as they are unless this step is taken
 };
 
+/// Shown only if its step is taken. Those with the same text are joined, and their machines follow it.
+struct StepWarning {
+  std::string text{};
+  std::set<std::string> machines{};
+};
+
 /// One request. Within a phase, steps run in the order in which they were planned.
 struct ApplyStep {
   ApplyPhase phase = ApplyPhase::labels;
@@ -59,6 +65,7 @@ struct ApplyStep {
   bool has_impact = false;
   bool removes_ready_copies = false;  ///< all that its service has
   StepDependencies dependencies{};
+  std::vector<StepWarning> warnings{};
   FileSection* section = nullptr;  ///< set by ClusterDescription::compare
 };
 
@@ -104,6 +111,9 @@ struct ClusterModel {
 
   NodeRows machines{};  ///< sorted by id; all of the inventory, with their labels
   std::vector<Variable> variables{};
+  std::vector<std::string> skipped_variables{};  ///< as `skipped_var_names`
+  /// By service, the variables that its copies report to read; only for the present.
+  std::map<std::string, std::set<std::string>> read_variables{};
   std::vector<Grant> rules{};
   std::set<std::string> runbooks{}, services{};
   std::map<std::string, NodeSelector>

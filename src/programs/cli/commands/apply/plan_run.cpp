@@ -12,6 +12,7 @@
 #include "cli/output/dry_run.hpp"
 #include "client/query_builder.hpp"
 #include "model/definition_digest.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -28,6 +29,22 @@ void add_step_warnings(const ApplyStep& step, const Value& response, std::vector
   const Value& losses = response["service_losses"];
   for (std::size_t i = 0; i < losses.size(); ++i)
     warnings.push_back(step.title + ": " + cell_text(losses[i]["text"]));
+}
+
+void add_planned_warnings(ApplyPlan& plan) {
+  std::vector<StepWarning> joined;
+  for (const ApplyStep& step : plan.steps)
+    for (const StepWarning& warning : step.warnings) {
+      const auto same = std::ranges::find(joined, warning.text, &StepWarning::text);
+      if (same == joined.end())
+        joined.push_back(warning);
+      else
+        same->machines.insert(warning.machines.begin(), warning.machines.end());
+    }
+  for (const auto& [text, machines] : joined) {
+    const std::vector<std::string> ids(machines.begin(), machines.end());
+    plan.warnings.push_back(ids.empty() ? text : text + names_text(ids, all_names));
+  }
 }
 
 /// Each dry run sees the copies that the other steps stop as ready.
@@ -107,6 +124,7 @@ Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection,
 }  // namespace
 
 void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection) {
+  add_planned_warnings(plan);
   StoppedCopies stopped;
   for (const ApplyStep& step : plan.steps) {
     step.section->add_warnings(step, connection, plan.warnings);

@@ -7,7 +7,8 @@
 
 namespace p2p {
 
-/// Adds the warnings of the routes' dry runs, such as the services that would lose ready copies. Each sees the cluster as it is now.
+/// Adds the warnings of the steps, and those of the routes' dry runs, such as the services that would lose ready copies. Each dry
+/// run sees the cluster as it is now.
 void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection);
 
 /// For --keep-available: refuses the steps that would take a service's last ready copy, and holds back what depends on them.

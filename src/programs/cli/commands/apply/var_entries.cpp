@@ -90,11 +90,9 @@ KnownVariables KnownVariables::of(const Value& listing) {
     const Value& use = listing["uses"][i];
     if (const std::string problem = string_or_empty(use["problem"]);
         !problem.empty() && (!use["version"].is_null() || use["running"] == Value(true)))
-      known.unapplied[string_or_empty(use["name"])].push_back(
-          {Remainder::Kind::differs, "variable " + string_or_empty(use["name"]),
-           fmt::format("{} on {} has not applied it: {}", string_or_empty(use["service"]),
-                       string_or_empty(use["node_id"]), problem),
-           "p2p_admin var ls " + string_or_empty(use["name"])});
+      known.unapplied[string_or_empty(use["name"])].push_back({string_or_empty(use["node_id"]),
+                                                               string_or_empty(use["service"]), problem,
+                                                               use["selection"].is_string()});
     known.uses[string_or_empty(use["name"])][string_or_empty(use["node_id"])].insert(
         string_or_empty(use["service"]));
   }

@@ -34,13 +34,18 @@ using ListedVariables = std::map<std::string, ListedVariable>;
 /// The services that read one variable at present, by machine.
 using VarUses = std::map<std::string, std::set<std::string>>;
 
+struct UnappliedVar {
+  std::string machine{}, service{}, problem{};
+  bool has_value = false;  ///< the coordinator has one for it
+};
+
 struct KnownVariables {
   std::map<std::string, VarEntries> entries{};  ///< by name
   std::map<std::string, VarUses> uses{};        ///< by name
   std::vector<std::string> skipped{};           ///< as `skipped_var_names`
   std::vector<std::string> unreachable{};       ///< machines that have not reported
   /// By name: the services that run with another value than the stored one.
-  std::map<std::string, std::vector<Remainder>> unapplied{};
+  std::map<std::string, std::vector<UnappliedVar>> unapplied{};
 
   /// From the response of GET /vars.
   [[nodiscard]] static KnownVariables of(const Value& listing);

@@ -314,7 +314,6 @@ Result<std::vector<VarMove>> order_var_moves(const VarTransition& change, const 
   if (auto valid = check_var_ranks(change, input, warnings); !valid) return fail(valid.error());
   std::vector<VarMove> moves = needed_var_moves(change);
   if (moves.empty()) return moves;
-  warn_of_lost_var(change, input, warnings);
   return VarOrdering(change, input.future, std::move(moves)).run();
 }
 

@@ -10,6 +10,7 @@
 #include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
 #include "cli/commands/apply/var_order.hpp"
+#include "cli/commands/apply/var_readers.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_differences.hpp"
 #include "vars/var_losses.hpp"
@@ -29,6 +30,18 @@ bool has_var_secret(const VarEntries& stored, const VarEntry& like) {
 /// The node refuses a secret for a name that any new machine could take.
 bool secret_awaits_machine(const VarEntry& entry, const ClusterModel& model) {
   return entry.is_secret && !unjoined_machines(entry, model).empty();
+}
+
+bool has_unlisted_secret(const ListedVariable& listed, const VarEntries& entries) {
+  return std::ranges::any_of(entries, [&](const VarEntry& entry) {
+    return entry.is_secret && !listed.entries.contains(entry.key());
+  });
+}
+
+/// Whether the listed entry is probably a stored secret with a mistake in its selector.
+bool is_misspelt_secret(const VarEntry& entry, const ListedVariable& listed, const VarEntries& stored,
+                        const ClusterModel& future) {
+  return has_unlisted_secret(listed, stored) && machines_of_var(entry, future).empty();
 }
 
 std::vector<const ListedVar*> missing_var_secrets(const std::string& name, const ListedVariable& listed,
@@ -79,11 +92,20 @@ Result<void> check_no_secret_replaced(const ListedVariable& listed, const VarEnt
 void add_var_remainders(const VarTransition& change, const ClusterModel& model, ApplyPlan& plan) {
   const ListedVariable& listed = change.listed;
   const VarEntries& stored = change.before;
+  // Until every listed secret has a value and a machine, an unlisted one may be the only copy of what is meant.
+  const bool may_be_needed = std::ranges::any_of(listed.entries, [&](const auto& each) {
+    const VarEntry& entry = each.second.entry;
+    return entry.is_secret && (machines_of_var(entry, model).empty() ||
+                               (!has_var_secret(stored, entry) && !change.sources.contains(each.first)));
+  });
   for (const VarEntry& entry : change.after)
     if (entry.is_secret && !listed.entries.contains(entry.key()))
-      plan.remainders.push_back({Remainder::Kind::differs, "variable " + entry.key(),
-                                 "the file does not list it, but apply never removes a secret",
-                                 var_command_text("rm", entry)});
+      plan.remainders.push_back(
+          {Remainder::Kind::differs, "variable " + entry.key(),
+           may_be_needed
+               ? "the file does not list it; keep it until the listed entries have values and machines"
+               : "the file does not list it, but apply never removes a secret",
+           may_be_needed ? "" : var_command_text("rm", entry)});
   for (const auto& [key, each] : listed.entries) {
     if (!secret_awaits_machine(each.entry, model)) continue;
     const bool exists = has_var_secret(stored, each.entry);
@@ -114,6 +136,12 @@ class VarRequests {
     }
   }
 
+  /// Machines gain a variable from its first step on, and have lost it only after its last one, which may be held back alone.
+  struct Warnings {
+    std::vector<std::string> of_gains{}, of_losses{};
+  };
+  [[nodiscard]] Warnings& warnings(const std::string& name) { return warnings_[name]; }
+
   void add_steps(ApplyPlan& plan) {
     for (auto& [key, request] : requests_) {
       // The node expects the digests of `set` before those of `keep` and `move`.
@@ -125,6 +153,14 @@ class VarRequests {
       for (std::size_t at = 0; at < all.size(); at += max_vars_in_step)
         plan.steps.push_back(
             step_of(request.shared, all.subspan(at, std::min(max_vars_in_step, all.size() - at))));
+    }
+    for (const auto& [name, own] : warnings_) {
+      std::vector<ApplyStep*> steps;
+      for (ApplyStep& step : plan.steps)
+        if (step.dependencies.changes.contains(variable_dependency(name))) steps.push_back(&step);
+      if (steps.empty()) continue;
+      for (const std::string& text : own.of_gains) steps.front()->warnings.push_back({text});
+      for (const std::string& text : own.of_losses) steps.back()->warnings.push_back({text});
     }
   }
 
@@ -191,6 +227,7 @@ class VarRequests {
 
   /// By: whether it is late, the turn among the moves of its variable, whether it removes, and the shared members.
   std::map<std::tuple<bool, std::size_t, bool, std::string>, Request> requests_;
+  std::map<std::string, Warnings> warnings_;  // by variable
 };
 
 /// A machine that has not reported may run any service for which it has the variable.
@@ -205,31 +242,49 @@ VarUses possible_var_uses(const std::string& name, const KnownVariables& known, 
   return uses;
 }
 
-bool has_unlisted_secret(const ListedVariable& listed, const VarEntries& entries) {
-  return std::ranges::any_of(entries, [&](const VarEntry& entry) {
-    return entry.is_secret && !listed.entries.contains(entry.key());
-  });
-}
-
 std::string missing_var_reason(const VarEntry& entry, const ListedVariable& listed,
-                               const KnownVariables& known) {
+                               const KnownVariables& known, const ClusterModel& future) {
+  if (is_misspelt_secret(entry, listed, known.named(entry.name), future))
+    return "its selector matches no machine, and the stored secret has another one; check its spelling";
   const std::string text = "the cluster lacks this secret";
   if (!has_unlisted_secret(listed, known.named(entry.name))) return text;
   return text +
          "; if it is a stored one with other selectors, choose that with `var move` instead of setting it";
 }
 
-void warn_of_moved_secrets(const VarTransition& change, const PlanInput& input, ApplyPlan& plan) {
-  if (change.sources.empty()) return;
-  std::vector<RuleMachine> machines;
-  for (const NodeRow& row : input.future.machines) machines.push_back({row.id, row.labels});
+void warn_of_moved_secrets(const VarTransition& change, const PlanInput& input,
+                           VarRequests::Warnings& warnings) {
   for (auto [key, source] : change.sources) {
     // The file may change the labels by which the source has selected its machines.
     std::vector<std::string> holders;
     for (const NodeRow* row : machines_of_var(source, input.now)) holders.push_back(row->id);
     if (!holders.empty()) source.selection = {.nodes = std::move(holders)};
-    std::ranges::move(moved_secret_warnings(source, change.listed.entries.at(key).entry, machines),
-                      std::back_inserter(plan.warnings));
+    const VarEntry& target = change.listed.entries.at(key).entry;
+    std::vector<RuleMachine> selected, others;
+    for (const NodeRow& row : input.future.machines) {
+      RuleMachine machine{row.id, row.labels};
+      std::vector<RuleMachine>& group = target.selection.selects(machine) ? selected : others;
+      group.push_back(std::move(machine));
+    }
+    std::ranges::move(moved_secret_warnings(source, target, selected), std::back_inserter(warnings.of_gains));
+    std::ranges::move(moved_secret_warnings(source, target, others), std::back_inserter(warnings.of_losses));
+  }
+}
+
+/// Leaves out the copies to which the file's labels give a value.
+void add_unapplied_vars(const std::string& name, const KnownVariables& known, const PlanInput& input,
+                        ApplyPlan& plan) {
+  const auto found = known.unapplied.find(name);
+  if (found == known.unapplied.end()) return;
+  for (const UnappliedVar& use : found->second) {
+    const ReadVariable variable(input.future, name, use.service);
+    if (variable.follows_labels_of(use.machine, input) &&
+        !variable.is_missing_on(*input.future.find_machine(use.machine)))
+      continue;
+    plan.remainders.push_back(
+        {Remainder::Kind::differs, "variable " + name,
+         fmt::format("{} on {} has not applied it: {}", use.service, use.machine, use.problem),
+         "p2p_admin var ls " + name});
   }
 }
 
@@ -248,10 +303,10 @@ Result<void> plan_listed_variable(const std::string& name, const ListedVariable&
       !missing_var_secrets(name, listed, known, input).empty())
     return {};
   if (!moves) return fail(moves.error());
-  warn_of_moved_secrets(change, input, plan);
+  warn_of_moved_secrets(change, input, requests.warnings(name));
+  if (!moves->empty()) warn_of_lost_var(change, input, requests.warnings(name).of_losses);
   requests.add(listed, stored, *moves);
-  if (const auto stale = known.unapplied.find(name); moves->empty() && stale != known.unapplied.end())
-    plan.remainders.insert(plan.remainders.end(), stale->second.begin(), stale->second.end());
+  if (moves->empty()) add_unapplied_vars(name, known, input, plan);
   add_var_remainders(change, input.future, plan);
   return {};
 }
@@ -268,7 +323,7 @@ void prune_variable(const std::string& name, const KnownVariables& known, const 
   const VarUses uses = possible_var_uses(name, known, input.now);
   const VarSources sources;
   const VarTransition change{unlisted, stored, secrets, uses, sources};
-  warn_of_lost_var(change, input, plan.warnings);
+  warn_of_lost_var(change, input, requests.warnings(name).of_losses);
   add_var_remainders(change, input.future, plan);
 }
 
@@ -319,8 +374,13 @@ void describe_variables(const ListedVariables& listed, const KnownVariables& kno
     for (const VarEntry& entry : future_var_entries(variable, known.named(name), input))
       add(input.future, entry);
     for (const ListedVar* each : missing_var_secrets(name, variable, known, input))
-      input.secret_commands.push_back(var_set_command(each->entry, known.named(name)));
+      if (!is_misspelt_secret(each->entry, variable, known.named(name), input.future))
+        input.secret_commands.push_back(var_set_command(each->entry, known.named(name)));
   }
+  input.now.skipped_variables = input.future.skipped_variables = known.skipped;
+  for (const auto& [name, uses] : known.uses)
+    for (const auto& [machine, services] : uses)
+      for (const std::string& service : services) input.now.read_variables[service].insert(name);
 }
 
 Result<void> plan_variables(const ListedVariables& listed, const KnownVariables& known,
@@ -336,7 +396,7 @@ Result<void> plan_variables(const ListedVariables& listed, const KnownVariables&
   for (const auto& [name, variable] : listed)
     for (const ListedVar* missing : missing_var_secrets(name, variable, known, input))
       add_missing_secret(*missing->node, "variable " + missing->entry.key(),
-                         missing_var_reason(missing->entry, variable, known), input, plan);
+                         missing_var_reason(missing->entry, variable, known, input.future), input, plan);
   if (input.prunes) {
     for (const auto& [name, stored] : known.entries)
       if (!listed.contains(name) && !is_var_skipped(known.skipped, name))

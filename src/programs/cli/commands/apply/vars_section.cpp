@@ -1,4 +1,5 @@
 // [[vars.NAME]]: all entries of the variables that it names. Secrets are only named.
+#include "base/interrupted.hpp"
 #include "cli/commands/apply/file_section.hpp"
 #include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
@@ -37,17 +38,23 @@ Result<bool> is_read_by_leaving_copy(const ApplyStep& step, const std::set<std::
   return false;
 }
 
-/// The order of a variable's steps assumes that all of its entries select by the file's labels.
+/// The order of a variable's steps assumes that all of its entries select by the file's labels. While its steps are held back, the
+/// stored entries must keep their machines.
 void add_labels_needed_by_vars(const PlanInput& input, ApplyPlan& plan) {
-  std::map<std::string, std::set<std::string>> needs;  // by variable
+  std::map<std::string, std::set<std::string>> needs, guards;  // by variable
   for (const ClusterModel* model : {&input.now, &input.future})
     for (const ClusterModel::Variable& variable : model->variables)
       needs[variable_dependency(variable.name)].merge(
           RelabelledMachines::of({.labels = variable.selection.labels}, input).all());
+  for (const ClusterModel::Variable& variable : input.now.variables)
+    guards[variable_dependency(variable.name)].merge(
+        RelabelledMachines::of({.labels = variable.selection.labels}, input).leaving);
   for (ApplyStep& step : plan.steps)
-    for (const std::string& changed : step.dependencies.changes)
-      if (const auto found = needs.find(changed); found != needs.end())
-        step.dependencies.needs.insert(found->second.begin(), found->second.end());
+    for (const std::string& changed : step.dependencies.changes) {
+      step.dependencies.needs.insert(needs[changed].begin(), needs[changed].end());
+      if (step.phase == ApplyPhase::variables)
+        step.dependencies.guards.insert(guards[changed].begin(), guards[changed].end());
+    }
 }
 
 class VarsSection final : public FileSection {
@@ -72,24 +79,18 @@ class VarsSection final : public FileSection {
 
   [[nodiscard]] bool informs_others() const override { return true; }
 
-  /// The list shows a change only once it is accepted, so a running one is awaited, however it ends.
+  /// A label may have given a machine another value, with which its programs are still restarting.
   [[nodiscard]] Result<void> fetch(const ApplyConnection& connection, const NodeRows&) override {
-    constexpr int most_awaited = 20;
-    for (int awaited = 0; awaited < most_awaited; ++awaited) {
-      const Result<Value> listing = fetch_list(connection.session.client(), QueryBuilder("/vars"), var_list);
-      if (!listing) return fail(listing.error());
-      const Value& change = (*listing)["change"];
-      if (change["status"] != Value("running") || !(is_in_file_ || connection.is_export)) {
-        known_ = KnownVariables::of(*listing);
+    constexpr std::chrono::milliseconds pause{250};
+    constexpr std::chrono::seconds time_to_apply{30};
+    const Instant limit = connection.cli.clock.now() + time_to_apply;
+    for (bool has_noted = false;; has_noted = true) {
+      if (auto fetched = fetch_after_changes(connection); !fetched) return fetched;
+      if (!connection.has_changed_labels || !has_unapplied_value() || connection.cli.clock.now() >= limit)
         return {};
-      }
-      connection.cli.terminal.note("waiting for the change of variables that " + cell_text(change["by"]) +
-                                   " has started\n");
-      if (auto ended = await_var_change(connection.cli, connection.session, change); !ended)
-        return fail(ended.error());
+      if (!has_noted) connection.cli.terminal.note("waiting for the services to apply their variables\n");
+      if (!connection.session.client().wait(pause)) return fail(interrupted_error());
     }
-    return fail(Errc::conflict,
-                "vars: others keep changing variables; repeat the command when they have finished");
   }
 
   void describe(PlanInput& input) const override { describe_variables(listed_, known_, input); }
@@ -151,6 +152,32 @@ class VarsSection final : public FileSection {
   }
 
  private:
+  /// The list shows a change only once it is accepted, so a running one is awaited, however it ends.
+  Result<void> fetch_after_changes(const ApplyConnection& connection) {
+    constexpr int most_awaited = 20;
+    for (int awaited = 0; awaited < most_awaited; ++awaited) {
+      const Result<Value> listing = fetch_list(connection.session.client(), QueryBuilder("/vars"), var_list);
+      if (!listing) return fail(listing.error());
+      const Value& change = (*listing)["change"];
+      if (change["status"] != Value("running") || !(is_in_file_ || connection.is_export)) {
+        known_ = KnownVariables::of(*listing);
+        return {};
+      }
+      connection.cli.terminal.note("waiting for the change of variables that " + cell_text(change["by"]) +
+                                   " has started\n");
+      if (auto ended = await_var_change(connection.cli, connection.session, change); !ended)
+        return fail(ended.error());
+    }
+    return fail(Errc::conflict,
+                "vars: others keep changing variables; repeat the command when they have finished");
+  }
+
+  [[nodiscard]] bool has_unapplied_value() const {
+    return std::ranges::any_of(known_.unapplied, [this](const auto& each) {
+      return listed_.contains(each.first) && std::ranges::any_of(each.second, &UnappliedVar::has_value);
+    });
+  }
+
   ListedVariables listed_;
   KnownVariables known_;
   bool is_in_file_ = false;
