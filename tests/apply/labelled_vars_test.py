@@ -38,7 +38,8 @@ class LabelledVariables(ApplyCase):
         self.started = self.net["web1"].home / "started"
         self.write("db/service.toml", PROGRAM)
         self.write("db/run.sh", f'echo "$$ $PW" >{self.started}.new; mv {self.started}.new {self.started}; exec sleep 3600\n')
-        self.apply(GOOD)
+        # The previous case may have left the program starting.
+        until(lambda: self.ran_apply(GOOD, "--yes").returncode == 0, self.hub.text, 60)
 
     def crash(self):
         pid = int(self.started.read_text().split()[0])

@@ -90,9 +90,10 @@ KnownVariables KnownVariables::of(const Value& listing) {
     const Value& use = listing["uses"][i];
     if (const std::string problem = string_or_empty(use["problem"]);
         !problem.empty() && (!use["version"].is_null() || use["running"] == Value(true)))
-      known.unapplied[string_or_empty(use["name"])].push_back({string_or_empty(use["node_id"]),
-                                                               string_or_empty(use["service"]), problem,
-                                                               use["selection"].is_string()});
+      known.unapplied[string_or_empty(use["name"])].push_back(
+          {string_or_empty(use["node_id"]), string_or_empty(use["service"]), problem});
+    if (use["selection"].is_string() && !string_or_empty(use["problem"]).empty())
+      known.awaited.insert(string_or_empty(use["name"]));
     known.uses[string_or_empty(use["name"])][string_or_empty(use["node_id"])].insert(
         string_or_empty(use["service"]));
   }

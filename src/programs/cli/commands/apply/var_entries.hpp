@@ -36,7 +36,6 @@ using VarUses = std::map<std::string, std::set<std::string>>;
 
 struct UnappliedVar {
   std::string machine{}, service{}, problem{};
-  bool has_value = false;  ///< the coordinator has one for it
 };
 
 struct KnownVariables {
@@ -46,6 +45,8 @@ struct KnownVariables {
   std::vector<std::string> unreachable{};       ///< machines that have not reported
   /// By name: the services that run with another value than the stored one.
   std::map<std::string, std::vector<UnappliedVar>> unapplied{};
+  /// The names of which some copy has yet to take the coordinator's value, also by starting.
+  std::set<std::string> awaited{};
 
   /// From the response of GET /vars.
   [[nodiscard]] static KnownVariables of(const Value& listing);

@@ -173,9 +173,8 @@ class VarsSection final : public FileSection {
   }
 
   [[nodiscard]] bool has_unapplied_value() const {
-    return std::ranges::any_of(known_.unapplied, [this](const auto& each) {
-      return listed_.contains(each.first) && std::ranges::any_of(each.second, &UnappliedVar::has_value);
-    });
+    return std::ranges::any_of(known_.awaited,
+                               [this](const std::string& name) { return listed_.contains(name); });
   }
 
   ListedVariables listed_;
