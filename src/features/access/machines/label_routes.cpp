@@ -29,8 +29,13 @@ constexpr PeerRoute label_notice{.verb = "POST",
                                  .scope = "admin:nodes",
                                  .timeout = Replication::confirm_timeout};
 
-/// A machine that has just joined refuses its labels until it has fetched the inventory, which the notice makes it do.
 constexpr std::chrono::milliseconds label_retry_pause{200}, label_retry_time = Replication::confirm_timeout;
+
+/// A machine that has just joined refuses the notice until gossip has shown it this node, and then refuses its labels until it
+/// has fetched the inventory, which the notice makes it do.
+bool may_have_just_joined(const Error& refusal) {
+  return refusal.code() == Errc::forbidden || refusal.code() == Errc::conflict;
+}
 
 Error no_labels() {
   return {
@@ -70,7 +75,7 @@ void notify_machine(AccessContext& node, const InventorySync& inventory, const s
       node.peers, label_notice,
       {.node = id, .body = machine->labels.document(), .timeout = Replication::confirm_timeout},
       [&node, &inventory, id, deadline, done = std::move(done)](Result<Value> stored) mutable {
-        if (stored || stored.error().code() != Errc::conflict || node.is_stopping ||
+        if (stored || !may_have_just_joined(stored.error()) || node.is_stopping ||
             node.clock.now() >= deadline)
           return done(std::move(stored));
         node.loop.post_at(node.clock.now() + label_retry_pause,
