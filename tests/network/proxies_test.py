@@ -170,7 +170,8 @@ class RefusedReload(NetworkCase):
         config, = ctl.state.glob("**/edge/nginx.conf")
         config.write_text(config.read_text() + "garbage;")
 
-        with Requester(NGINX) as requests:
+        # nginx still lists the first batch's copy while that stops, and repeats only a GET on another copy.
+        with Requester(NGINX, "GET") as requests:
             said = self.deploy_shop(2, 7)
             self.assertRegex(said, "--batch 100% or --max-failures.*proxies on ctl .*no new workers.*error log")
             self.assertNotIn("use SIGHUP", said)

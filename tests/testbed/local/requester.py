@@ -1,4 +1,4 @@
-"""Continuous requests to web_program.py. They are POSTs, which a proxy does not repeat once it has sent them.
+"""Continuous requests to web_program.py. By default they are POSTs, which a proxy does not repeat once it has sent them.
 
     with Requester(url) as requests:
         update()
@@ -34,8 +34,8 @@ def request(url, method="POST", seconds=30):
 
 
 class Requester:
-    def __init__(self, url):
-        self.url, self.responses, self.failures = url, [], []
+    def __init__(self, url, method="POST"):
+        self.url, self.method, self.responses, self.failures = url, method, [], []
         self._ended = threading.Event()
         self._thread = threading.Thread(target=self._collect, daemon=True)
 
@@ -44,9 +44,9 @@ class Requester:
         return list(dict.fromkeys(response[member] for response in self.responses))
 
     def results(self):
-        yield request(self.url)
+        yield request(self.url, self.method)
         while not self._ended.wait(PAUSE):
-            yield request(self.url)
+            yield request(self.url, self.method)
 
     def _collect(self):
         for result in self.results():

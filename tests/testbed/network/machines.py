@@ -70,7 +70,9 @@ class Machine:
         folder.mkdir()
         for file, text in as_files(files).items():
             (folder / file).write_text(text)
-        done("chown", "-R", f"{self.user}:{self.user}", self.home)
+        # A running node may remove its temporary files meanwhile.
+        done("find", self.home, "-ignore_readdir_race", "!", "-uid", self.user,
+             "-exec", "chown", "-h", f"{self.user}:{self.user}", "{}", "+")
 
     def run(self, *args, code=0, env=None):
         """Runs a command here and returns what it prints; `code`: the exit code that it must have."""
