@@ -34,10 +34,12 @@ void VariableSetter::set(const std::string& name, std::string_view prefix) {
   if (writer == nullptr) return;
   const bool is_secret = name == secret_name;
   const std::string value = fmt::format("{}{}{}", prefix, is_secret ? secret_mark : "-", ++values_);
+  // A reload would stop copies, which the rule about restores could not tell from the effect of the restore.
+  const bool reloads = world_.cluster.dice.one_in(3) && !world_.is_restore_the_only_event;
   VarRequest request{.set = {{name, value, is_secret}},
                      .services = std::vector<std::string>{reading_service},
                      .healthy_for = 2s,
-                     .reloads = world_.cluster.dice.one_in(3)};
+                     .reloads = reloads};
   request.selection.nodes = {"*"};
   request.validate().value();
   world_.history.note(
