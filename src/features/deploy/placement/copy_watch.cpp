@@ -133,6 +133,8 @@ bool CopyWatch::note_report(const Deployment& deployment, const FleetNode& node,
       node.heard_at >= held.heard_at ? node.report(deployment.service) : nullptr;
   const Readiness readiness = report == nullptr ? Readiness::starting : report->readiness();
   if (std::exchange(held.readiness, readiness) != readiness) held.since = now;
+  // A start cannot begin until the previous process has ended, so that time does not count against it.
+  if (report != nullptr && report->is_stopping && is_on_its_way(readiness)) held.since = now;
   const bool is_up = report != nullptr && (report->is_up || readiness == Readiness::ready);
   if (is_up) held.is_untried = false;
   // A download may take any time as long as it advances.

@@ -68,6 +68,8 @@ class KeptCopies : public testing::Test {
                                             .is_unhealthy = unhealthy_.contains(each.id),
                                             .is_cut_off_from_store = storeless_.contains(each.id)});
     report.is_recovering = recovering_.contains(each.id);
+    report.is_stopping = stopping_.contains(each.id);
+    report.is_up = report.is_up || report.is_stopping;
     report.healthy_for = std::chrono::seconds(unchecked_.contains(each.id) ? 0 : 1);
     each.heard_at = now_;
   }
@@ -98,7 +100,7 @@ class KeptCopies : public testing::Test {
   RolloutWatch rollout_;
   Instant now_{};
   std::string broken_, slow_, busy_, unhealthy_, forbidden_, disabled_, unleased_, storeless_, unchecked_;
-  std::string recovering_;
+  std::string recovering_, stopping_;
 };
 
 TEST_F(KeptCopies, a_dead_node_is_replaced_unless_it_returns_and_a_new_leader_counts_afresh) {
@@ -274,6 +276,27 @@ TEST_F(KeptCopies, an_exclusive_program_that_is_still_starting_stays_placed_unti
   EXPECT_EQ(after(10), "1---");
   EXPECT_EQ(web().move_of("a"), CopyMove::stopping);
   unleased_ = "a";
+  EXPECT_EQ(after(10), "-1--");
+}
+
+TEST_F(KeptCopies, the_time_in_which_a_program_stops_does_not_count_against_its_next_start) {
+  start(1, "exclusive=true");
+  ASSERT_TRUE(deploy('1', {{"replace_unhealthy_ms", 20'000}}));
+  after(10);
+  slow_ = stopping_ = "a";
+  EXPECT_EQ(after(65), "1---");
+  stopping_.clear();
+  recovering_ = "a";
+  EXPECT_EQ(after(18), "1---");
+  EXPECT_EQ(after(10), "-1--");
+}
+
+TEST_F(KeptCopies, the_time_in_which_a_program_stops_does_not_count_as_a_wait_for_its_lease) {
+  start(1, "exclusive=true");
+  unleased_ = stopping_ = "a";
+  EXPECT_EQ(after(65), "1---");
+  stopping_.clear();
+  EXPECT_EQ(after(50), "1---");
   EXPECT_EQ(after(10), "-1--");
 }
 
