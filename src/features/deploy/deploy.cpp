@@ -116,6 +116,7 @@ void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeep
 
 ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
+  loaded.is_node_stopping = node.is_stopping;
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return loaded;
   if (slot->service != name) loaded.name = slot->service;

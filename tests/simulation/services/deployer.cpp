@@ -176,6 +176,8 @@ void Deployer::conclude(const Change& change, const DeploymentPage& page) {
   const std::optional<Version> earlier =
       std::exchange(deployed_, package.empty() ? std::nullopt : std::optional(versions_.at(package)));
   is_partial_ = rollout.status == RolloutStatus::failed;
+  kept_.clear();
+  for (const std::string& node : rollout.kept_nodes) kept_[node] = versions_.at(rollout.package);
   if (!deployed_ || rollout.status != RolloutStatus::done || rollout.count(RolloutNode::Outcome::good) > 0)
     trial_ = Trial::none;
   else if (change.kind == Kind::deploy && deployed_ != earlier && deployed_->is_bad())
@@ -238,10 +240,13 @@ std::string Deployer::difference() const {
   if (serving.size() != workload.wanted() || active != workload.wanted())
     return fmt::format("{} has {} processes and {} ready copies instead of {}", workload.name, active,
                        serving.size(), workload.wanted());
-  for (const Process* process : serving)
+  for (const Process* process : serving) {
+    const auto kept = kept_.find(process->launch.machine->id);
+    if (kept != kept_.end() && process->launch.version == kept->second) continue;
     if (process->launch.version != deployed_ &&
         !world_.host(*process->launch.machine)->has_failed_update(workload.name))
       return process->title() + " is not the deployed version, and its node does not say so";
+  }
   return {};
 }
 

@@ -58,7 +58,8 @@ class Deployer {
   const bool may_use_coordinators_, replaces_unhealthy_;
   std::map<std::string, Version> versions_;  // by package
   std::optional<Version> deployed_;
-  bool is_partial_ = false;  // a rollout has stopped halfway
+  bool is_partial_ = false;              // a rollout has stopped halfway
+  std::map<std::string, Version> kept_;  // by node: a rollback has reported that it left this version there
   Trial trial_ = Trial::none;
   Instant deploy_at_{}, looked_at_{}, next_trial_look_{};
   std::optional<Change> change_;

@@ -233,6 +233,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   const bool is_ours =
       found != services_.end() && (!found->second.installed.empty() || found->second.work != Work::none);
   ServiceReport report{.service = name};
+  report.is_node_stopping = loaded.is_node_stopping;
   report.is_by_hand = !is_ours && loaded.state != LoadedState::absent;
   if (found == services_.end()) return report;
   const Service& service = found->second;
@@ -291,6 +292,12 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
     return ServiceState::failed;
   };
   report.state = state();
+  // A node that is stopping cancels starts and refuses loads, which must not look like a fault of the version.
+  if (report.state == ServiceState::failed && loaded.is_node_stopping) {
+    report.state = ServiceState::starting;
+    report.error = "its node is stopping";
+    report.output.clear();
+  }
   if (report.state == ServiceState::starting && report.error.empty()) report.error = loaded.waits;
   if (report.state == ServiceState::running && service.healthy_since != Instant{})
     report.healthy_for = std::chrono::duration_cast<std::chrono::milliseconds>(now - service.healthy_since);

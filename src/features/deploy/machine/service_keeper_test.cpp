@@ -87,6 +87,17 @@ TEST(ServiceKeeper, a_full_disk_is_a_failure_at_once_and_deploying_again_retries
   EXPECT_EQ(node.keep({Kind::package, "one"}).state, ServiceState::running);
 }
 
+TEST(ServiceKeeper, a_node_that_is_stopping_says_so_and_reports_no_failure) {
+  KeeperNode node;
+  node.loaded = {LoadedState::failed, "the start was cancelled"};
+  EXPECT_EQ(node.keep({Kind::package, "one"}).state, ServiceState::failed);
+  node.loaded.is_node_stopping = true;
+  const ServiceReport report = node.keeper.report("web");
+  EXPECT_EQ(report.state, ServiceState::starting);
+  EXPECT_EQ(report.error, "its node is stopping");
+  EXPECT_TRUE(report.is_node_stopping);
+}
+
 TEST(ServiceKeeper, edits_are_reported_and_stay_until_the_version_is_deployed_again) {
   KeeperNode node;
   (void)node.keep({Kind::package, "one"});

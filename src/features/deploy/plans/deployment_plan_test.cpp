@@ -484,6 +484,17 @@ TEST_F(VersionOnTrial, is_not_judged_by_a_disabled_copy_but_by_an_unhealthy_one_
   EXPECT_EQ(after_return(), "11");
 }
 
+TEST_F(VersionOnTrial, is_not_judged_by_a_node_that_is_stopping) {
+  deploy('2');
+  cluster_.fleet[0].reports["web"].is_node_stopping = true;
+  cluster_.broken = {"a2"};
+  PlannedCluster::set_off(cluster_.fleet[0], false);
+  EXPECT_EQ(cluster_.pass(std::chrono::hours(1)), "21");
+  EXPECT_TRUE(rollout().is_on_trial);
+  cluster_.fleet[0].reports["web"].is_node_stopping = false;
+  EXPECT_EQ(cluster_.pass(std::chrono::minutes(1)), "11");
+}
+
 /// One random change. Checks that exactly the nodes that the plan names get the version or lose the service.
 void check_random_change(PlannedCluster& cluster, std::minstd_rand& random) {
   std::string names;

@@ -89,6 +89,7 @@ Value ServiceReport::to_value() const {
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
   if (fetch_progress > 0) value.set("fetch_progress", fetch_progress);
   if (waits_for_calls) value.set("waits_for_calls", true);
+  if (is_node_stopping) value.set("node_stopping", true);
   return value;
 }
 
@@ -113,6 +114,7 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .why_shared = value["why_shared"].get<std::string>().substr(0, 500),
         .fetch_progress = value["fetch_progress"].get<std::int64_t>(),
         .waits_for_calls = value["waits_for_calls"].get<bool>(),
+        .is_node_stopping = value["node_stopping"].get<bool>(),
         .output = value["output"].get<std::string>().substr(0, 4096),
         .is_stopping = value["stopping"].get<bool>(),
         .ends_with_node = value["ends_with_node"].get<bool>(),

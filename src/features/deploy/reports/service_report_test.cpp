@@ -11,10 +11,12 @@ TEST(ServiceReport, is_the_same_on_the_node_that_gets_it) {
                            .wanted = std::string(64, 'b'),
                            .state = ServiceState::failed,
                            .error = "main.py:1: x",
-                           .healthy_for = std::chrono::milliseconds(3)};
+                           .healthy_for = std::chrono::milliseconds(3),
+                           .is_node_stopping = true};
   const Result<ServiceReport> read = ServiceReport::parse(sent.to_value());
   ASSERT_TRUE(read) << read.error().message();
   EXPECT_EQ(read->to_value(), sent.to_value());
+  EXPECT_TRUE(read->is_node_stopping);
 }
 
 TEST(ServiceReport, a_package_that_is_no_hash_is_refused) {

@@ -26,7 +26,8 @@ bool is_released(const Rollout& rollout, const RolloutNode& node) {
 ReturnState return_state(const Deployment& deployment, const RolloutNode& node,
                          const NodeProgress& progress) {
   const std::string &rejected = deployment.rollout.package, &previous = package_for(deployment, node.id);
-  if (progress.presence != NodeProgress::Presence::alive || !progress.problem.empty())
+  if (progress.presence != NodeProgress::Presence::alive || progress.is_stopped() ||
+      !progress.problem.empty())
     return ReturnState::not_concerned;
   // If only the selection was changed, only the added nodes have something to undo.
   if (previous == rejected &&

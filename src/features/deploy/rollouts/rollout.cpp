@@ -184,10 +184,13 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
 ///  1. web-1 and web-2 are in the same step.
 ///  2. web-1 is switched off before it reports the new package. It is skipped, and gets the version when it returns.
 ///  3. web-2 reports the new package, and then goes down. It has failed, because the service may have crashed its node.
+///
+/// A node that stops in an orderly way, as for a reboot, has not crashed. It is skipped whatever it has reported.
 void RolloutWatch::judge_presence(RolloutNode& node, const NodeProgress& progress, Instant now) const {
   const auto age = now - since_;
   if (progress.presence == Presence::unsuitable)
     return end_node(node, Outcome::skipped, std::string(older_program));
+  if (progress.is_stopped()) return end_node(node, Outcome::skipped, std::string(not_reachable));
   const auto last = reported_.find(node.id);
   const auto silence =
       progress.has_report ? Instant::duration() : now - (last == reported_.end() ? since_ : last->second);

@@ -44,6 +44,10 @@ struct NodeProgress {
   std::string problem{};    ///< why it cannot store the current table of deployments
   bool is_roaming = false;  ///< it may vanish at any time, and that says nothing about the version
   bool is_selected = true;  ///< false once a rollback has restored a selection without it
+  bool has_left = false;    ///< it is gone, and has announced that
+
+  /// Whether it is stopping or has stopped in an orderly way, which says nothing about the version.
+  [[nodiscard]] bool is_stopped() const { return has_left || report.is_node_stopping; }
 };
 
 class RolloutWatch {

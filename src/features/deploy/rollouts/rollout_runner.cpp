@@ -148,7 +148,8 @@ NodeProgress RolloutRunner::reported_progress(const std::string& node, const std
   const ClusterMember* const member = view->find(node);
   if (member == nullptr) return {};
   if (member->is_self) return {Presence::alive, true, keeper_.report(service)};
-  if (!member->is_living()) return {.presence = Presence::gone};
+  if (!member->is_living())
+    return {.presence = Presence::gone, .has_left = member->status == MemberStatus::left};
   const NodeReports::Report* const known = fleet_.last_report(node);
   if (known == nullptr || node_.clock.now() - known->at > 2 * report_route.timeout)
     return {.presence = Presence::alive};

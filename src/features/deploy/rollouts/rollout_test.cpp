@@ -178,6 +178,36 @@ TEST(Rollout, a_previous_version_that_breaks_a_working_copy_is_not_restored_on_t
   EXPECT_EQ(fleet.rollout().kept_nodes, std::vector<std::string>{"a"});
 }
 
+TEST(Rollout, a_node_that_is_stopping_does_not_keep_the_others_from_returning) {
+  Fleet fleet({"a", "b", "c"});
+  fleet.passes("a");
+  fleet.passes("b");
+  fleet.fails("c", "broken");
+  EXPECT_TRUE(fleet.advance());
+  fleet.runs("c", "old", 1ms);
+  EXPECT_TRUE(fleet.advance());
+  fleet.runs("b", "old");
+  fleet.nodes["b"].report.state = ServiceState::starting;
+  fleet.nodes["b"].report.is_node_stopping = true;
+  EXPECT_TRUE(fleet.advance(1h));
+  EXPECT_EQ(fleet.wanted("a"), "old");
+  EXPECT_TRUE(fleet.rollout().kept_nodes.empty());
+}
+
+TEST(Rollout, a_node_that_stops_in_an_orderly_way_is_skipped_but_one_that_crashes_has_failed) {
+  Fleet fleet({"stopping", "left", "crashed"}, {3, false});
+  for (const char* name : {"stopping", "left", "crashed"}) fleet.runs(name, "new");
+  EXPECT_FALSE(fleet.advance());
+  fleet.nodes["stopping"].report.is_node_stopping = true;
+  fleet.nodes["left"] = {.presence = Presence::gone, .has_left = true};
+  EXPECT_FALSE(fleet.advance());
+  EXPECT_EQ(fleet.rollout().count(Outcome::skipped), 2U);
+  fleet.nodes["stopping"] = fleet.nodes["crashed"] = {.presence = Presence::gone};
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_EQ(fleet.rollout().count(Outcome::failed), 1U);
+  EXPECT_EQ(fleet.rollout().find("crashed")->outcome, Outcome::failed);
+}
+
 TEST(Rollout, the_last_copy_of_a_service_that_stops_first_stays_while_the_previous_version_works_nowhere) {
   for (const bool stops_first : {true, false}) {
     Fleet fleet({"a", "b"});
