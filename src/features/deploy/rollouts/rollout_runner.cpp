@@ -73,6 +73,7 @@ void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
 
 /// Lets each rollout take its next step.
 void RolloutRunner::advance_rollouts() {
+  if (node_.is_stopping) return;  // it would skip itself, although it can continue after its restart
   if (node_.leadership.store().is_shared() && !node_.leadership.is_leader()) return;
   const Instant now = node_.clock.now();
   std::vector<Deployment> changed;
