@@ -27,7 +27,8 @@ struct CommandJob {
   std::optional<std::string> working_dir{};
   std::optional<std::string> account{};  ///< none: the node's own
   bool has_input = false;
-  std::vector<std::string> vars{};  ///< names of stored variables for its environment
+  std::vector<std::string> vars{};       ///< names of stored variables for its environment
+  std::optional<std::string> service{};  ///< in whose environment it runs; excludes `account`
 };
 
 struct RebootJob {

@@ -61,6 +61,12 @@ inline constexpr int var_types_level = 15;           ///< types in `vars` of ser
 inline constexpr int teams_level = 16;               ///< single sign-on, groups and the rules of auditors
 
 // Not yet released
+inline constexpr int data_archive_level = 17;        ///< `service backup` and `service restore`
+inline constexpr int data_reports_level = 17;        ///< copies report whether they have data
+inline constexpr int in_service_level = 17;          ///< `--in` of commands, shells and runbooks
+inline constexpr int service_journal_level = 17;     ///< the journal can be read by service
+inline constexpr int release_command_level = 17;     ///< program.release in service.toml
+inline constexpr int stateful_level = 17;            ///< `stateful` in service.toml
 inline constexpr int late_calls_level = 17;          ///< promote_late_calls and start = "debug"
 inline constexpr int rollback_batch_level = 17;      ///< `batch` and `max_failures` of a rollback
 inline constexpr int unhealthy_restarts_level = 17;  ///< restart.if_unhealthy_for

@@ -14,6 +14,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,13 +29,24 @@ namespace p2p {
 /// Gets a connected Unix socket.
 using SocketDone = std::move_only_function<void(Result<UniqueFd>)>;
 
+/// The service in whose environment a task runs. The task's process has that service's account and limits. It starts in the
+/// service's working folder, and its own environment is the service's, including DATA_DIR.
+struct TaskService {
+  std::string name;
+  /// A folder with the files of another version, which the node can read. Empty: the installed version.
+  std::string other_version{};
+  /// The task gets only the account and DATA_DIR, so the service's files and variables may be missing or broken.
+  bool needs_only_data = false;
+};
+
 struct TaskRequest {
   std::string kind;
   /// The account, which needs the root socket or a node that runs as root. Empty: the node's own, inside its sandbox.
   std::string user{};
-  Value params = Value::object();       ///< at most 1 MiB as JSON
-  std::vector<UniqueFd> descriptors{};  ///< at most 4
-  bool is_by_rule = false;              ///< the task is refused if `user` has the uid of the node
+  Value params = Value::object();        ///< at most 1 MiB as JSON
+  std::vector<UniqueFd> descriptors{};   ///< at most 4
+  bool is_by_rule = false;               ///< the task is refused if `user` has the uid of the node
+  std::optional<TaskService> service{};  ///< excludes `user`
 };
 
 struct ChannelRequest {

@@ -36,6 +36,7 @@ struct KnownCopy {
   bool is_unchecked = false;   ///< its node's release does not report its health
   bool is_deselected = false;  ///< its node no longer matches, so it is about to be removed
   bool is_unlisted = false;    ///< a program that proxies cannot reach, because its node dials out
+  bool has_data = false;       ///< its data folder has files, or had some when its node last reported
 
   [[nodiscard]] bool serves() const noexcept {
     return state == State::ready && !is_drained && !is_deselected && !is_unlisted;
@@ -56,6 +57,7 @@ struct ServiceCopies {
   std::set<std::string> names{};            ///< by which its copies are called, if not by that of the folder
   bool outlives_nodes = false;              ///< a program that keeps serving while its nodes restart
   std::chrono::milliseconds failover = default_failover;
+  bool is_stateful = false;  ///< its copies stay with their data
 };
 
 /// The deployed services at one moment.

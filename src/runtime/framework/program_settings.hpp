@@ -32,6 +32,7 @@ struct ProgramSettings {
   std::chrono::milliseconds linger{5'000};  ///< between unlisting a copy and stopping it
   std::uint16_t relay = 0;                  ///< 0: none
   int endpoints_signal = 0;                 ///< 0: none
+  std::vector<std::string> release{};       ///< runs once before a new version is rolled out; empty: none
 
   [[nodiscard]] bool has_port() const noexcept { return auto_port || fixed_port != 0; }
   [[nodiscard]] bool operator==(const ProgramSettings&) const = default;

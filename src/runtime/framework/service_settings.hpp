@@ -91,6 +91,7 @@ struct ServiceSettings {
   bool enabled = true;
   bool interchangeable = false;  ///< any copy can answer any call
   bool exclusive = false;        ///< at most one copy runs in the cluster
+  bool stateful = false;         ///< its data folder belongs to its machine, and to one process at a time
   std::string entry;             ///< the file to run; empty: there is only one candidate
   ReloadMode reload = ReloadMode::pause;
   Role role = Role::operator_;  ///< of the service's own identity

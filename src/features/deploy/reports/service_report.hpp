@@ -50,6 +50,7 @@ struct ServiceReport {
   std::string why_shared{};         ///< as in Confinement
   std::int64_t fetch_progress = 0;  ///< as in ServiceVersions
   bool waits_for_calls = false;     ///< the previous version finishes long calls, which `error` names
+  std::optional<bool> has_data{};   ///< whether its data folder has files; none if that is not known
   bool is_node_stopping = false;    ///< the report says nothing about the version then
   // Only of programs.
   std::string output{};         ///< the last lines of one that has failed

@@ -141,6 +141,13 @@ bool Deployment::stops_first(std::string_view version) const {
   return is_exclusive() || std::ranges::count(stop_first_packages, version) > 0;
 }
 
+bool Deployment::is_stateful() const {
+  const std::vector<std::string> live = live_packages();
+  return std::ranges::find_first_of(live, stateful_packages) != live.end();
+}
+
+bool Deployment::had_data_on(std::string_view node) const { return std::ranges::count(data_nodes, node) > 0; }
+
 bool Deployment::stops_first() const {
   return std::ranges::any_of(live_packages(), [this](const std::string& each) { return stops_first(each); });
 }

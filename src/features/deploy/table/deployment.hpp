@@ -163,6 +163,9 @@ struct Deployment {
   /// Sorted ids that are stored as names or canaries, but were chosen by what the machines said about themselves.
   std::vector<std::string> claimed_nodes{};
   std::vector<std::string> stop_first_packages{};  ///< those with reload = "stop-first"
+  std::vector<std::string> stateful_packages{};    ///< those with stateful = true
+  /// Sorted ids of the nodes whose data folder had files when they last reported, also those that are off.
+  std::vector<std::string> data_nodes{};
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -197,6 +200,9 @@ struct Deployment {
   [[nodiscard]] bool stops_first(std::string_view version) const;
   /// Whether that is so for one of `live_packages`.
   [[nodiscard]] bool stops_first() const;
+  /// Whether one of `live_packages` has stateful = true.
+  [[nodiscard]] bool is_stateful() const;
+  [[nodiscard]] bool had_data_on(std::string_view node) const;
   /// What a version on trial is rolled back to; none if it is the first one.
   [[nodiscard]] std::optional<Before> before_trial() const;
   /// The time that is added to the limits of rollouts and moves. It is zero unless the service is a program.

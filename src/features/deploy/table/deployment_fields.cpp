@@ -144,6 +144,8 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::earlier_failover>("earlier_failover_ms").omit_empty(),
     field<&Deployment::claimed_nodes>("claimed_nodes").omit_empty(),
     field<&Deployment::stop_first_packages>("stop_first").omit_empty(),
+    field<&Deployment::stateful_packages>("stateful").omit_empty(),
+    field<&Deployment::data_nodes>("data_nodes").omit_empty(),
     field<&Deployment::rollout>("rollout").required(),
     field<&Deployment::credential>("credential")
         .omit_empty()
