@@ -1,7 +1,7 @@
 """What machines are made of: the package of the build tree $P2P_TREE, and a Debian with systemd that can run it.
 
 Both are made on first use and kept in the tree. $P2P_MACHINES_BASE names a Debian to use instead. Run as a script, this
-file makes both.
+file makes both. Only the tests that use `application_base` make that larger Debian.
 """
 
 import contextlib
@@ -23,7 +23,9 @@ from testbed import ROOT, TREE
 TOOLS = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "curl", "nftables", "sudo", "python3-apt",
          "python3-cryptography", "etcd-server", "rpm", "dnf", "dnf-plugins-core", "openssh-server", "openssl", "prometheus",
          "python3-venv", "nginx-light", "haproxy", "redis-server", "gunicorn", "python3-redis"]
-DISABLED = ["etcd", "ssh", "prometheus", "nginx", "haproxy", "redis-server"]   # a test starts the servers that it needs
+APPLICATION = ["postgresql", "python3-django", "python3-psycopg2", "celery", "caddy", "pebble"]
+# A test starts the servers that it needs.
+DISABLED = ["etcd", "ssh", "prometheus", "nginx", "haproxy", "redis-server", "postgresql", "caddy"]
 
 
 def obstacle() -> str:
@@ -61,13 +63,18 @@ def package() -> Path:
 
 
 @functools.cache
-def base() -> Path:
-    """The root folder of a system with TOOLS and all that the package depends on. Machines never write to it."""
+def base(*more: str) -> Path:
+    """The root folder of a system with TOOLS, `more` and all that the package depends on. Machines never write to it."""
     if named := os.environ.get("P2P_MACHINES_BASE"):
         return Path(named).resolve()
     depends = subprocess.check_output(["dpkg-deb", "--field", package(), "Depends"], text=True)
     suite = platform.freedesktop_os_release()["VERSION_CODENAME"]   # the package is linked with this system's libraries
-    return debian(suite, TOOLS + re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends))
+    return debian(suite, [*TOOLS, *more, *re.findall(r"(?:^|, )([a-z0-9.+-]+)", depends)])
+
+
+def application_base() -> Path:
+    """Also has PostgreSQL, Django, Celery, Caddy and pebble."""
+    return base(*APPLICATION)
 
 
 def debian(suite: str, packages: list[str]) -> Path:
@@ -83,6 +90,9 @@ def bootstrap(suite: str, names: str, system: Path) -> None:
     part = system.with_name("unfinished")
     shutil.rmtree(part, ignore_errors=True)
     hooks = [f'--customize-hook=rm -f "$1"/etc/systemd/system/*.wants/{name}.service' for name in DISABLED]
+    if "postgresql" in names.split(","):
+        settings = '"$1"/etc/postgresql-common/createcluster.d'
+        hooks.append(f"--setup-hook=mkdir -p {settings} && echo 'create_main_cluster = false' >{settings}/none.conf")
     # In namespaces of its own, no mount and no process of an interrupted run is left behind.
     subprocess.run(["unshare", "--mount-proc", "--pid", "--kill-child", "mmdebstrap", "--quiet", "--variant=apt",
                     "--dpkgopt=force-unsafe-io", *hooks, f"--include={names}", suite, part], check=True)

@@ -259,8 +259,8 @@ class Machine:
 class Machines:
     """The machines of one network. `close` removes them; so does the end of this process, however it ends."""
 
-    def __init__(self) -> None:
-        images.base()
+    def __init__(self, image: Callable[[], Path] = images.base) -> None:
+        self._system = image()
         self.folder = Path(tempfile.mkdtemp(prefix="p2p-machines-"))
         mounts = (line.split() for line in Path("/proc/mounts").read_text().splitlines())
         self.cgroup = Path(next(mount[1] for mount in mounts if mount[2] == "cgroup2"), self.folder.name)
@@ -279,7 +279,7 @@ class Machines:
                 machine.install()
             return machine
         with ThreadPoolExecutor() as pool:
-            return list(pool.map(prepare, [self._plug_in(name, system or images.base()) for name in names]))
+            return list(pool.map(prepare, [self._plug_in(name, system or self._system) for name in names]))
 
     def cluster(self, workers: int, allow_root: bool = True) -> list[Machine]:
         """The coordinator `ctl` (node coordinator-8001) and the workers web-1, web-2 and so on, all alive.
@@ -319,8 +319,10 @@ class Machines:
 class MachinesTest(unittest.TestCase):
     """Machines from `machines` and `cluster` last for one test. Those from `shared` last for all tests of the class."""
 
+    image = staticmethod(images.base)   # or images.application_base
+
     def machines(self) -> Machines:
-        machines = Machines()
+        machines = Machines(self.image)
         self.addCleanup(machines.close)
         return machines
 
@@ -330,6 +332,6 @@ class MachinesTest(unittest.TestCase):
     @classmethod
     def shared(cls) -> Machines:
         """In setUpClass: cls.ctl, cls.web = cls.shared().cluster(workers=1)"""
-        machines = Machines()
+        machines = Machines(cls.image)
         cls.addClassCleanup(machines.close)
         return machines
