@@ -45,6 +45,7 @@ std::vector<std::string> with_variables(std::vector<std::string> environment,
 class MaskedSink {
  public:
   explicit MaskedSink(const CommandRequest& request) : sink_(request.sink.get()) {
+    for (const std::string& value : request.secret_values) mask_.add(value);
     for (const std::string& name : request.secrets)
       for (const std::string_view variable : request.variables)
         if (variable.starts_with(name + '=')) mask_.add(variable.substr(name.size() + 1));

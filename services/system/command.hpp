@@ -53,9 +53,10 @@ struct CommandRequest {
   std::shared_ptr<CommandSink> sink{};              ///< gets the output instead of the outcome; null: none
   std::vector<std::string>
       variables{};  ///< NAME=VALUE; they replace those of the same name in the environment
-  std::shared_ptr<CommandInput> input{};  ///< null: /dev/null
-  std::function<bool()> prepare{};        ///< as in p2p::SpawnSpec
-  std::vector<std::string> secrets{};     ///< names of `variables` whose values the sink must not get
+  std::shared_ptr<CommandInput> input{};     ///< null: /dev/null
+  std::function<bool()> prepare{};           ///< as in p2p::SpawnSpec
+  std::vector<std::string> secrets{};        ///< names of `variables` whose values the sink must not get
+  std::vector<std::string> secret_values{};  ///< further texts that it must not get
 };
 
 /// `timeout_ms` of a command without a time limit: ten years.

@@ -24,9 +24,11 @@ std::string interactive_shell(const LoginUser& user) {
 }
 
 /// A shell that cannot be run is reported as in a login: with a message in its output and exit status 127.
-Result<pid_t> spawn_login_shell(const LoginUser& user, const std::string& term, int input, int output) {
+/// One that is no login keeps our folder, and does not read /etc/profile, which would replace PATH.
+Result<pid_t> spawn_shell(const LoginUser& user, const std::string& term, bool is_login, int input,
+                          int output) {
   const std::string shell = interactive_shell(user);
-  const std::string name = '-' + shell.substr(shell.rfind('/') + 1);  // the dash makes it a login shell
+  const std::string name = (is_login ? "-" : "") + shell.substr(shell.rfind('/') + 1);
   SpawnSpec spec{.program = shell,
                  .arguments = {name},
                  .environment = user.environment,
@@ -37,7 +39,7 @@ Result<pid_t> spawn_login_shell(const LoginUser& user, const std::string& term, 
   const std::string no_home = "cannot enter the home directory " + user.home + "; starting in /\n";
   spec.prepare = [&] {
     if (!term.empty()) (void)::ioctl(STDIN_FILENO, TIOCSCTTY, 0);
-    if (::chdir(user.home.c_str()) != 0 && !term.empty())
+    if (is_login && ::chdir(user.home.c_str()) != 0 && !term.empty())
       (void)!::write(STDERR_FILENO, no_home.data(), no_home.size());
     return apply_limits(user.limits);
   };
@@ -71,7 +73,8 @@ bool kill_members(pid_t session) {
 
 }  // namespace
 
-Result<ShellProcess> ShellProcess::start(const LoginUser& user, const std::string& term, TerminalSize size) {
+Result<ShellProcess> ShellProcess::start(const LoginUser& user, const std::string& term, TerminalSize size,
+                                         bool is_login) {
   ShellProcess shell;
   UniqueFd its_input, its_output;
   Result<void> opened = term.empty() ? open_pipe(its_input, shell.input_) : shell.open_terminal(size);
@@ -79,8 +82,9 @@ Result<ShellProcess> ShellProcess::start(const LoginUser& user, const std::strin
   if (!opened) return fail(opened.error());
   for (const int fd : {shell.input(), shell.output()}) (void)::fcntl(fd, F_SETFL, O_NONBLOCK);
   const int terminal = shell.terminal_.get();
-  const Result<pid_t> pid = term.empty() ? spawn_login_shell(user, term, its_input.get(), its_output.get())
-                                         : spawn_login_shell(user, term, terminal, terminal);
+  const Result<pid_t> pid = term.empty()
+                                ? spawn_shell(user, term, is_login, its_input.get(), its_output.get())
+                                : spawn_shell(user, term, is_login, terminal, terminal);
   if (!pid) return fail(pid.error());
   shell.pid_ = *pid;
   return shell;

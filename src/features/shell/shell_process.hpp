@@ -17,7 +17,7 @@ class ShellProcess {
  public:
   /// `term`: the value of TERM. If it is empty, the shell gets pipes, with one for both stdout and stderr.
   [[nodiscard]] static Result<ShellProcess> start(const LoginUser& user, const std::string& term,
-                                                  TerminalSize size);
+                                                  TerminalSize size, bool is_login = true);
 
   /// Not blocking; -1 once it is closed.
   [[nodiscard]] int input() const { return input_.get(); }

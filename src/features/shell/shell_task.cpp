@@ -32,7 +32,7 @@ Result<ShellProcess> start_shell(TaskContext& task, Recorder& recorder) {
   if (auto started = recorder.start(size, *term); !started)
     return fail(Errc::unavailable,
                 "no shell was started, because it cannot be recorded: " + started.error().message());
-  return ShellProcess::start(task.user, *term, size);
+  return ShellProcess::start(task.user, *term, size, !task.service);
 }
 
 }  // namespace

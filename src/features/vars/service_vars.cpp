@@ -40,11 +40,14 @@ ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
     reader.lacks_value = missing.has_value();
     return missing;
   };
+  node.fill_for_task = std::bind_front(&ServiceVars::fill_for_task, this);
 }
 
 /// Users know a service by its own name and by that of its folder.
 Result<const VarEntry*> ServiceVars::entry_for(const std::string& folder, const std::string& name) const {
-  auto chosen = choose_var(entries_, node_.facts.node_id, name, readers_.at(folder).service);
+  const auto reader = readers_.find(folder);
+  auto chosen = choose_var(entries_, node_.facts.node_id, name,
+                           reader == readers_.end() ? folder : reader->second.service);
   if (chosen || chosen.error().code() != Errc::not_found) return chosen;
   return choose_var(entries_, node_.facts.node_id, name, folder);
 }
@@ -99,6 +102,20 @@ std::optional<FailureReason> ServiceVars::fill(const std::string& folder, Servic
   }
   if (missing.empty()) return std::nullopt;
   return FailureReason{"vars", missing, settings.file, 0, 0, {}};
+}
+
+/// It notes nothing about the service, whose running version may be another one.
+Result<std::vector<std::string>> ServiceVars::fill_for_task(const std::string& folder,
+                                                            ServiceSettings& settings) const {
+  if (const std::optional<FailureReason> missing = fill(folder, settings))
+    return fail(Errc::unavailable, missing->message);
+  std::vector<std::string> secrets;
+  for (const auto& [key, name] : settings.vars)
+    if (const auto entry = entry_for(folder, name); entry && (*entry)->is_secret) {
+      node_.log.hide_secret((*entry)->value);
+      secrets.push_back((*entry)->value);
+    }
+  return secrets;
 }
 
 void ServiceVars::hide_secrets(const std::string& folder, const ServiceSettings& settings) const {

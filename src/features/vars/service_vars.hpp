@@ -53,6 +53,8 @@ class ServiceVars {
   /// The keys of `vars` for which the running version has no usable value.
   [[nodiscard]] std::set<std::string> unfilled_keys(const std::string& folder) const;
   [[nodiscard]] std::optional<FailureReason> fill(const std::string& folder, ServiceSettings& settings) const;
+  [[nodiscard]] Result<std::vector<std::string>> fill_for_task(const std::string& folder,
+                                                               ServiceSettings& settings) const;
   void hide_secrets(const std::string& folder, const ServiceSettings& settings) const;
   void note_versions(const std::string& folder, Reader& reader) const;
   void update(const ServiceSlot& slot, Reader& reader);

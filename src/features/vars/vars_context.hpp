@@ -8,12 +8,16 @@
 namespace p2p {
 
 class ServiceLoader;
+struct ServiceSettings;
 
 struct VarsContext : ClusterContext {
   ServiceRegistry& services;
   HealthChecker& health;
   ServiceLoader& loader;
   const Provided<NotificationSink>& notifications;
+  /// Set by the feature. For a task in a service's environment, it fills `config` and returns the secret values.
+  std::function<Result<std::vector<std::string>>(const std::string& folder, ServiceSettings& settings)>
+      fill_for_task{};
 };
 
 }  // namespace p2p

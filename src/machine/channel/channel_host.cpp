@@ -8,6 +8,7 @@
 
 #include "base/threads/pool_job.hpp"
 #include "channel/sockets.hpp"
+#include "channel/task.hpp"
 #include "channel/task_launch.hpp"
 
 namespace p2p {
@@ -30,7 +31,8 @@ struct RelayThread {
 
 }  // namespace
 
-ChannelHost::ChannelHost(Executor& loop, std::string program) : loop_(loop), program_(std::move(program)) {}
+ChannelHost::ChannelHost(Executor& loop, std::string program, StartInService start_in_service)
+    : loop_(loop), program_(std::move(program)), start_in_service_(std::move(start_in_service)) {}
 
 const ChannelKind* ChannelHost::find(std::string_view kind) const {
   const auto found = std::ranges::find(kinds_, kind, &ChannelKind::name);
@@ -38,23 +40,49 @@ const ChannelKind* ChannelHost::find(std::string_view kind) const {
 }
 
 void ChannelHost::start_task(TaskRequest request, SocketDone done) {
-  waiting_.emplace_back(std::move(request), std::move(done));
+  if (request.service) return start_service_task(std::move(request), std::move(done));
+  launch([program = program_, request = std::move(request)] { return launch_task(program, request); },
+         std::move(done));
+}
+
+void ChannelHost::start_service_task(TaskRequest request, SocketDone done) {
+  if (!request.service || !start_in_service_)
+    return done(fail(Errc::internal, "this node cannot start a task in a service's environment"));
+  if (!request.user.empty())
+    return done(fail(Errc::invalid_params, "--in and --as exclude each other; give only one of them"));
+  if (request.is_by_rule) return done(fail(Errc::forbidden, "--in needs the admin role"));
+  auto ends = socket_pair();
+  if (!ends) return done(fail(ends.error()));
+  const TaskService service = *request.service;
+  std::vector<std::string> command{program_, std::string(task_verb), request.kind,
+                                   std::string(in_service_flag)};
+  auto started = [this, alive = std::weak_ptr(alive_), socket = std::move(ends->first),
+                  request = std::move(request), done = std::move(done)](const Result<void>& result) mutable {
+    if (alive.expired()) return;
+    if (!result) return done(fail(result.error()));
+    launch([socket = std::move(socket),
+            request = std::move(request)]() mutable { return greet_task(std::move(socket), request); },
+           std::move(done));
+  };
+  start_in_service_(service, std::move(command), std::move(ends->second), std::move(started));
+}
+
+void ChannelHost::launch(Launch work, SocketDone done) {
+  waiting_.emplace_back(std::move(work), std::move(done));
   launch_next();
 }
 
 void ChannelHost::launch_next() {
   if (launching_ == max_launching || waiting_.empty()) return;
   ++launching_;
-  std::pair<TaskRequest, SocketDone> next = std::move(waiting_.front());
+  std::pair<Launch, SocketDone> next = std::move(waiting_.front());
   waiting_.pop_front();
-  run_on_pool(
-      loop_, alive_,
-      [program = program_, request = std::move(next.first)] { return launch_task(program, request); },
-      [this, done = std::move(next.second)](Result<UniqueFd> socket) mutable {
-        --launching_;
-        launch_next();
-        done(std::move(socket));
-      });
+  run_on_pool(loop_, alive_, std::move(next.first),
+              [this, done = std::move(next.second)](Result<UniqueFd> socket) mutable {
+                --launching_;
+                launch_next();
+                done(std::move(socket));
+              });
 }
 
 ChannelHost::Relay ChannelHost::relay(SpliceEnd first, SpliceEnd second,

@@ -30,12 +30,15 @@ namespace p2p {
 using SocketDone = std::move_only_function<void(Result<UniqueFd>)>;
 
 /// The service in whose environment a task runs. The task's process has that service's account and limits. It starts in the
-/// service's working folder, and its own environment is the service's, including DATA_DIR.
+/// service's working folder, and its own environment is the service's, including DATA_DIR. TaskContext::service
+/// has the secrets to mask. The service can interfere with the task, so trust the task's messages no more than the service, and
+/// pass it no descriptor that the service must not have.
 struct TaskService {
   std::string name;
   /// A folder with the files of another version, which the node can read. Empty: the installed version.
   std::string other_version{};
-  /// The task gets only the account and DATA_DIR, so the service's files and variables may be missing or broken.
+  /// The task gets only the account and DATA_DIR, so the service's files and variables may be missing or broken. Where there
+  /// is no data yet, service.toml decides the account if it can be read; otherwise `isolation = "auto"` is assumed.
   bool needs_only_data = false;
 };
 
@@ -78,8 +81,13 @@ struct ChannelKind {
 
 class ChannelHost {
  public:
+  /// Starts `command` in the service's environment, with `input` as its stdin.
+  using StartInService =
+      std::function<void(const TaskService& service, std::vector<std::string> command, UniqueFd input,
+                         std::move_only_function<void(Result<void>)> started)>;
+
   /// `program`: the path of p2p_admin, with p2p_as_root beside it.
-  ChannelHost(Executor& loop, std::string program);
+  ChannelHost(Executor& loop, std::string program, StartInService start_in_service = {});
   ChannelHost(const ChannelHost&) = delete;
   ChannelHost& operator=(const ChannelHost&) = delete;
   ~ChannelHost() = default;
@@ -89,7 +97,8 @@ class ChannelHost {
   [[nodiscard]] const ChannelKind* find(std::string_view kind) const;
 
   /// Starts a task (task.hpp). `done` gets the other end of its channel once it runs as the user. After an error its
-  /// function has not run. forbidden says how to enable the root socket.
+  /// function has not run. forbidden says how to enable the root socket. In a service's environment, the start can take
+  /// minutes if Python packages must be installed, and service_not_found says that this machine does not have the service.
   void start_task(TaskRequest request, SocketDone done);
 
   /// Closes both sockets when it is destroyed; `on_end` then does not run.
@@ -101,12 +110,16 @@ class ChannelHost {
  private:
   /// Each occupies a thread of the node's pool, which has five.
   static constexpr int max_launching = 2;
+  using Launch = std::move_only_function<Result<UniqueFd>()>;
+  void start_service_task(TaskRequest request, SocketDone done);
+  void launch(Launch work, SocketDone done);
   void launch_next();
 
   Executor& loop_;
   const std::string program_;
+  const StartInService start_in_service_;
   std::vector<ChannelKind> kinds_;
-  std::deque<std::pair<TaskRequest, SocketDone>> waiting_;
+  std::deque<std::pair<Launch, SocketDone>> waiting_;
   int launching_ = 0;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -21,14 +21,23 @@ Result<void> continue_in_background() {
   if (child < 0) return system_failure("task", "fork");
   if (child > 0) ::_exit(0);
   (void)::setsid();
-  const UniqueFd nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
-  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) (void)::dup2(nothing.get(), fd);
-  (void)::prctl(PR_SET_NAME, "p2p_task");  // so that `pkill p2p_admin` ends only nodes
   return ::chdir("/") == 0 ? Result<void>() : system_failure("/", "chdir");
 }
 
-Result<void> prepare_task(TaskContext& task, const std::string& account, bool is_login) {
-  if (auto detached = continue_in_background(); !detached) return detached;
+void leave_standard_streams() {
+  const UniqueFd nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) (void)::dup2(nothing.get(), fd);
+  (void)::prctl(PR_SET_NAME, "p2p_task");  // so that `pkill p2p_admin` ends only nodes
+}
+
+Result<void> prepare_task(TaskContext& task, const std::string& word, bool is_login) {
+  const bool is_in_service = word == in_service_flag;
+  const std::string account = is_in_service ? std::string() : word;
+  if (is_in_service)
+    (void)::prctl(PR_SET_DUMPABLE, 0);  // before it gets the node's descriptors
+  else if (auto detached = continue_in_background(); !detached)
+    return detached;
+  leave_standard_streams();
   if (const mode_t inherited = ::umask(022); account.empty()) task.command_umask = inherited;
   auto descriptors = receive_descriptors(task.channel.fd());
   if (!descriptors) return fail(descriptors.error());
@@ -41,6 +50,10 @@ Result<void> prepare_task(TaskContext& task, const std::string& account, bool is
   task.user = *std::move(user);
   // Other processes of the account must not read its memory or take its descriptors.
   (void)::prctl(PR_SET_DUMPABLE, 0);
+  if (!is_in_service) return {};
+  Result<ServiceEnvironment> service = enter_service(task.user);
+  if (!service) return fail(service.error());
+  task.service = *std::move(service);
   return {};
 }
 

@@ -5,6 +5,7 @@
 // To add a kind: write `int serve_x(TaskContext&)` in the feature's folder, and list it in cli/tasks.cpp.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "base/time/clock.hpp"
 #include "channel/channel.hpp"
 #include "channel/login_user.hpp"
+#include "channel/service_environment.hpp"
 
 namespace p2p {
 
@@ -27,6 +29,9 @@ struct TaskContext {
   LoginUser user;
   const Clock& clock;
   mode_t command_umask = 022;  ///< without an account the node's, which its other commands have too
+  /// With TaskRequest::service. The process then starts in that service's folder instead of /, and has its variables, which
+  /// are also `user.environment`. When the task ends, all its descendants are killed.
+  std::optional<ServiceEnvironment> service{};
 };
 
 struct TaskKind {

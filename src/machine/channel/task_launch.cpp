@@ -120,8 +120,12 @@ Result<UniqueFd> launch_task(const std::string& program, const TaskRequest& requ
     return fail(Errc::unavailable, "the process for this request exited with status " +
                                        std::to_string(*status) +
                                        " at its start; see `journalctl -u 'p2p-admin*'` on the machine");
-  const Result<void> ready = hand_over(ends->first.get(), request);
-  if (ready) return std::move(ends->first);
+  return greet_task(std::move(ends->first), request);
+}
+
+Result<UniqueFd> greet_task(UniqueFd socket, const TaskRequest& request) {
+  const Result<void> ready = hand_over(socket.get(), request);
+  if (ready) return socket;
   // These two codes would say that the request may have had its effect.
   if (ready.error().code() != Errc::node_unreachable && ready.error().code() != Errc::timeout)
     return fail(ready.error());

@@ -14,5 +14,7 @@ namespace p2p {
 
 /// `program`: the path of p2p_admin. The errors are those of ChannelHost::start_task.
 [[nodiscard]] Result<UniqueFd> launch_task(const std::string& program, const TaskRequest& request);
+/// The second half of that, for a task whose process has been started with the other end of `socket`.
+[[nodiscard]] Result<UniqueFd> greet_task(UniqueFd socket, const TaskRequest& request);
 
 }  // namespace p2p

@@ -11,7 +11,8 @@ namespace {
 constexpr std::array verbs =
     std::to_array<std::string_view>({"start", "stop", "show", "purge", "keep", "end"});
 constexpr std::size_t max_service_bytes = 64;
-constexpr std::string_view error_prefix = "error ", unit_prefix = "p2p-admin-service-";
+constexpr std::string_view error_prefix = "error ", unit_prefix = "p2p-admin-service-",
+                           task_slot_prefix = "task-";
 
 std::string_view take_word(std::string_view& text) {
   const std::string_view word = text.substr(0, text.find_first_of(" \n"));
@@ -41,10 +42,14 @@ std::string digest_of(std::string_view text) {
   return {digits.data(), std::to_chars(digits.begin(), digits.end(), hash, 16).ptr};
 }
 
+std::string slot_word(const Request& request) {
+  return std::string(request.is_task ? task_slot_prefix : "") + std::to_string(request.slot);
+}
+
 }  // namespace
 
 Names names_of(const Request& request) {
-  const std::string port = std::to_string(request.port), slot = std::to_string(request.slot);
+  const std::string port = std::to_string(request.port), slot = slot_word(request);
   const std::string owner = request.service + '@' + port;
   const std::string account = account_prefix + digest_of(owner);
   const std::string stem = std::string(unit_prefix) + owner + '-', unit = stem + slot + ".service";
@@ -73,7 +78,7 @@ Outcome<Request> parse_unit_name(std::string_view unit) {
 std::string encode_request(const Request& request) {
   std::string line(verbs.at(std::to_underlying(request.verb)));
   line += ' ' + std::to_string(request.port) + ' ' + request.service;
-  if (request.verb != Verb::purge) line += ' ' + std::to_string(request.slot);
+  if (request.verb != Verb::purge) line += ' ' + slot_word(request);
   if (request.verb == Verb::start || request.verb == Verb::keep)
     for (const std::uint32_t limit : {request.memory_mib, request.cpu_percent, request.tasks})
       line += ' ' + std::to_string(limit);
@@ -89,6 +94,8 @@ Outcome<Request> parse_request(std::string_view line) {
   Request request{.verb = static_cast<Verb>(verb - verbs.begin())};
   take_number(rest, request.port);
   request.service = take_word(rest);
+  request.is_task = rest.starts_with(task_slot_prefix);
+  if (request.is_task) rest.remove_prefix(task_slot_prefix.size());
   for (std::uint32_t* number :
        {&request.slot, &request.memory_mib, &request.cpu_percent, &request.tasks, &request.stop_seconds})
     take_number(rest, *number);

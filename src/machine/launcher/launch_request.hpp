@@ -11,6 +11,8 @@
 //   ok UID PID CGROUP
 //   error MESSAGE
 //
+// SLOT is a number. For the unit of a task it is task-NUMBER, so that no node takes that unit for a copy of the service.
+//
 // A unit runs `p2p_runner SOCKET NODE_UID STATE CACHE PRIVATE`, from the launcher's own folder. `Names` explains these.
 #pragma once
 
@@ -44,6 +46,7 @@ struct Request {
   /// 0 sets no limit.
   std::uint32_t memory_mib = 0, cpu_percent = 0, tasks = 0;
   std::uint32_t stop_seconds = 0;
+  bool is_task = false;  ///< the unit runs a task in the service's environment, and not the service
 
   friend bool operator==(const Request&, const Request&) = default;
 };
@@ -68,7 +71,7 @@ struct Names {
 };
 
 [[nodiscard]] Names names_of(const Request& request);
-/// The request to `end` this unit, if it is one of a service.
+/// The request to `end` this unit, if it is one of a service and not of a task.
 [[nodiscard]] Outcome<Request> parse_unit_name(std::string_view unit);
 
 /// Lines include their newline.

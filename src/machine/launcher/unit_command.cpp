@@ -57,8 +57,9 @@ std::string relative_folder(const std::string& path) { return path.substr(path.f
 
 std::vector<std::string> unit_command(const Request& request, const Machine& machine) {
   const Names names = names_of(request);
-  std::vector<std::string> command{"systemd-run", "--quiet", "--unit=" + names.unit,
-                                   "--description=p2p_admin service " + request.service};
+  std::vector<std::string> command{
+      "systemd-run", "--quiet", "--unit=" + names.unit,
+      "--description=p2p_admin service " + request.service + (request.is_task ? " (task)" : "")};
   const auto set = [&](const std::string& property) { command.push_back("--property=" + property); };
   for (const FixedProperty& property : fixed_properties)
     if (machine.systemd_version >= property.since) set(property.text);

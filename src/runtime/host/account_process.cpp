@@ -47,17 +47,6 @@ launcher::Request start_request(const AccountSpec& account, const ProcessSetting
       .stop_seconds = narrow(stop_time.count())};
 }
 
-ProcessSettings::Limits polled_limits(ProcessSettings::Limits limits,
-                                      const std::vector<LimitInForce>& in_force) {
-  for (const LimitInForce& limit : in_force) {
-    if (limit.by != LimitInForce::By::kernel) continue;
-    if (limit.name == "memory_mib") limits.memory_mib = 0;
-    if (limit.name == "cpu_percent") limits.cpu_percent = 0;
-    if (limit.name == "tasks") limits.tasks = 0;
-  }
-  return limits;
-}
-
 /// Only Unix sockets have a peer with a uid.
 bool is_stream_from(const UniqueFd& connection, uid_t uid) {
   int type = 0, listens = 0;

@@ -79,4 +79,15 @@ std::vector<LimitInForce> limits_without_unit(const ProcessSettings::Limits& wan
                              wanted);
 }
 
+ProcessSettings::Limits polled_limits(ProcessSettings::Limits limits,
+                                      const std::vector<LimitInForce>& in_force) {
+  for (const LimitInForce& limit : in_force) {
+    if (limit.by != LimitInForce::By::kernel) continue;
+    if (limit.name == "memory_mib") limits.memory_mib = 0;
+    if (limit.name == "cpu_percent") limits.cpu_percent = 0;
+    if (limit.name == "tasks") limits.tasks = 0;
+  }
+  return limits;
+}
+
 }  // namespace p2p

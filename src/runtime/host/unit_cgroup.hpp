@@ -25,6 +25,10 @@ struct UnitCgroup {
   [[nodiscard]] std::int64_t memory_kills() const;
 };
 
+/// `limits` without those that the kernel enforces.
+[[nodiscard]] ProcessSettings::Limits polled_limits(ProcessSettings::Limits limits,
+                                                    const std::vector<LimitInForce>& in_force);
+
 /// For a process that has no unit.
 [[nodiscard]] std::vector<LimitInForce> limits_without_unit(const ProcessSettings::Limits& wanted);
 

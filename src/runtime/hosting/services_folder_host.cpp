@@ -1,7 +1,6 @@
 // The part of ServicesFolder for services in separate processes: installs Python packages and starts the
 // process.
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -10,6 +9,7 @@
 #include "base/threads/pool_job.hpp"
 #include "framework/program_times.hpp"
 #include "hosting/accounts/account_data.hpp"
+#include "hosting/processes/pip_task.hpp"
 #include "hosting/services_folder.hpp"
 
 namespace p2p {
@@ -56,15 +56,7 @@ void ServicesFolder::make_environment(Folder& at, ExaminationResult result) {
     return on_failure(at, work_dir.error());
   }
   registry_.report_step(at.name, "dependencies");
-  CompileTask task{at.name,
-                   result.environment->commands,
-                   {},
-                   *work_dir,
-                   "pip",
-                   {"PATH=" + settings_.hosts.path()},
-                   PythonEnvironment::setup_timeout};
-  std::ranges::move(variables_for_pip(settings_.hosts.variables, result.environment->variables),
-                    std::back_inserter(task.environment));
+  CompileTask task = pip_task(at.name, *result.environment, *work_dir, settings_.hosts);
   task.urgency = [this, name = at.name] { return urgency_of(name); };
   if (result.account.own) task.account = in_service_folder(result.account.own->spec);
   auto started = [this, name = at.name,

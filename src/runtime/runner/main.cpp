@@ -1,10 +1,13 @@
 // p2p_runner SOCKET NODE_UID STATE CACHE PRIVATE: started by the launcher, as the main process of a service's unit.
 // p2p_runner --program FOLDER SOCKET: started by the node, as the host of a program that shares its account.
+// p2p_runner --task FOLDER: started by the node with a socket as its input, for a task of a service that shares its account.
 // p2p_runner --unpack FOLDER: started by the runner, with an archive as its input.
+#include <array>
 #include <csignal>
 #include <cstdio>
 #include <string>
 
+#include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
@@ -24,7 +27,7 @@ Result<void> unpack_file(int archive, const std::string& folder) {
   return unpack_package(ArchiveFile(UniqueFd(archive)), folder);
 }
 
-Result<void> serve_node(const std::string& socket, const std::string& node_uid, const std::string& folder) {
+Result<void> serve_node(UniqueFd node, const std::string& folder) {
   // The service has our uid, but must not reach our memory or descriptors. Its detached processes become our children,
   // so that they are measured.
   if (::prctl(PR_SET_DUMPABLE, 0) != 0 || ::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
@@ -36,15 +39,36 @@ Result<void> serve_node(const std::string& socket, const std::string& node_uid, 
   ::pthread_sigmask(SIG_BLOCK, &handled, nullptr);
   UniqueFd signals(::signalfd(-1, &handled, SFD_CLOEXEC | SFD_NONBLOCK));
   if (!signals) return system_failure("process", "signalfd");
+  const SystemClock clock;
+  Loop loop(clock, nullptr);
+  Runner runner(loop, std::move(node), std::move(signals), folder);
+  loop.run();
+  return {};
+}
+
+Result<void> serve_in_unit(const std::string& socket, const std::string& node_uid,
+                           const std::string& folder) {
   Result<UniqueFd> node = connect_as_runner(socket);
   if (!node) return fail(node.error());
   if (std::to_string(local_peer(*node).uid) != node_uid)
     return fail(Errc::forbidden, '@' + socket + ": does not belong to the node's account");
-  const SystemClock clock;
-  Loop loop(clock, nullptr);
-  Runner runner(loop, *std::move(node), std::move(signals), folder);
-  loop.run();
-  return {};
+  return serve_node(*std::move(node), folder);
+}
+
+/// The node waits only for the first process, and then kills its group. So that waits until the second has left the group.
+Result<void> serve_in_background(const std::string& folder) {
+  std::array<int, 2> has_left{};
+  if (::pipe2(has_left.data(), O_CLOEXEC) != 0) return system_failure("process", "pipe");
+  const pid_t child = ::fork();
+  if (child < 0) return system_failure("process", "fork");
+  if (child == 0) (void)::setsid();
+  ::close(has_left[1]);
+  if (char nothing = 0; child > 0) ::_exit(static_cast<int>(::read(has_left[0], &nothing, 1)));
+  ::close(has_left[0]);
+  UniqueFd node(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
+  const UniqueFd nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) (void)::dup2(nothing.get(), fd);
+  return serve_node(std::move(node), folder);
 }
 
 }  // namespace
@@ -62,11 +86,13 @@ int main(int count, char** arguments) {
     if (!status) std::fprintf(stderr, "p2p_runner: %s\n", status.error().message().c_str());
     return status.value_or(1);
   }
+  if (count == 3 && std::string_view(arguments[1]) == "--task")
+    return p2p::serve_in_background(arguments[2]) ? 0 : 1;
   if (count < 6) {
     std::fputs("p2p_runner: a node starts this program for a service with isolation = \"account\"\n", stderr);
     return 2;
   }
-  const p2p::Result<void> served = p2p::serve_node(arguments[1], arguments[2], arguments[5]);
+  const p2p::Result<void> served = p2p::serve_in_unit(arguments[1], arguments[2], arguments[5]);
   if (!served) std::fprintf(stderr, "p2p_runner: %s\n", served.error().message().c_str());
   return served ? 0 : 1;
 }

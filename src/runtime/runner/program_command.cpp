@@ -40,6 +40,10 @@ std::string with_bracketed_host(std::string text) {
   return text;
 }
 
+std::string expand_for(const ProgramOrder& order, const std::string& text, const ProgramVariables& values) {
+  return expand_variables(order.host.contains(':') ? with_bracketed_host(text) : text, values);
+}
+
 Result<std::string> locate_program(const std::string& name, const std::filesystem::path& directory,
                                    const std::string& search_path) {
   if (name.contains('/')) return (directory / name).string();
@@ -91,8 +95,8 @@ void ProgramPlace::remove_secrets() const {
   std::filesystem::remove_all(secrets_folder, ignored);
 }
 
-Result<ProgramCommand> prepare_command(const ProgramOrder& order, const ProgramPlace& place,
-                                       const std::string& data_dir) {
+Result<ProgramVariables> prepare_variables(const ProgramOrder& order, const ProgramPlace& place,
+                                           const std::string& data_dir) {
   ProgramVariables values = order.variables;
   if (auto written = write_secret_files(order.settings.secret_files, place.secrets_folder, values); !written)
     return fail(written.error());
@@ -102,23 +106,26 @@ Result<ProgramCommand> prepare_command(const ProgramOrder& order, const ProgramP
   values["HOST"] = order.host;
   values["DATA_DIR"] = data_dir;
   if (order.port != 0) values["PORT"] = std::to_string(order.port);
-  const auto expand = [&](const std::string& text) {
-    return expand_variables(order.host.contains(':') ? with_bracketed_host(text) : text, values);
-  };
   ProgramVariables own;
-  for (const auto& [name, text] : order.settings.env) own[name] = expand(text);
+  for (const auto& [name, text] : order.settings.env) own[name] = expand_for(order, text, values);
   for (const auto& [name, value] : own) values[name] = value;
-
-  ProgramCommand command{.directory = place.directory};
-  for (const std::string& text : order.settings.run) command.run.push_back(expand(text));
-  for (const std::string& text : order.settings.check_command) command.check.push_back(expand(text));
-  for (const auto& [name, value] : values) {
+  for (const auto& [name, value] : values)
     if (value.contains('\0'))
       return fail(Errc::invalid_params,
                   name + ": contains a NUL character; pass it with program.secret_files");
-    command.environment.push_back(name + '=' + value);
-  }
-  const Result<std::string> path = locate_program(command.run.front(), place.directory, values["PATH"]);
+  return values;
+}
+
+Result<ProgramCommand> prepare_command(const ProgramOrder& order, const ProgramPlace& place,
+                                       const std::string& data_dir) {
+  const Result<ProgramVariables> values = prepare_variables(order, place, data_dir);
+  if (!values) return fail(values.error());
+  ProgramCommand command{.directory = place.directory};
+  for (const std::string& text : order.settings.run) command.run.push_back(expand_for(order, text, *values));
+  for (const std::string& text : order.settings.check_command)
+    command.check.push_back(expand_for(order, text, *values));
+  for (const auto& [name, value] : *values) command.environment.push_back(name + '=' + value);
+  const Result<std::string> path = locate_program(command.run.front(), place.directory, values->at("PATH"));
   if (!path) return fail(path.error());
   if (const std::string why = why_not_runnable(*path); !why.empty())
     return fail(Errc::unavailable, "cannot run " + command.run.front() + ": " + why);

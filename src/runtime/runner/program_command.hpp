@@ -21,7 +21,10 @@ struct ProgramCommand {
   std::string directory{}, program{};
 };
 
-/// Also finds the program and writes the secret files.
+/// The program's environment. Also writes the secret files.
+[[nodiscard]] Result<ProgramVariables> prepare_variables(const ProgramOrder& order, const ProgramPlace& place,
+                                                         const std::string& data_dir);
+/// The same, and it finds the program.
 [[nodiscard]] Result<ProgramCommand> prepare_command(const ProgramOrder& order, const ProgramPlace& place,
                                                      const std::string& data_dir);
 /// The caller reaps the process. Unlike with ChildProcess, its children can outlive it.

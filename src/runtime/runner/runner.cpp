@@ -88,7 +88,7 @@ void Runner::receive() {
   auto received = receive_runner_message(node_.get(), max_bytes_to_runner);
   if (!received) return on_node_lost();
   std::optional<RunnerMessage>& message = *received;
-  if (!message) return;
+  if (!message || task_) return;
   if (message->type == "measure") measure();
   if (program_) return on_program_message(*message);
   if (message->type == "signal" && child_) child_->signal(static_cast<int>(message->number("number")));
@@ -99,21 +99,35 @@ void Runner::receive() {
 Result<void> Runner::run(RunnerMessage& order) {
   const std::vector<std::string> features = order.all("requires");
   for (const std::string& needed : features)
-    if (needed != "program")
+    if (needed != "program" && needed != "task")
       return fail(Errc::unavailable,
                   "the installed runner does not support " + needed + "; restart the node");
+  if (order.text("requires") == "task") return host_task(order);
   lifeline_ = order.take_descriptor("lifeline");
   const bool is_program = !features.empty();
   if (is_program) reconnect_ = order.text("reconnect");
   if (reconnect_.empty())
     if (auto armed = arm_lifeline(lifeline_.get()); !armed) return armed;
+  if (auto unpacked = unpack(order); !unpacked) return unpacked;
+  send({"unpacked"});
+  polled_memory_ = order.number("polled_memory_mib") * 1024 * 1024;
+  return is_program ? host_program(order) : start_command(order);
+}
+
+Result<void> Runner::unpack(RunnerMessage& order) {
   for (const std::string& name : order.all("archive"))
     if (auto unpacked = unpack_in_child(order.take_descriptor("archive " + name), folder_ + '/' + name);
         !unpacked)
       return unpacked;
-  send({"unpacked"});
-  polled_memory_ = order.number("polled_memory_mib") * 1024 * 1024;
-  return is_program ? host_program(order) : start_command(order);
+  return {};
+}
+
+Result<void> Runner::host_task(RunnerMessage& order) {
+  task_ = std::make_unique<TaskHost>(loop_, order, folder_);
+  if (auto unpacked = unpack(order); !unpacked) return unpacked;
+  if (auto started = task_->start(order); !started) return started;
+  send({"started"});
+  return {};
 }
 
 Result<void> Runner::start_command(RunnerMessage& order) {
@@ -198,6 +212,7 @@ void Runner::on_program_message(RunnerMessage& message) {
 void Runner::on_node_lost() {
   node_watch_.reset();
   node_.reset();
+  if (task_ && task_->has_started()) return;
   if (!program_ || program_->phase() == ProgramHost::Phase::ended) return loop_.stop();
   if (reconnect_.empty()) return program_->kill();
   if (program_->phase() != ProgramHost::Phase::ready) program_->stop();
@@ -215,6 +230,7 @@ void Runner::reconnect() {
 void Runner::on_signal() {
   signalfd_siginfo received{};
   if (::read(signals_.get(), &received, sizeof received) <= 0) return;
+  if (task_) return received.ssi_signo == SIGTERM ? task_->stop() : task_->reap();
   if (program_ && program_->phase() != ProgramHost::Phase::ended) {
     if (received.ssi_signo == SIGTERM) program_->stop();
     return program_->reap();

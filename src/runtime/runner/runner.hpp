@@ -2,7 +2,7 @@
 // it for the node, and passes on a host's connection (docs/protocol/runner.md). It decides nothing.
 //
 // Threads:  the only one of its process.
-// Lifetime: it stops the loop when the node has closed the connection, unless a program is to outlive the node.
+// Lifetime: it stops the loop when the node has closed the connection, unless a program or task is to outlive the node.
 #pragma once
 
 #include <memory>
@@ -13,6 +13,7 @@
 #include "net/processes/child_process.hpp"
 #include "net/sockets/one_shot_unix_listener.hpp"
 #include "runner/program_host.hpp"
+#include "runner/task_host.hpp"
 
 namespace p2p {
 
@@ -24,6 +25,8 @@ class Runner {
  private:
   void receive();
   [[nodiscard]] Result<void> run(RunnerMessage& order);
+  [[nodiscard]] Result<void> unpack(RunnerMessage& order);
+  [[nodiscard]] Result<void> host_task(RunnerMessage& order);
   [[nodiscard]] Result<void> start_command(RunnerMessage& order);
   [[nodiscard]] Result<std::string> listen_for_host();
   [[nodiscard]] Result<void> host_program(RunnerMessage& order);
@@ -46,8 +49,9 @@ class Runner {
   UniqueFd lifeline_;
   std::int64_t polled_memory_ = 0;  // bytes; 0: there is no limit, or the kernel enforces it
   std::unique_ptr<OneShotUnixListener> listener_;
-  std::unique_ptr<ChildProcess> child_;  // either this or `program_`
+  std::unique_ptr<ChildProcess> child_;  // either this, `program_` or `task_`
   std::unique_ptr<ProgramHost> program_;
+  std::unique_ptr<TaskHost> task_;
   std::string reconnect_;  // where the next node listens; empty: the program ends with this one
 };
 

@@ -26,8 +26,7 @@ constexpr std::size_t max_task_script = std::size_t{2} << 20, max_task_read = st
 
 class CommandServer {
  public:
-  CommandServer(TaskContext& task, const std::string& script)
-      : task_(task), command_(task.params, task.user, script) {}
+  CommandServer(TaskContext& task, const std::string& script) : task_(task), command_(task, script) {}
 
   void run() {
     while (!is_expired()) {

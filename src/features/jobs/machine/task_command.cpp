@@ -79,12 +79,15 @@ void report_oom_kill(const OomKills& before, Value& ended) {
 
 }  // namespace
 
-TaskCommand::TaskCommand(const Value& params, const LoginUser& user, const std::string& script)
-    : environment_(params["login"] == Value(true) ? user.environment : std::vector<std::string>()) {
+TaskCommand::TaskCommand(const TaskContext& task, const std::string& script)
+    : service_(task.service),
+      environment_(service_ || task.params["login"] == Value(true) ? task.user.environment
+                                                                   : std::vector<std::string>()) {
+  const Value& params = task.params;
   if (params["input"] == Value(true)) input_.emplace();
   Result<system_service::CommandRequest> request = prepare(params, script);
   if (request) {
-    request->prepare = [limits = user.limits] { return apply_limits(limits); };
+    request->prepare = [limits = task.user.limits] { return apply_limits(limits); };
     command_.emplace(*std::move(request), environment_, guard_, system_service::CommandLimits{});
     thread_ = std::jthread([this] { run(); });
     return;
@@ -102,6 +105,8 @@ Result<system_service::CommandRequest> TaskCommand::prepare(const Value& params,
       .variables = params["variables"].get<std::vector<std::string>>(),
       .input = input_ ? input_->reading_end() : nullptr,
       .secrets = params["secrets"].get<std::vector<std::string>>()};
+  if (service_) request.secret_values = service_->secrets;
+  if (service_ && request.working_dir.empty()) request.working_dir = ".";
   if (script.empty()) return request;
   Result<std::string> file = write_temporary_script(script);
   if (!file) return fail(file.error());
@@ -136,6 +141,8 @@ Value TaskCommand::run_to_end() {
   command_->run();
   Value ended = system_service::end_item(command_->outcome(), is_cancelled_);
   report_oom_kill(before, ended);
+  if (const std::string why = service_ ? service_->limit_reason() : ""; !why.empty())
+    ended.set("status", "failed").set("error", "the command " + why);
   return ended;
 }
 

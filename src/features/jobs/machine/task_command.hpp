@@ -20,8 +20,8 @@ namespace p2p {
 
 class TaskCommand {
  public:
-  /// `params`: as CommandTasks sends them. `script`: empty for a command line.
-  TaskCommand(const Value& params, const LoginUser& user, const std::string& script);
+  /// `task` has the parameters that CommandTasks sends, and must outlive it. `script`: empty for a command line.
+  TaskCommand(const TaskContext& task, const std::string& script);
 
   /// The result of system.read_command, with an attachment. Waits a few seconds if there is nothing new.
   [[nodiscard]] Value read(std::uint64_t after, std::size_t max_bytes);
@@ -38,6 +38,7 @@ class TaskCommand {
   void finish(Value ended);
   [[nodiscard]] Value run_to_end();
 
+  const std::optional<ServiceEnvironment>& service_;
   const std::vector<std::string> environment_;
   const std::shared_ptr<system_service::OutputBuffer> output_ =
       std::make_shared<system_service::OutputBuffer>();

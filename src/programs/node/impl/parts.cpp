@@ -217,6 +217,9 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   settings.write_disabled = [this, disabled](const std::string& text) {
     return state->write(disabled, text);
   };
+  service_tasks.emplace(loop, *services, settings, [this](const std::string& name, ServiceSettings& version) {
+    return wiring->for_vars.fill_for_task(name, version);
+  });
   folder.emplace(loop, log, *services, std::move(settings));
   actions.emplace(loop, *services, *folder);
 }

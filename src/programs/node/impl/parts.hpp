@@ -33,6 +33,7 @@
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
 #include "hosting/services_folder.hpp"
+#include "hosting/tasks/service_tasks.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/loop/blocking_pool.hpp"
 #include "net/loop/loop.hpp"
@@ -153,6 +154,7 @@ struct P2PAdminSystem::Parts {
   std::optional<ServiceRegistry> services;
   std::optional<HealthChecker> health;
   std::optional<ServicesFolder> folder;
+  std::optional<ServiceTasks> service_tasks;
   std::optional<ServiceActions> actions;
   std::unique_ptr<NodeCluster> cluster;
   std::optional<OwnCatalogue> own_catalogue;

@@ -132,6 +132,12 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
   api.metrics = config.metrics;
   api.ui_dir = config.ui_dir;
   api.request_rates = &request_rates;
+  const auto start_in_service = [this](const TaskService& service, std::vector<std::string> command,
+                                       UniqueFd input, ServiceTasks::Done started) {
+    service_tasks->start(
+        {service.name, service.other_version, service.needs_only_data, std::move(command), std::move(input)},
+        std::move(started));
+  };
   context.emplace(NodeContext{
       {.loop = loop,
        .clock = clock,
@@ -148,7 +154,7 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
       {.config = config,
        .live_config = live,
        .cluster_files = all_cluster_files(),
-       .channels = channels.emplace(loop, config.program),
+       .channels = channels.emplace(loop, config.program, start_in_service),
        .view = *node,
        .services = *services,
        .health = *health,

@@ -16,6 +16,7 @@
 #include "hosting/folder/misnamed_files.hpp"
 #include "hosting/libraries/library.hpp"
 #include "hosting/processes/pip_error.hpp"
+#include "hosting/processes/pip_task.hpp"
 #include "hosting/settings/service_toml.hpp"
 
 namespace p2p {
@@ -147,14 +148,8 @@ ExaminationResult with_environment(ExaminationResult done, const ExaminationRequ
                                    const PipInputs& inputs) {
   const std::string folder = request.services_dir + '/' + request.listing.name;
   if (account.own) {
-    if (const auto name = std::ranges::find_if(inputs.variables, is_credential_of_node);
-        name != inputs.variables.end())
-      return failed({"dependencies",
-                     *name + " may hold a credential of the node; use another variable",
-                     request.listing.name + "/requirements.txt",
-                     0,
-                     0,
-                     {}});
+    if (auto checked = check_pip_variables(inputs, request.listing.name); !checked)
+      return failed(checked.error());
     done.environment = account_environment_for(requirements, inputs, done.settings.process.python,
                                                request.search_path, folder);
     return done;

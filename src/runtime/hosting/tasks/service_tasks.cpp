@@ -1,0 +1,213 @@
+#include "hosting/tasks/service_tasks.hpp"
+
+#include <filesystem>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include "base/files/file_io.hpp"
+#include "base/json/json.hpp"
+#include "base/threads/pool_job.hpp"
+#include "host/task_runner.hpp"
+#include "hosting/accounts/account_data.hpp"
+#include "hosting/folder/folder_check.hpp"
+#include "hosting/folder/remove_tree.hpp"
+#include "hosting/processes/pip_task.hpp"
+#include "hosting/tasks/task_plan.hpp"
+
+namespace p2p {
+namespace {
+
+namespace fs = std::filesystem;
+
+UniqueFd lock_task_folder(const fs::path& path, int how) {
+  UniqueFd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  if (folder && ::flock(folder.get(), how) != 0) folder.reset();
+  return folder;
+}
+
+/// A runner locks its folder, so the others are left from a kill or a power cut. The caller has locked `root`.
+void remove_unlocked_task_folders(const fs::path& root) {
+  std::error_code error, ignored;
+  for (fs::directory_iterator each(root, error), end; !error && each != end; each.increment(error))
+    if (lock_task_folder(each->path(), LOCK_EX | LOCK_NB)) remove_tree(each->path(), ignored);
+}
+
+Result<void> make_private_folder(const fs::path& path) {
+  if (::mkdir(path.c_str(), S_IRWXU) == 0 || errno == EEXIST) return {};
+  return system_failure(path.native(), "mkdir");
+}
+
+Result<SharedTaskPlace> make_task_place(const fs::path& root, const fs::path& data) {
+  for (const fs::path& folder : {root, data.parent_path(), data})
+    if (auto made = make_private_folder(folder); !made) return fail(made.error());
+  const UniqueFd root_lock = lock_task_folder(root, LOCK_EX);
+  if (!root_lock) return system_failure(root.native(), "lock");
+  remove_unlocked_task_folders(root);
+  std::string folder = root / "XXXXXX";
+  if (::mkdtemp(folder.data()) == nullptr) return system_failure(root.native(), "mkdir");
+  UniqueFd lock = lock_task_folder(folder, LOCK_EX);
+  if (!lock) return system_failure(folder, "lock");
+  return SharedTaskPlace{.data = data, .folder = folder, .lock = std::move(lock)};
+}
+
+/// The service must later find what a task writes under its account, even if the launcher is off by then. A service that
+/// has started here before gets its record from its next start.
+Result<void> record_task_account(const AccountRecord& record) {
+  std::error_code ignored;
+  return record.exists() || fs::exists(record.old_data(), ignored) ? Result<void>() : record.write();
+}
+
+}  // namespace
+
+struct ServiceTasks::Start {
+  Request request;
+  Done done;
+  std::shared_ptr<const void> place;
+  TaskSource source{};
+  std::string data{};  // under the node's account
+  TaskPlan plan{};
+  TaskOrder order{};
+
+  void finish(const Result<void>& result) {
+    if (result) return done({});
+    done(fail(result.error().code(), request.service + ": " + result.error().message()));
+  }
+};
+
+ServiceTasks::ServiceTasks(Loop& loop, const ServiceRegistry& registry, HostingSettings settings,
+                           FillVars fill_vars)
+    : loop_(loop),
+      registry_(registry),
+      settings_(std::move(settings)),
+      fill_vars_(std::move(fill_vars)),
+      store_(settings_.state_dir),
+      pip_(loop, {.jobs = 4}) {
+  const auto sweep = [root = settings_.hosts.run_dir + "/tasks"] {
+    if (const UniqueFd lock = lock_task_folder(root, LOCK_EX)) remove_unlocked_task_folders(root);
+    return true;
+  };
+  // The pool may not exist yet.
+  loop_.post([&loop, alive = std::weak_ptr(alive_), sweep] { run_on_pool(loop, alive, sweep, [](bool) {}); });
+}
+
+void ServiceTasks::start(Request request, Done done) {
+  if (classify_folder_name(request.service) != FolderName::service &&
+      registry_.find(request.service) == nullptr)
+    return done(fail(Errc::invalid_params, "service: expected the name of a service, such as shop"));
+  const auto start = std::make_shared<Start>(std::move(request), std::move(done), places_);
+  if (places_.use_count() - 1 > max_starting)
+    return start->finish(
+        fail(Errc::overloaded, "too many commands are being prepared; try again in a minute"));
+  const std::string& name = start->request.service;
+  const ServiceSlot* slot = registry_.find_folder(name);
+  if (slot == nullptr && start->request.other_version.empty()) slot = registry_.find(name);
+  const std::string folder = slot == nullptr ? name : slot->folder;
+  if (classify_folder_name(folder) != FolderName::service)
+    return start->finish(fail(Errc::invalid_params, "it is built into the node, and has no environment"));
+  std::error_code ignored;
+  const std::string& other = start->request.other_version;
+  const fs::path files =
+      fs::absolute(other.empty() ? settings_.services_dir + '/' + folder : other, ignored).lexically_normal();
+  start->source = {.service = folder,
+                   .files = files.has_filename() ? files : files.parent_path(),
+                   .needs_only_data = start->request.needs_only_data,
+                   .accounts = settings_.accounts,
+                   .search_path = settings_.hosts.path(),
+                   .environments = settings_.hosts.environments};
+  start->data =
+      AccountRecord(settings_.accounts, slot == nullptr || slot->service.empty() ? folder : slot->service)
+          .old_data();
+  waiting_.push_back(start);
+  plan_next();
+}
+
+void ServiceTasks::plan_next() {
+  if (planning_ == max_planning || waiting_.empty()) return;
+  ++planning_;
+  const StartPtr start = std::move(waiting_.front());
+  waiting_.pop_front();
+  run_on_pool(
+      loop_, alive_, [source = start->source] { return plan_task(source); },
+      [this, start](Result<TaskPlan> plan) {
+        --planning_;
+        plan_next();
+        if (!plan) return start->finish(fail(plan.error()));
+        start->plan = *std::move(plan);
+        on_planned(start);
+      });
+}
+
+void ServiceTasks::on_planned(const StartPtr& start) {
+  TaskPlan& plan = start->plan;
+  const ProcessSettings& process = plan.settings.process;
+  Result<std::vector<std::string>> secrets = fill_vars_(start->source.service, plan.settings);
+  if (!secrets) return start->finish(fail(secrets.error()));
+  ProgramOrder program{.settings = process.program.value_or(ProgramSettings()),
+                       .host = settings_.hosts.ports->host()};
+  program.settings.run = start->request.command;
+  program.port = program.settings.fixed_port;
+  if (const ServiceSlot* slot = registry_.find_folder(start->source.service);
+      program.settings.auto_port && slot != nullptr && slot->running != nullptr)
+    program.port = slot->running->instance().program().port;
+  for (const auto& [name, value] : plan.settings.config.as_object())
+    if (process.program || plan.settings.vars.contains(std::string(name)))
+      program.variables[name] = value.is_string() ? value.as_string() : json::dump(value);
+  start->order = {.service = start->source.service,
+                  .program = std::move(program),
+                  .secrets = *std::move(secrets),
+                  .environment = environment_of(settings_.hosts, plan.kind, process),
+                  .search_prefix = plan.environment ? plan.environment->folder + "/bin" : "",
+                  .archives = plan.files.archives,
+                  .limits = process.limits,
+                  .channel = std::move(start->request.channel)};
+  plan.needs_pip ? install_packages(start) : run(start);
+}
+
+void ServiceTasks::install_packages(const StartPtr& start) {
+  const std::string& service = start->source.service;
+  const auto work = store_.create_work_folder(service, settings_.hosts.random->next());
+  if (!work) return start->finish(fail(Errc::unavailable, work.error().text()));
+  // NOLINTNEXTLINE(bugprone-unchecked-optional-access): `needs_pip` implies it
+  CompileTask task = pip_task(service, *start->plan.environment, *work, settings_.hosts);
+  if (start->plan.has_own_account) task.account = in_service_folder(start->plan.files);
+  auto done = [this, alive = std::weak_ptr(alive_), start, work = *work](const CompileResult& end) {
+    if (alive.expired()) return;
+    const auto conclude = [store = store_, service = start->source.service, work, end] {
+      std::optional<FailureReason> failure = environment_error(store, service, work, end);
+      store.remove_work_folder(work);
+      return failure;
+    };
+    run_on_pool(loop_, alive_, conclude, [this, start](const std::optional<FailureReason>& failure) {
+      failure ? start->finish(fail(Errc::unavailable, failure->text())) : run(start);
+    });
+  };
+  pip_.compile(std::move(task), [] {}, std::move(done));
+}
+
+void ServiceTasks::run(const StartPtr& start) {
+  const auto started = [start, alive = std::weak_ptr(alive_)](const Result<void>& result) {
+    if (!alive.expired()) start->finish(result);
+  };
+  if (start->plan.has_own_account)
+    return run_on_pool(
+        loop_, alive_,
+        [record = AccountRecord(settings_.accounts, start->source.service)] {
+          return record_task_account(record);
+        },
+        [this, start, started](const Result<void>& recorded) {
+          if (!recorded) return start->finish(recorded);
+          start_task_in_unit(loop_, settings_.accounts.port, std::move(start->order), started);
+        });
+  run_on_pool(
+      loop_, alive_,
+      [root = settings_.hosts.run_dir + "/tasks", data = start->data] { return make_task_place(root, data); },
+      [this, start, started](Result<SharedTaskPlace> place) {
+        if (!place) return start->finish(fail(place.error()));
+        place->runner = fs::path(settings_.hosts.program).replace_filename("p2p_runner");
+        start_shared_task(loop_, *place, std::move(start->order), started);
+      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,64 @@
+// ServiceTasks: starts the process of a task with a service's account, files, variables and limits
+// (docs/adr/0082-a-task-in-a-service.md). It never touches the service's running copy.
+//
+//   plan       task_plan       reads service.toml, chooses the account, packs the folder
+//   variables  Hooks           fills in their values
+//   pip        compiler        builds the virtual environment, if that is missing
+//   start      task_runner     hands all this to a runner, which outlives the node
+//
+// Threads: the loop's own; files are read on the pool. Lifetime: loop and pool must outlive it.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "hosting/services_folder.hpp"
+
+namespace p2p {
+
+class ServiceTasks {
+ public:
+  /// Puts the values of `vars` into `config`, and returns those that are secret.
+  using FillVars =
+      std::function<Result<std::vector<std::string>>(const std::string& folder, ServiceSettings& settings)>;
+  struct Request {
+    std::string service{}, other_version{};  ///< as in TaskService
+    bool needs_only_data = false;
+    std::vector<std::string> command{};  ///< of the task's process
+    UniqueFd channel{};                  ///< its stdin
+  };
+  using Done = std::move_only_function<void(Result<void>)>;
+
+  ServiceTasks(Loop& loop, const ServiceRegistry& registry, HostingSettings settings, FillVars fill_vars);
+
+  /// `done` runs when the process exists. An error's message begins with the service's name.
+  void start(Request request, Done done);
+
+ private:
+  struct Start;
+  using StartPtr = std::shared_ptr<Start>;
+  /// Packing a folder occupies a thread of the node's pool, which has five.
+  static constexpr int max_planning = 2;
+  static constexpr long max_starting = 64;
+
+  void plan_next();
+  void on_planned(const StartPtr& start);
+  void install_packages(const StartPtr& start);
+  void run(const StartPtr& start);
+
+  Loop& loop_;
+  const ServiceRegistry& registry_;
+  const HostingSettings settings_;
+  const FillVars fill_vars_;
+  const BuildStore store_;
+  Compiler pip_;
+  std::deque<StartPtr> waiting_;
+  int planning_ = 0;
+  const std::shared_ptr<const void> places_ = std::make_shared<int>();  // each start has a copy
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+}  // namespace p2p

@@ -1,0 +1,113 @@
+#include "hosting/tasks/task_plan.hpp"
+
+#include <filesystem>
+
+#include "base/files/read_text.hpp"
+#include "hosting/accounts/account_data.hpp"
+#include "hosting/processes/pip_task.hpp"
+#include "hosting/settings/service_toml.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr int task_plan_attempts = 3;
+
+FolderListing list_task_files(const TaskSource& source) {
+  const std::filesystem::path files = source.files;
+  return list_service(files.parent_path(), files.filename());
+}
+
+HostingResult<ServiceSettings> read_task_settings(const TaskSource& source, const FolderListing& listing) {
+  if (listing.problem) return failed_step(*listing.problem);
+  if (!listing.has(service_toml_name)) return ServiceSettings();
+  return read_service_toml(
+      source.service, read_text(source.files + '/' + std::string(service_toml_name), service_toml_limit + 1));
+}
+
+ServiceSource::Kind kind_of_task_files(const ServiceSettings& settings, const FolderListing& listing) {
+  if (settings.process.program) return ServiceSource::Kind::program;
+  if (!settings.process.command.empty()) return ServiceSource::Kind::command;
+  if (!settings.process.nodejs.empty()) return ServiceSource::Kind::nodejs;
+  return detect_source(listing.name, listing.files, settings.entry).value_or(ServiceSource()).kind;
+}
+
+/// Until the first start under its own account has copied it, the data is still that of the node's account.
+bool has_unmoved_data(const TaskSource& source) {
+  const AccountRecord record(source.accounts, source.service);
+  return !record.exists() && has_data(record.old_data());
+}
+
+/// The task goes where the data is. If there is none yet, it goes where the service will look for it.
+HostingResult<TaskPlan> plan_for_data(const TaskSource& source, const FolderListing& listing) {
+  TaskPlan plan;
+  plan.settings.process.limits = limits_of_tools;
+  if (has_unmoved_data(source)) return plan;
+  const AccountFacts facts = find_account_facts(source.accounts, source.service);
+  Isolation asked = Isolation::automatic;
+  if (facts.record.empty() && listing.has_program())
+    if (const auto settings = read_task_settings(source, listing)) asked = settings->process.isolation;
+  const auto choice = choose_account(asked, source.accounts, facts);
+  if (!choice) return failed_step(choice.error());
+  plan.has_own_account = choice->is_own;
+  return plan;
+}
+
+HostingResult<void> plan_task_packages(const TaskSource& source, TaskPlan& plan) {
+  if (plan.kind != ServiceSource::Kind::program && plan.kind != ServiceSource::Kind::python) return {};
+  const std::string requirements = read_text(source.files + "/requirements.txt");
+  const PipInputs inputs = read_pip_inputs(requirements, source.files);
+  const std::string& python = plan.settings.process.python;
+  if (!plan.has_own_account) {
+    plan.environment =
+        environment_for(requirements, inputs, python, source.search_path, source.files, source.environments);
+    plan.needs_pip = plan.environment && !plan.environment->ready();
+    return {};
+  }
+  if (auto checked = check_pip_variables(inputs, source.service); !checked) return checked;
+  plan.environment = account_environment_for(requirements, inputs, python, source.search_path, source.files);
+  plan.needs_pip = plan.environment.has_value();  // only its unit sees whether it is ready
+  return {};
+}
+
+HostingResult<TaskPlan> plan_with_files(const TaskSource& source, const FolderListing& listing) {
+  auto settings = read_task_settings(source, listing);
+  if (!settings) return failed_step(settings.error());
+  const auto choice = choose_account(settings->process.isolation, source.accounts,
+                                     find_account_facts(source.accounts, source.service));
+  if (!choice) return failed_step(choice.error());
+  if (choice->is_own && has_unmoved_data(source))
+    return failed_step("account",
+                       "its data has not been moved to its own account yet; let the service start under that "
+                       "account first");
+  const auto package =
+      pack_service(source.accounts, std::filesystem::path(source.files).parent_path(), listing);
+  if (!package) return failed_step(package.error());
+  TaskPlan plan{.has_own_account = choice->is_own,
+                .settings = *settings,
+                .kind = kind_of_task_files(*settings, listing),
+                .files = package->spec};
+  plan.files.service = plan.files.archives.front().name = source.service;
+  if (auto planned = plan_task_packages(source, plan); !planned) return failed_step(planned.error());
+  return plan;
+}
+
+}  // namespace
+
+Result<TaskPlan> plan_task(const TaskSource& source) {
+  for (int attempt = 0; attempt < task_plan_attempts; ++attempt) {
+    const FolderListing listing = list_task_files(source);
+    if (!source.needs_only_data && !listing.problem && !listing.has_program())
+      return fail(Errc::service_not_found,
+                  "this machine does not have the service; see where it is with `p2p_admin services`");
+    HostingResult<TaskPlan> plan =
+        source.needs_only_data ? plan_for_data(source, listing) : plan_with_files(source, listing);
+    // An update meanwhile may have mixed the files of two versions.
+    if (!source.needs_only_data && list_task_files(source).stamp != listing.stamp) continue;
+    if (!plan) return fail(Errc::unavailable, plan.error().text());
+    return *std::move(plan);
+  }
+  return fail(Errc::unavailable,
+              "its files keep changing while they are copied; try again when that has ended");
+}
+
+}  // namespace p2p

@@ -1,0 +1,35 @@
+// TaskPlan: the files, account and packages of a task in a service's environment. It is read from the service's folder, so
+// it does not depend on a running copy.
+//
+// Threads: any; run on the pool.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "hosting/accounts/account_package.hpp"
+#include "hosting/processes/python_environment.hpp"
+
+namespace p2p {
+
+struct TaskSource {
+  std::string service{};  ///< the name of its folder among the services
+  std::string files{};    ///< the path of the version's folder
+  bool needs_only_data = false;
+  AccountPolicy accounts{};
+  std::string search_path{}, environments{};  ///< as in ExaminationRequest
+};
+
+struct TaskPlan {
+  bool has_own_account = false;
+  ServiceSettings settings{};  ///< without the values of its variables
+  ServiceSource::Kind kind = ServiceSource::Kind::none;
+  AccountSpec files{};  ///< it has no archive with `needs_only_data`
+  std::optional<PythonEnvironment> environment{};
+  bool needs_pip = false;
+};
+
+/// service_not_found if the folder has no service.
+[[nodiscard]] Result<TaskPlan> plan_task(const TaskSource& source);
+
+}  // namespace p2p
